@@ -97,12 +97,14 @@ async fn run_until(config: EngineConfig, mut stop: BoxFuture<'static, ()>) -> Re
     );
     let door = door.map_err(EngineError::Config)?;
     let meta = MetaClient::new(config.meta.clone());
-    let probe = Probe::of(Arc::clone(&door), Capacity::new(&config));
+    let capacity = Capacity::new(&config);
+    let probe = Probe::of(Arc::clone(&door), Arc::clone(&capacity));
     let ended = tokio::select! {
         ended = serve(config, &meta, probe, &mut stop) => ended,
         never = door.watch() => match never {},
         never = trail.send(&meta) => match never {},
     };
+    capacity.leave_cgroup();
     trail.send_last(&meta).await;
     ended
 }

@@ -90,7 +90,7 @@ pub(crate) struct Capacity {
     /// The most that there may be.
     processors: f64,
     is_fixed: bool,
-    cgroup: Option<Cgroup>,
+    cgroup: Mutex<Option<Cgroup>>,
     plan: Mutex<Plan>,
     /// Processors that were used in each of the last seconds.
     used: Mutex<[f64; MEAN]>,
@@ -114,7 +114,7 @@ impl Capacity {
             began: Instant::now(),
             processors: *bounds.processors.end(),
             is_fixed: bounds.is_fixed(),
-            cgroup,
+            cgroup: Mutex::new(cgroup),
             plan: Mutex::new(Plan::new(bounds)),
             used: Mutex::default(),
         })
@@ -125,6 +125,11 @@ impl Capacity {
         let there = std::thread::available_parallelism().map_or(1, usize::from) as f64;
         let bounds = Bounds { cache_bytes: usize::MAX..=usize::MAX, processors: there..=there };
         Capacity::within(bounds, None)
+    }
+
+    /// Puts the control group back as it was. Tasks that hold this outlive the engine, so the end of the process drops nothing.
+    pub(crate) fn leave_cgroup(&self) {
+        self.cgroup.lock().take();
     }
 
     /// What to tell of the load.
@@ -220,7 +225,7 @@ impl Capacity {
         // An error is the runtime's end.
         let frames_left = spawn_blocking(move || pool.resize(cache_bytes)).await.unwrap_or(0);
         server.allow_processors(processors.ceil() as usize);
-        if let Some(cgroup) = &self.cgroup
+        if let Some(cgroup) = &*self.cgroup.lock()
             && let Err(error) = cgroup.allow(processors)
         {
             tracing::debug!(%error, "the control group cannot be changed");
