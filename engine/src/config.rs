@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::Deserialize;
-use sextant_meta::promotion::{Standing, TIER_DEFAULT, TIER_MAX};
+use sextant_meta::promotion::{TIER_DEFAULT, TIER_MAX};
 use sextant_redo::{Geometry, Segments};
 use sextant_values::password::Verifier;
+use sextant_volume::Candidacy;
 
 use crate::audit::classes::Classes;
 use crate::door;
@@ -245,8 +246,8 @@ impl EngineConfig {
 
     /// How this engine stands among others that wait for the volume.
     #[must_use]
-    pub fn standing(&self) -> Standing {
-        Standing::waiting(self.tier, self.cache_bytes as u64)
+    pub fn candidacy(&self) -> Candidacy {
+        Candidacy::waiting(self.tier, self.cache_bytes as u64)
     }
 
     /// The shape of a volume that is made by this engine.

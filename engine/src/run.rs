@@ -10,7 +10,7 @@ use sextant_node::{BoxFuture, disk_space, shutdown};
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, VolumeId};
 use sextant_values::SqlError;
-use sextant_volume::{LogStore, OpenOptions, Opened, Volume, VolumeError};
+use sextant_volume::{Candidacy, LogStore, OpenOptions, Opened, Volume, VolumeError};
 
 use crate::audit::Trail;
 use crate::capacity::Capacity;
@@ -156,9 +156,10 @@ struct Life<'a> {
 impl Life<'_> {
     async fn live(&self, stop: &mut BoxFuture<'static, ()>) -> Result<Next, EngineError> {
         let Life { config, meta, probe, port } = self;
-        let replica = Replica::start(config, meta, probe, port).map_err(EngineError::Threads)?;
+        let candidacy = config.candidacy();
+        let replica = Replica::start(config, meta, probe, port, &candidacy).map_err(EngineError::Threads)?;
         let opened = tokio::select! {
-            opened = open_own(config, meta, probe) => opened,
+            opened = open_own(config, meta, probe, &candidacy) => opened,
             () = &mut *stop => {
                 // It attends no more: nobody sends it new sessions.
                 probe.leave(Duration::from_secs(config.drain_s)).await;
@@ -247,10 +248,11 @@ async fn open_own(
     config: &EngineConfig,
     meta: &MetaClient,
     probe: &Probe,
+    candidacy: &Candidacy,
 ) -> Result<(Arc<Volume>, Opened), EngineError> {
     let mut reach = Lsn::ZERO;
     loop {
-        let (volume, opened) = open(config, meta, reach).await?;
+        let (volume, opened) = open(config, meta, candidacy, reach).await?;
         match region::follow(config, meta, probe, &volume, &opened).await? {
             region::Next::Serve => return Ok((volume, opened)),
             region::Next::Open { reach: next } => reach = next,
@@ -265,6 +267,7 @@ async fn open_own(
 async fn open(
     config: &EngineConfig,
     meta: &MetaClient,
+    candidacy: &Candidacy,
     reach: Lsn,
 ) -> Result<(Arc<Volume>, Opened), EngineError> {
     let mut said = String::new();
@@ -285,7 +288,7 @@ async fn open(
             segments: config.segments,
             advertise: config.advertised(),
             http: config.advertised_http(),
-            standing: config.standing(),
+            standing: candidacy.clone(),
             reach,
             deadline: ATTEMPT,
             ..OpenOptions::new(meta.clone(), &config.volume, &config.instance)

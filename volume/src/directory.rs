@@ -3,13 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::promotion::Standing;
 use sextant_meta::{Attended, Candidate, Grant, MetaClient, MetaError, Renewal, VolumeInfo};
 use sextant_redo::{ClusterId, Geometry, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId};
 
-use crate::VolumeError;
 use crate::host::LocalFuture;
 use crate::past::Past;
+use crate::{Candidacy, VolumeError};
 
 /// Members of the metadata group that a renewal can ask, one after the other, before the lease has ended.
 const TRIES: u32 = 5;
@@ -24,7 +23,7 @@ pub struct Instance {
     /// `host:port` of its /metrics and /health.
     pub http: String,
     /// How it stands among others that want the volume.
-    pub standing: Standing,
+    pub standing: Candidacy,
 }
 
 /// An answer of the metadata service. A request may be repeated without harm.
@@ -147,10 +146,11 @@ impl Directory for MetaClient {
     }
 
     fn attend<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
-        let Instance { name, advertise, http, standing } = instance.clone();
-        let candidate = Candidate { volume, instance: name, advertise, http, epoch: None, standing };
         Box::pin(async move {
             loop {
+                let Instance { name, advertise, http, standing } = instance.clone();
+                let standing = standing.standing();
+                let candidate = Candidate { volume, instance: name, advertise, http, epoch: None, standing };
                 match MetaClient::attend(self, &candidate).await {
                     Ok(Attended::Granted(grant)) => return Ok(grant),
                     Ok(Attended::TellAnew) => {}
@@ -272,7 +272,7 @@ mod tests {
         let client =
             MetaClient::new(silent.iter().map(|member| member.local_addr().expect("bound")).collect());
         let text = || "x".to_owned();
-        let standing = sextant_meta::promotion::Standing::waiting(1, 0);
+        let standing = Candidacy::waiting(1, 0);
         let instance = Instance { name: text(), advertise: text(), http: text(), standing };
         let (lease, began) = (Duration::from_millis(600), Instant::now());
         let answer = Directory::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease).await;

@@ -9,6 +9,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -18,6 +19,8 @@ use tokio::sync::{Notify, watch};
 
 use crate::bound::Bound;
 use crate::follow::{Durable, Members, ToReplica, Welcome};
+use crate::host::{Clock, Moment};
+use crate::lease::Lease;
 
 /// Log kept for followers, in bytes.
 const KEPT: usize = 32 * 1024 * 1024;
@@ -34,6 +37,8 @@ pub struct Feed {
     bound: Bound,
     /// Somebody lacks log that is not kept here any more.
     archive: Notify,
+    /// Runs while the driver finds a write quorum in every group. It lapses by itself, so a driver that hangs vouches for nothing.
+    writable: Lease,
 }
 
 #[derive(Debug)]
@@ -86,6 +91,7 @@ impl Feed {
         epoch: VolumeEpoch,
         vdl: Lsn,
         last_of: Vec<Lsn>,
+        clock: Arc<dyn Clock>,
     ) -> Arc<Feed> {
         let inner = Inner {
             epoch,
@@ -103,8 +109,25 @@ impl Feed {
             ended: false,
             relayed: None,
         };
-        let (bound, archive) = (Bound::default(), Notify::new());
-        Arc::new(Feed { identity, inner: Mutex::new(inner), moved: watch::Sender::new(0), bound, archive })
+        Arc::new(Feed {
+            identity,
+            inner: Mutex::new(inner),
+            moved: watch::Sender::new(0),
+            bound: Bound::default(),
+            archive: Notify::new(),
+            writable: Lease::new(clock),
+        })
+    }
+
+    /// Whether every protection group had a write quorum a moment ago. Replicas that hear so do not take this writer's place.
+    #[must_use]
+    pub fn can_commit(&self) -> bool {
+        self.writable.is_running()
+    }
+
+    /// Every group has a write quorum `now`, which counts for `length`.
+    pub(crate) fn found_writable(&self, now: Moment, length: Duration) {
+        self.writable.renewed(now, length);
     }
 
     /// Which cluster and volume this is of.
@@ -353,13 +376,14 @@ impl Follower {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::host::{Host, TokioHost};
 
     fn round(feed: &Feed, size: usize, last: u64) {
         feed.round([(0, Bytes::from(vec![0; size]), Lsn(last))], Lsn(last));
     }
 
     fn feed() -> Arc<Feed> {
-        Feed::new((ClusterId(1), VolumeId(2)), VolumeEpoch(3), Lsn(100), vec![Lsn(90)])
+        Feed::new((ClusterId(1), VolumeId(2)), VolumeEpoch(3), Lsn(100), vec![Lsn(90)], TokioHost.clock())
     }
 
     fn summary(news: &[ToReplica]) -> Vec<String> {

@@ -19,6 +19,12 @@ pub(crate) struct Lease {
     asked: AtomicU64,
 }
 
+impl std::fmt::Debug for Lease {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Lease").field("ends", &self.ends).finish_non_exhaustive()
+    }
+}
+
 impl Lease {
     /// A lease that does not run.
     pub(crate) fn new(clock: Arc<dyn Clock>) -> Lease {

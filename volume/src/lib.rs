@@ -2,6 +2,7 @@
 //! group, tracks PGCL, VCL and VDL, answers commits, reads pages, and opens (and so fences) volumes.
 
 mod bound;
+mod candidacy;
 mod commit;
 pub mod directory;
 mod driver;
@@ -37,6 +38,7 @@ pub mod tracker;
 mod tuning;
 mod volume;
 
+pub use candidacy::Candidacy;
 pub use error::VolumeError;
 pub use feed::{Behind, Feed, Follower};
 pub use images::PageImage;

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::promotion::{Standing, TIER_DEFAULT};
+use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_meta::region::Upstream;
 use sextant_meta::{Grant, MetaClient, MetaError};
 use sextant_redo::{Geometry, Lsn, Segments, VolumeEpoch};
@@ -14,7 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::directory::{Answer, Directory, Instance, from_meta};
 use crate::driver::{Attempt, Command, Driver, Setup};
 use crate::host::{Host, Moment, TokioHost};
-use crate::{BoxFuture, LogStore, Tuning, Volume, VolumeError};
+use crate::{BoxFuture, Candidacy, LogStore, Tuning, Volume, VolumeError};
 
 /// The LSN allocation limit in bytes: so much log may be on its way above the VDL. The same for every writer, because
 /// the next opening must void all that an older writer can have sent.
@@ -42,7 +42,7 @@ pub struct OpenOptions {
     /// `host:port` of its /metrics and /health. Not empty.
     pub http: String,
     /// How this engine stands among others that want the volume.
-    pub standing: Standing,
+    pub standing: Candidacy,
     /// The right to write, if this engine has it already.
     pub granted: Option<Granted>,
     /// LSN allocation limit in bytes, at most [`LAL_BYTES`]. Less means earlier back-pressure.
@@ -65,7 +65,7 @@ impl OpenOptions {
             instance: instance.into(),
             advertise: String::new(),
             http: String::new(),
-            standing: Standing::waiting(TIER_DEFAULT, 0),
+            standing: Candidacy::waiting(TIER_DEFAULT, 0),
             granted: None,
             lal_bytes: LAL_BYTES,
             reach: Lsn::ZERO,

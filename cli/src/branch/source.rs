@@ -9,12 +9,12 @@ use sextant_history::archive::{self, ArchiveError, EncryptedArchive};
 use sextant_history::list::{About, DocumentError, newest};
 use sextant_history::survey::volumes;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
-use sextant_meta::promotion::{Standing, TIER_MAX};
+use sextant_meta::promotion::TIER_MAX;
 use sextant_meta::{ClusterView, MetaClient, VolumeInfo};
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{ClusterId, Lsn, SegmentId, VolumeEpoch, VolumeId};
 use sextant_segment_store::admin::AdminClient;
-use sextant_volume::{OpenOptions, Volume};
+use sextant_volume::{Candidacy, OpenOptions, Volume};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -158,7 +158,7 @@ async fn open(client: &MetaClient, name: &str) -> Option<(Arc<Volume>, Lsn)> {
         advertise: NOWHERE.to_owned(),
         http: NOWHERE.to_owned(),
         // Any engine that waits for the volume comes first.
-        standing: Standing::waiting(TIER_MAX, 0),
+        standing: Candidacy::waiting(TIER_MAX, 0),
         deadline: SETTLED,
         ..OpenOptions::new(client.clone(), name, "sextant clone")
     };

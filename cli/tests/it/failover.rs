@@ -1,14 +1,16 @@
 //! Who writes next: two engines of different tiers wait, the writer is killed, and the one that follows it hands over on request,
-//! all under clients that connect again.
+//! all under clients that connect again. A writer that replicas still hear stays, whatever the metadata leader hears.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use sextant_fire::bank::{Crew, Load};
+use sextant_fire::proxy::{Fault, Proxy, Silence};
 
-use crate::cluster::{Alone, Cluster, SEXTANT, output, signal, wait_until};
+use crate::cluster::{Alone, Cluster, SEXTANT, connect_to, output, signal, wait_until};
 use crate::faults::{create_bank, some, verify};
+use crate::replicas::{any_engine, run, text, until};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -98,5 +100,38 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     verify(&outcome, cluster.port() + 2).await;
     reserve.stop();
     heir.stop();
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_writer_that_a_replica_hears_outlives_its_lease() {
+    let mut cluster = Cluster::started();
+    let at = |nth: u16| format!("127.0.0.1:{}", cluster.port() + nth);
+    let leader = cluster.status()["leader"].as_u64().expect("a leader");
+    let leader = cluster.role("meta")[leader as usize - 1].address;
+    let link = Proxy::start(at(9).parse().expect("an address"), leader, 1).await.expect("a proxy");
+    let words =
+        format!("engine --volume far --instance first --listen {} --http {} --meta {}", at(1), at(51), at(9));
+    let log = cluster.data().join("logs/first.log");
+    let first = Alone::start(&words.split(' ').map(str::to_owned).collect::<Vec<_>>(), &log);
+    let writer = connect_to(cluster.port() + 1).await;
+    run(&writer, "create table t (n int); insert into t values (1)").await;
+    let (second, port) = cluster.engine_for("far", "second", 2, &[]);
+    let replica = any_engine(port).await;
+    until(&replica, "select sum(n) from t", "1").await;
+
+    // The leader hears the replica alone, for several leases.
+    link.set(Fault::HalfOpen(Silence::Both));
+    wait_until(PATIENCE, "the lease is not renewed", || {
+        std::fs::read_to_string(&log).expect("a log").contains("the lease could not be renewed")
+    });
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    run(&writer, "insert into t values (2)").await;
+    until(&replica, "select sum(n) from t", "3").await;
+    assert_eq!(text(&replica, "select pg_is_in_recovery()").await, "t");
+
+    drop(first);
+    run(&connect_to(port).await, "insert into t values (4)").await;
+    second.stop();
     cluster.stop();
 }

@@ -178,6 +178,7 @@ impl Capacity {
                     cache_bytes: cache_bytes as u64,
                     processors_m: (processors * 1000.0) as u32,
                     quiet_s: server.quiet_for().as_secs(),
+                    ..WriterState::default()
                 });
             }
         }

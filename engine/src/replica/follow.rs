@@ -15,7 +15,7 @@ use sextant_sql::Database;
 use sextant_volume::follow::{
     Follow, PageReader, PageSource, Progress, ReplicaStore, ToReplica, ToWriter, Welcome,
 };
-use sextant_volume::{LogStore, VolumeError};
+use sextant_volume::{Candidacy, LogStore, VolumeError};
 use tokio::io::AsyncWriteExt;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
@@ -59,12 +59,13 @@ pub(crate) struct Replica {
 }
 
 impl Replica {
-    /// Starts to look for a writer.
+    /// Starts to look for a writer. What it hears of one goes to `candidacy`.
     pub(crate) fn start(
         config: &EngineConfig,
         meta: &MetaClient,
         probe: &Probe,
         port: &Arc<Port>,
+        candidacy: &Candidacy,
     ) -> std::io::Result<Replica> {
         let (stop, mut asked) = oneshot::channel();
         let (ended, stopped) = oneshot::channel();
@@ -79,6 +80,7 @@ impl Replica {
             holds_port,
             follows: Arc::default(),
             writer_quiet_s: Arc::default(),
+            candidacy: candidacy.clone(),
             rests: Arc::clone(&rests),
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -122,6 +124,7 @@ struct Life {
     follows: Arc<Mutex<String>>,
     /// For how many seconds nobody has been connected to that one; 0 where it does not say.
     writer_quiet_s: Arc<AtomicU64>,
+    candidacy: Candidacy,
     /// See [`Replica`].
     rests: Arc<Notify>,
 }
@@ -139,6 +142,7 @@ impl Life {
         loop {
             let Err(why) = self.follow(replay).await;
             *replay = None;
+            self.candidacy.note(Lsn::ZERO, None);
             if why != said {
                 tracing::info!(why, "not a replica now");
                 said = why;
@@ -194,6 +198,7 @@ impl Life {
         loop {
             let why = self.take_log(&mut following, replay, &serving, &durable).await?;
             self.writer_quiet_s.store(0, Relaxed);
+            self.candidacy.note(replay.newest(), None);
             tracing::warn!(why, "the writer is lost; reads go on with what there is");
             following = self.find_again((cluster, volume), replay, &serving).await?;
         }
@@ -210,6 +215,8 @@ impl Life {
         let mut look = interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let (mut told, mut at) = (Progress::default(), Instant::now());
+        // Silence is counted in looks and not by the clock: a replica that was paused itself has missed nothing yet.
+        let (mut can_commit, mut unheard) = (false, None::<Duration>);
         loop {
             let message = {
                 let mut next = std::pin::pin!(following.link.next());
@@ -217,6 +224,8 @@ impl Life {
                     tokio::select! {
                         message = &mut next => break message,
                         _ = look.tick() => {
+                            unheard = unheard.map(|time| time + LOOK);
+                            self.candidacy.note(replay.newest(), unheard);
                             let progress = Progress { reads: told.applied, ..serving.progress(replay) };
                             if progress == told && at.elapsed() < REPORT {
                                 continue;
@@ -231,6 +240,12 @@ impl Life {
                     }
                 }
             };
+            if let Ok(ToReplica::Writer(state)) = &message {
+                can_commit = state.can_commit;
+            }
+            if can_commit {
+                unheard = Some(Duration::ZERO);
+            }
             let message = match message {
                 Ok(ToReplica::Void(mark)) => {
                     serving.make_void(mark);

@@ -79,7 +79,7 @@ pub(crate) struct Source {
     /// What snapshots below need is about to be reclaimed by an engine in another region, whose log this one passes on.
     void: AtomicU64,
     /// What this engine takes of its machine.
-    state: watch::Sender<WriterState>,
+    state: Mutex<WriterState>,
 }
 
 /// Who knows what is committed.
@@ -113,12 +113,12 @@ impl Source {
 
     fn with(feed: Arc<Feed>, followers: Arc<Followers>, newest: Newest, meta: &[SocketAddr]) -> Arc<Source> {
         let (meta, replicas, void) = (MetaClient::new(meta.to_vec()), Mutex::default(), AtomicU64::new(0));
-        Arc::new(Source { feed, followers, newest, meta, replicas, void, state: watch::Sender::default() })
+        Arc::new(Source { feed, followers, newest, meta, replicas, void, state: Mutex::default() })
     }
 
     /// Tells replicas what this engine takes of its machine.
     pub(crate) fn say(&self, state: WriterState) {
-        self.state.send_if_modified(|said| std::mem::replace(said, state) != state);
+        *self.state.lock() = state;
     }
 
     /// What the replicas need.
@@ -352,12 +352,13 @@ impl<'a> Connection<'a> {
     ) -> String {
         let mut out = Vec::new();
         let mut void = welcome.void;
-        let mut state = self.source.state.subscribe();
-        state.mark_changed();
+        let mut told = None;
         ToReplica::Welcome(welcome).encode(&mut out);
         loop {
-            if state.has_changed().unwrap_or(false) {
-                ToReplica::Writer(*state.borrow_and_update()).encode(&mut out);
+            let state =
+                WriterState { can_commit: self.source.feed.can_commit(), ..*self.source.state.lock() };
+            if told.replace(state) != Some(state) {
+                ToReplica::Writer(state).encode(&mut out);
             }
             if voids.has_changed().unwrap_or(false) {
                 // Said before the writer stops waiting: what it reclaims then comes in later log.

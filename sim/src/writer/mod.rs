@@ -24,12 +24,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sextant_meta::MetaError;
-use sextant_meta::promotion::{Standing, TIER_DEFAULT};
+use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
 use sextant_redo::{ApplyError, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId, page};
 use sextant_volume::directory::Instance;
 use sextant_volume::follow::ToReplica;
-use sextant_volume::{Feed, LogStore, OpenResult, Opener, Tuning, Volume};
+use sextant_volume::{Candidacy, Feed, LogStore, OpenResult, Opener, Tuning, Volume};
 use tokio::sync::oneshot;
 
 use crate::meta::{MetaReply, MetaRequest};
@@ -530,7 +530,7 @@ fn opener(instance: usize, profile: &Profile, mutant: Option<Mutant>) -> Opener 
             name: format!("engine-{instance}"),
             advertise: "engine:5432".to_owned(),
             http: "engine:9000".to_owned(),
-            standing: Standing::waiting(TIER_DEFAULT, 0),
+            standing: Candidacy::waiting(TIER_DEFAULT, 0),
         },
         granted: None,
         reach: Lsn::ZERO,

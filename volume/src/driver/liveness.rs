@@ -9,8 +9,8 @@ use sextant_redo::statement::request_id;
 use sextant_redo::wire::Request;
 use sextant_redo::{Feature, Lsn, VolumeEpoch, frame};
 
-use super::Driver;
 use super::state::{Core, Outgoing};
+use super::{Driver, TICK};
 use crate::metrics::METRICS;
 use crate::outages::Line;
 use crate::recovery::Place;
@@ -39,6 +39,10 @@ impl Driver {
         let second = if core.know_seconds() { self.host.second() } else { 0 };
         drop(core);
         shared.second.store(second, SeqCst);
+        if groups.iter().all(|group| group.writable) {
+            // The next look may come late.
+            shared.feed.found_writable(self.host.now(), 3 * TICK);
+        }
         for line in self.outages.borrow_mut().note(&mut groups, &nodes, self.host.now()) {
             match line {
                 Line::Error(text) => tracing::error!("{text}"),

@@ -284,6 +284,7 @@ impl Driver {
                 self.epoch.get(),
                 vdl,
                 outcome.points.last.clone(),
+                self.host.clock(),
             ),
             vcl: AtomicU64::new(vdl.0),
             read_floor: AtomicU64::new(0),

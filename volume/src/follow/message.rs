@@ -82,7 +82,8 @@ pub struct Durable {
     pub at: i64,
 }
 
-/// What the writer takes of its machine: replicas that may follow it are to be as large. Builds that do not know it pass over it.
+/// Whether the writer can commit, and what it takes of its machine: replicas that may follow it are to be as large. Builds that do not
+/// know it pass over it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct WriterState {
     /// Its page cache.
@@ -91,6 +92,9 @@ pub struct WriterState {
     pub processors_m: u32,
     /// For how long nobody has been connected to it, in whole seconds.
     pub quiet_s: u64,
+    /// It has a write quorum in every protection group. Older builds do not say.
+    #[serde(default)]
+    pub can_commit: bool,
 }
 
 /// How far a replica is.
@@ -259,7 +263,12 @@ mod tests {
             ToReplica::Durable(Durable { vdl: Lsn(5), catalog: Lsn(4), at: -3 }),
             ToReplica::Members(Members { groups: Vec::new() }),
             ToReplica::Void(Lsn(6)),
-            ToReplica::Writer(WriterState { cache_bytes: 1 << 30, processors_m: 500, quiet_s: 7 }),
+            ToReplica::Writer(WriterState {
+                cache_bytes: 1 << 30,
+                processors_m: 500,
+                quiet_s: 7,
+                can_commit: true,
+            }),
         ];
         for message in messages {
             let frame = frame_of(|out| message.encode(out));

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use sextant_meta::promotion::{Standing, TIER_DEFAULT};
+use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_meta::{MetaClient, PgInfo, VolumeInfo};
 use sextant_node::statement;
 use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
@@ -15,7 +15,7 @@ use crate::directory::{Directory, Instance};
 use crate::driver::{Command, Driver, PageRead, ReadPoint, Setup};
 use crate::host::{Host, TokioHost};
 use crate::past::Past;
-use crate::{BoxFuture, LAL_BYTES, PageImage, Tuning, VolumeError, images};
+use crate::{BoxFuture, Candidacy, LAL_BYTES, PageImage, Tuning, VolumeError, images};
 
 /// See the module.
 #[derive(Debug, Clone)]
@@ -35,7 +35,7 @@ fn setup(
         name: String::new(),
         advertise: String::new(),
         http: String::new(),
-        standing: Standing::waiting(TIER_DEFAULT, 0),
+        standing: Candidacy::waiting(TIER_DEFAULT, 0),
     };
     let (volume, name) = volume;
     Setup {

@@ -8,12 +8,12 @@ mod segment;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::promotion::{Standing, TIER_DEFAULT};
+use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_redo::patch::Patch;
 use sextant_redo::{Geometry, Lsn, Mtr, PageId};
 
 use crate::directory::Instance;
-use crate::{LAL_BYTES, LogStore, OpenResult, Opener, Tuning, Volume, VolumeError};
+use crate::{Candidacy, LAL_BYTES, LogStore, OpenResult, Opener, Tuning, Volume, VolumeError};
 pub(crate) use directory::FakeDirectory;
 pub(crate) use node::{FakeNode, Manner};
 
@@ -51,7 +51,7 @@ impl Cluster {
                 name: instance.to_owned(),
                 advertise: "127.0.0.1:1".to_owned(),
                 http: "127.0.0.1:2".to_owned(),
-                standing: Standing::waiting(TIER_DEFAULT, 0),
+                standing: Candidacy::waiting(TIER_DEFAULT, 0),
             },
             granted: None,
             reach: Lsn::ZERO,
