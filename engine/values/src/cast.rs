@@ -6,7 +6,7 @@ use crate::operators::checked_float4;
 use crate::text::{char_byte, char_of_byte};
 use crate::{
     Array, Bits, Datum, Formatting, Multirange, Numeric, SqlError, SqlResult, SqlType, TypeClass,
-    coerce_length, decode_text, network, oids, sqlstate, text_of, trim_blanks, xid,
+    coerce_length, decode_text, hstore, network, oids, sqlstate, text_of, trim_blanks, xid,
 };
 
 /// When a conversion may happen.
@@ -74,6 +74,9 @@ const CASTS: &[(u32, u32, Context)] = {
         (oids::JSONB, oids::JSON, A),
         (oids::JSONB, oids::BOOL, E),
         (oids::XID8, oids::XID, E),
+        (oids::HSTORE, oids::JSON, E),
+        (oids::HSTORE, oids::JSONB, E),
+        (SqlType::TEXT_ARRAY.oid, oids::HSTORE, E),
     ]
 };
 
@@ -138,6 +141,10 @@ pub fn cast(
         }
         // Its lower half.
         (Datum::Int8(n), oids::XID) if from.oid == oids::XID8 => Datum::Oid(xid::number(*n) as u32),
+        (Datum::Array(array), oids::HSTORE) => return hstore::of_array(array),
+        (Datum::Text(s), oids::JSON | oids::JSONB) if from.oid == oids::HSTORE => {
+            return decode_text(&hstore::json(&hstore::parse(s)?, false), to, f);
+        }
         (Datum::Array(array), _) if !to.is_string() => return elements(array, from, to, explicit, f),
         (Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_), _) if !to.is_string() => {
             let n = value.as_i64().unwrap_or_default();

@@ -2,7 +2,8 @@
 
 use bytes::{BufMut, BytesMut};
 
-use crate::{SqlError, SqlResult};
+use crate::json::{check, quote};
+use crate::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 /// The names with their texts, `None` for NULL.
 pub type Pairs = Vec<(String, Option<String>)>;
@@ -22,6 +23,49 @@ pub fn text(pairs: &Pairs) -> String {
         format!("{}=>{}", quoted(name), value.as_deref().map_or("NULL".to_owned(), quoted))
     };
     pairs.iter().map(pair).collect::<Vec<_>>().join(", ")
+}
+
+/// As an object of JSON, whose values are strings. A loose one has numbers and booleans where the texts look like them.
+pub(crate) fn json(pairs: &Pairs, is_loose: bool) -> String {
+    let is_number = |text: &str| {
+        text.starts_with(|c: char| c == '-' || c.is_ascii_digit())
+            && text.ends_with(|c: char| c.is_ascii_digit())
+            && check(text).is_ok()
+    };
+    let mut out = String::from("{");
+    for (n, (name, value)) in pairs.iter().enumerate() {
+        out.push_str(if n == 0 { "" } else { ", " });
+        quote(name, &mut out);
+        out.push_str(": ");
+        match value.as_deref() {
+            None => out.push_str("null"),
+            Some("t") if is_loose => out.push_str("true"),
+            Some("f") if is_loose => out.push_str("false"),
+            Some(value) if is_loose && is_number(value) => out.push_str(value),
+            Some(value) => quote(value, &mut out),
+        }
+    }
+    out + "}"
+}
+
+/// A pair of two texts; 22004 for a name that is NULL.
+pub(crate) fn paired(name: &Datum, value: &Datum) -> SqlResult<(String, Option<String>)> {
+    let null = || SqlError::new(sqlstate::NULL_NOT_ALLOWED, "null value not allowed for hstore key");
+    Ok((name.as_str().ok_or_else(null)?.to_owned(), value.as_str().map(str::to_owned)))
+}
+
+/// The value of an array of names and texts in turn, or of one with two columns.
+pub(crate) fn of_array(array: &Array) -> SqlResult<Datum> {
+    let wrong = match &array.dims[..] {
+        [one] if one.len % 2 != 0 => "array must have even number of elements",
+        [_, columns] if columns.len != 2 => "array must have two columns",
+        [_, _, _, ..] => "wrong number of array subscripts",
+        _ => {
+            let pairs = array.items.as_chunks().0.iter().map(|[name, value]| paired(name, value));
+            return Ok(Datum::text(text(&of_pairs(pairs.collect::<SqlResult<_>>()?))));
+        }
+    };
+    Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, wrong))
 }
 
 /// Reads `name => text, "name" => NULL`.

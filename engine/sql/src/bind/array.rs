@@ -89,6 +89,10 @@ impl Binder<'_> {
         if array.ty.oid == oids::JSONB {
             return self.json_subscript(array, subscripts, scope);
         }
+        if array.ty.oid == oids::HSTORE {
+            let name = self.hstore_step(&subscripts.iter().collect::<Vec<_>>(), scope)?;
+            return self.call("->", vec![array, name]);
+        }
         if let (oids::NAME, [Subscript::Index(index)]) = (array.ty.oid, subscripts) {
             return self.letter(array, index, scope);
         }
@@ -163,6 +167,15 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).hint(hint));
         }
         Ok(step)
+    }
+
+    /// The name in `h['a']`.
+    pub(super) fn hstore_step(&mut self, subscripts: &[&Subscript], scope: &Scope) -> SqlResult<Typed> {
+        let [Subscript::Index(name)] = subscripts else {
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "hstore allows only one subscript"));
+        };
+        let name = self.expr(name, scope)?;
+        self.coerce(name, SqlType::TEXT, Context::Assignment)
     }
 
     /// `ROW(a, b)`.

@@ -199,6 +199,17 @@ impl Binder<'_> {
         if array.oid == oids::JSONB && rest.is_empty() {
             return self.with_member(base, subscripts, value, name, seen);
         }
+        if array.oid == oids::HSTORE && rest.is_empty() {
+            let key = match seen {
+                Some((target, sight)) => {
+                    let key = self.hstore_step(subscripts, &sight.scope)?;
+                    Typed::new(sight.place(target, key.expr), key.ty)
+                }
+                None => self.hstore_step(subscripts, &Scope::default())?,
+            };
+            let value = Typed::new(self.part_value(value, SqlType::TEXT, name)?, SqlType::TEXT);
+            return Ok(self.call("_hstore_assign", vec![base, key, value])?.expr);
+        }
         let Some(element) = array.element() else {
             let message = format!(
                 "cannot subscript type {} because it does not support subscripting",

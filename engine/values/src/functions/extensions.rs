@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use super::args::{bytes, int, text};
-use super::{Body, Function};
+use super::{Body, Function, armor, ciphers, citext, hstore};
 use crate::trigrams::{self, similarity, similarity_to_part};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -209,8 +209,10 @@ pub fn is_of_extension(name: &str) -> bool {
         "uuid_generate_v1mc",
         "uuid_generate_v4",
     ];
-    let all = ALL.iter().chain(super::hstore::ALL);
-    OTHERS.contains(&name) || all.into_iter().any(|function| function.name == name)
+    let values =
+        [ALL, armor::ALL, ciphers::ALL, citext::ALL, hstore::ALL].into_iter().flatten().map(|f| f.name);
+    let rows = [armor::ROWS, citext::ROWS, hstore::ROWS].into_iter().flatten().map(|rows| rows.function.name);
+    values.chain(rows).chain(OTHERS).any(|known| known == name)
 }
 
 pub(super) static ALL: &[Function<Body>] = &[

@@ -1,10 +1,13 @@
 //! Functions and operators of hstore.
 
+use std::sync::Arc;
+
 use super::args::text;
-use super::{Body, Function, RowsFunction, one_column};
-use crate::hstore::{Pairs, of_pairs, parse, text as written};
-use crate::json::quote;
-use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
+use super::{Body, Call, Function, RowsFunction, one_column};
+use crate::hstore::{Pairs, json, of_array, of_pairs, paired, parse, text as written};
+use crate::{
+    Array, Datum, Dimension, RowField, SqlError, SqlResult, SqlType, decode_text, function, sqlstate, text_of,
+};
 
 fn pairs(datum: &Datum) -> SqlResult<Pairs> {
     parse(text(datum))
@@ -28,7 +31,8 @@ fn list(values: impl Iterator<Item = Datum>) -> SqlResult<Datum> {
 }
 
 fn get<'p>(pairs: &'p Pairs, name: &str) -> Option<&'p Option<String>> {
-    pairs.iter().find(|(own, _)| own == name).map(|(_, value)| value)
+    let at = pairs.binary_search_by(|(own, _)| (own.len(), own.as_str()).cmp(&(name.len(), name)));
+    at.ok().map(|at| &pairs[at].1)
 }
 
 /// Those whose names are, or are not, among some.
@@ -50,31 +54,93 @@ fn contains(of: &Datum, other: &Datum) -> SqlResult<Datum> {
     Ok(Datum::Bool(pairs(other)?.iter().all(|(name, value)| get(&all, name) == Some(value))))
 }
 
-/// `hstore(names, values)`.
-fn of_arrays(names: Vec<Option<String>>, values: Vec<Option<String>>) -> SqlResult<Datum> {
-    if names.len() != values.len() {
-        return Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, "arrays must have same bounds"));
+/// `hstore(names, values)`; without values all are NULL.
+fn of_arrays(a: &[Datum]) -> SqlResult<Datum> {
+    let Some(names) = a[0].as_array() else { return Ok(Datum::Null) };
+    let wrong = |message| Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message));
+    let values = a[1].as_array();
+    if names.dims.len() > 1 || values.is_some_and(|values| values.dims.len() > 1) {
+        return wrong("wrong number of array subscripts");
     }
-    let name = |name: Option<String>| {
-        let message = "null value not allowed for hstore key";
-        name.ok_or_else(|| SqlError::new(sqlstate::NULL_NOT_ALLOWED, message))
-    };
-    let pairs = names.into_iter().zip(values).map(|(own, value)| Ok((name(own)?, value)));
-    made(pairs.collect::<SqlResult<Pairs>>()?)
+    if values.is_some_and(|values| values.dims != names.dims) {
+        return wrong("arrays must have same bounds");
+    }
+    let value = |n: usize| values.map_or(&Datum::Null, |values| &values.items[n]);
+    made(names.items.iter().enumerate().map(|(n, name)| paired(name, value(n))).collect::<SqlResult<_>>()?)
 }
 
-fn json(of: &Datum) -> SqlResult<Datum> {
-    let mut out = String::from("{");
-    for (n, (name, value)) in pairs(of)?.iter().enumerate() {
-        out.push_str(if n == 0 { "" } else { ", " });
-        quote(name, &mut out);
-        out.push_str(": ");
-        match value {
-            Some(value) => quote(value, &mut out),
-            None => out.push_str("null"),
-        }
+fn without_pairs(a: &[Datum]) -> SqlResult<Datum> {
+    let gone = pairs(&a[1])?;
+    made(pairs(&a[0])?.into_iter().filter(|(name, value)| get(&gone, name) != Some(value)).collect())
+}
+
+/// The values of some names, in an array of the same form.
+fn values_of(a: &[Datum]) -> SqlResult<Datum> {
+    let (all, Some(names)) = (pairs(&a[0])?, a[1].as_array()) else { return Ok(Datum::Null) };
+    let value = |name: &Datum| perhaps(name.as_str().and_then(|name| get(&all, name)?.as_deref()));
+    let items = names.items.iter().map(value).collect();
+    Ok(Datum::array(Array { element: SqlType::TEXT, dims: names.dims.clone(), items }))
+}
+
+/// Names and values in turn; as a matrix each pair is a row.
+fn as_array(of: &Datum, is_matrix: bool) -> SqlResult<Datum> {
+    let all = pairs(of)?;
+    let items = all.iter().flat_map(|(name, value)| [Datum::text(name.as_str()), perhaps(value.as_deref())]);
+    if !is_matrix || all.is_empty() {
+        return list(items);
     }
-    Ok(Datum::text(out + "}"))
+    let dims = [all.len() as i32, 2].map(|len| Dimension { lower: 1, len });
+    Array::with_dims(SqlType::TEXT, dims.into(), items.collect()).map(Datum::array)
+}
+
+/// The fields of a row by their names. A row that is NULL has NULL in all.
+fn of_row(cx: &Call<'_>, row: &Datum) -> SqlResult<Datum> {
+    let Some(row) = row.as_record() else {
+        let shape = cx.row_shape(cx.types[0]);
+        return shape.map_or(Ok(Datum::Null), |shape| {
+            made(shape.fields.iter().map(|field| (field.name.clone(), None)).collect())
+        });
+    };
+    let pair = |(field, value): (&RowField, &Datum)| {
+        (field.name.clone(), (!value.is_null()).then(|| text_of(value, field.ty, cx)))
+    };
+    made(row.shape.fields.iter().zip(&row.values).map(pair).collect())
+}
+
+/// A row with other values in the fields that are named.
+fn populated(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    if !cx.result.is_row() {
+        return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, "first argument must be a rowtype"));
+    }
+    if a[1].is_null() {
+        return Ok(a[0].clone());
+    }
+    let (base, all) = (a[0].as_record(), pairs(&a[1])?);
+    let shape = base.map_or_else(|| cx.row_shape(cx.result), |base| Ok(Arc::clone(&base.shape)))?;
+    let value = |(n, field): (usize, &RowField)| match get(&all, &field.name) {
+        Some(Some(text)) => decode_text(text, field.ty, cx),
+        Some(None) => Ok(Datum::Null),
+        None => Ok(base.map_or(Datum::Null, |base| base.values[n].clone())),
+    };
+    let values = shape.fields.iter().enumerate().map(value).collect::<SqlResult<_>>()?;
+    Ok(Datum::record(shape, values))
+}
+
+/// `h[name] = value`.
+fn assigned(a: &[Datum]) -> SqlResult<Datum> {
+    let Some(name) = a[1].as_str() else {
+        return Err(SqlError::new(
+            sqlstate::NULL_NOT_ALLOWED,
+            "hstore subscript in assignment must not be null",
+        ));
+    };
+    let mut all = pairs(&a[0])?;
+    all.insert(0, (name.to_owned(), a[2].as_str().map(str::to_owned)));
+    made(all)
+}
+
+fn as_json(cx: &Call<'_>, of: &Datum, is_loose: bool) -> SqlResult<Datum> {
+    decode_text(&json(&pairs(of)?, is_loose), cx.result, cx)
 }
 
 pub(super) static ALL: &[Function<Body>] = &[
@@ -89,10 +155,14 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("<@", [HSTORE, HSTORE] -> BOOL, |_, a| contains(&a[1], &a[0])),
     function!("-", [HSTORE, TEXT] -> HSTORE, |_, a| chosen(&a[0], &[Some(text(&a[1]).to_owned())], false)),
     function!("-", [HSTORE, TEXT_ARRAY] -> HSTORE, |_, a| chosen(&a[0], &texts(&a[1]), false)),
-    function!("-", [HSTORE, HSTORE] -> HSTORE, |_, a| {
-        let gone = pairs(&a[1])?;
-        made(pairs(&a[0])?.into_iter().filter(|pair| !gone.contains(pair)).collect())
-    }),
+    function!("-", [HSTORE, HSTORE] -> HSTORE, |_, a| without_pairs(a)),
+    function!("->", [HSTORE, TEXT_ARRAY] -> TEXT_ARRAY, |_, a| values_of(a)),
+    function!("%%", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], false)),
+    function!("%#", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], true)),
+    function!(nullable "#=", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
+    function!(nullable "populate_record", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
+    function!(nullable "_hstore_assign", [HSTORE, TEXT, TEXT] -> HSTORE, |_, a| assigned(a)),
+    function!(nullable "hstore", [RECORD] -> HSTORE, |cx, a| of_row(cx, &a[0])),
     Function {
         strict: false,
         ..function!("hstore", [TEXT, TEXT] -> HSTORE, |_, a| match a[0].as_str() {
@@ -100,12 +170,13 @@ pub(super) static ALL: &[Function<Body>] = &[
             None => Ok(Datum::Null),
         })
     },
-    function!("hstore", [TEXT_ARRAY, TEXT_ARRAY] -> HSTORE, |_, a| of_arrays(texts(&a[0]), texts(&a[1]))),
-    function!("hstore", [TEXT_ARRAY] -> HSTORE, |_, a| {
-        let all = texts(&a[0]);
-        let every = |first: usize| all.iter().skip(first).step_by(2).cloned().collect();
-        of_arrays(every(0), every(1))
-    }),
+    function!(nullable "hstore", [TEXT_ARRAY, TEXT_ARRAY] -> HSTORE, |_, a| of_arrays(a)),
+    function!("hstore", [TEXT_ARRAY] -> HSTORE, |_, a| a[0].as_array().map_or(Ok(Datum::Null), of_array)),
+    function!("hstore_to_array", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], false)),
+    function!("hstore_to_matrix", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], true)),
+    function!("exists_all", [HSTORE, TEXT_ARRAY] -> BOOL, |_, a| has(&a[0], &a[1], true)),
+    function!("exists_any", [HSTORE, TEXT_ARRAY] -> BOOL, |_, a| has(&a[0], &a[1], false)),
+    function!("delete", [HSTORE, HSTORE] -> HSTORE, |_, a| without_pairs(a)),
     function!("akeys", [HSTORE] -> TEXT_ARRAY, |_, a| list(pairs(&a[0])?.into_iter().map(|(name, _)| Datum::text(name)))),
     function!("avals", [HSTORE] -> TEXT_ARRAY, |_, a| list(pairs(&a[0])?.iter().map(|(_, value)| perhaps(value.as_deref())))),
     function!("exist", [HSTORE, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(get(&pairs(&a[0])?, text(&a[1])).is_some()))),
@@ -115,7 +186,10 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("delete", [HSTORE, TEXT] -> HSTORE, |_, a| chosen(&a[0], &[Some(text(&a[1]).to_owned())], false)),
     function!("delete", [HSTORE, TEXT_ARRAY] -> HSTORE, |_, a| chosen(&a[0], &texts(&a[1]), false)),
     function!("slice", [HSTORE, TEXT_ARRAY] -> HSTORE, |_, a| chosen(&a[0], &texts(&a[1]), true)),
-    function!("hstore_to_json", [HSTORE] -> JSON, |_, a| json(&a[0])),
+    function!("hstore_to_json", [HSTORE] -> JSON, |cx, a| as_json(cx, &a[0], false)),
+    function!("hstore_to_jsonb", [HSTORE] -> JSONB, |cx, a| as_json(cx, &a[0], false)),
+    function!("hstore_to_json_loose", [HSTORE] -> JSON, |cx, a| as_json(cx, &a[0], true)),
+    function!("hstore_to_jsonb_loose", [HSTORE] -> JSONB, |cx, a| as_json(cx, &a[0], true)),
 ];
 
 pub(super) static ROWS: &[RowsFunction] = &[

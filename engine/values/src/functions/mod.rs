@@ -6,9 +6,12 @@
 
 mod acl;
 mod args;
+mod armor;
 mod arrays;
 mod bits;
 mod bytes;
+mod ciphers;
+mod citext;
 mod datetime;
 mod extensions;
 mod extremes;
@@ -148,9 +151,12 @@ macro_rules! function {
 /// Every function and operator of values.
 pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
     [
+        armor::ALL,
         arrays::ALL,
         bits::ALL,
         bytes::ALL,
+        ciphers::ALL,
+        citext::ALL,
         datetime::ALL,
         extensions::ALL,
         extremes::ALL,
@@ -188,7 +194,9 @@ pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
 pub fn all_rows() -> impl Iterator<Item = &'static RowsFunction> {
     [
         acl::ROWS,
+        armor::ROWS,
         arrays::ROWS,
+        citext::ROWS,
         hstore::ROWS,
         json::ROWS,
         jsonpath::ROWS,

@@ -1,10 +1,8 @@
 //! Functions of regular expressions. Positions count characters from 1.
 
-use regex::{Captures, Regex};
-
 use super::args::{int, number, text};
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
-use crate::regular::{Flags, compile, similar_to_regular};
+use crate::regular::{Flags, Found, Regex, compile, similar_to_regular};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 /// The flags among the arguments, if they are there.
@@ -41,23 +39,26 @@ fn byte_of(text: &str, position: i64) -> Option<usize> {
 }
 
 /// Every match from a byte on. Behind an empty one the search goes on a character later.
-fn all<'t>(regex: &'t Regex, text: &'t str, start: Option<usize>) -> impl Iterator<Item = Captures<'t>> {
+fn all<'t>(
+    regex: &'t Regex,
+    text: &'t str,
+    start: Option<usize>,
+) -> impl Iterator<Item = SqlResult<Found<'t>>> {
     let mut next = start;
     std::iter::from_fn(move || {
-        let found = regex.captures_at(text, next?)?;
-        let whole = found.get(0)?;
-        next = match whole.is_empty() {
-            false => Some(whole.end()),
-            true => text[whole.end()..].chars().next().map(|c| whole.end() + c.len_utf8()),
-        };
+        let found = regex.find(text, next.take()?).transpose()?;
+        next = found.as_ref().ok().map(Found::whole).and_then(|whole| match whole.is_empty() {
+            false => Some(whole.end),
+            true => text[whole.end..].chars().next().map(|c| whole.end + c.len_utf8()),
+        });
         Some(found)
     })
 }
 
 /// What the groups matched, or all of it if there are none.
-fn groups(found: &Captures<'_>) -> Datum {
-    let part = |n: usize| found.get(n).map_or(Datum::Null, |part| Datum::text(part.as_str()));
-    let items = if found.len() == 1 { vec![part(0)] } else { (1..found.len()).map(part).collect() };
+fn groups(found: &Found<'_>) -> Datum {
+    let part = |n: usize| found.part(n).map_or(Datum::Null, Datum::text);
+    let items = if found.groups() == 0 { vec![part(0)] } else { (1..=found.groups()).map(part).collect() };
     Datum::array(Array::of(SqlType::TEXT, items))
 }
 
@@ -99,16 +100,17 @@ fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> 
     let (of, regex, pieces) = (text(&a[0]), compile(text(&a[1]), flags)?, pieces(text(&a[2])));
     let (mut out, mut copied) = (String::with_capacity(of.len()), 0);
     for (n, found) in all(&regex, of, byte_of(of, start)).enumerate() {
+        let found = found?;
         if nth != 0 && (n as i64) < nth - 1 {
             continue;
         }
-        let Some(whole) = found.get(0) else { break };
-        out.push_str(&of[copied..whole.start()]);
-        copied = whole.end();
+        let whole = found.whole();
+        out.push_str(&of[copied..whole.start]);
+        copied = whole.end;
         for piece in &pieces {
             out.push_str(match piece {
                 Piece::Text(plain) => plain,
-                Piece::Group(n) => found.get(*n).map_or("", |part| part.as_str()),
+                Piece::Group(n) => found.part(*n).unwrap_or_default(),
             });
         }
         if out.len() > super::strings::BYTES_MAX {
@@ -122,7 +124,7 @@ fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> 
     Ok(Datum::text(out))
 }
 
-fn replace_with_flags(a: &[Datum]) -> SqlResult<Datum> {
+pub(super) fn replace_with_flags(a: &[Datum]) -> SqlResult<Datum> {
     let letters = text(&a[3]);
     if let Some(digit) = letters.chars().next().filter(char::is_ascii_digit) {
         let message = format!("invalid regular expression option: \"{digit}\"");
@@ -143,25 +145,31 @@ fn replace_nth(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// The parts between the matches. An empty match at the end of another or of the text divides nothing.
-fn split(a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
+pub(super) fn split(a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags_without_global(a, 2, name)?)?);
     let (mut parts, mut from) = (Vec::new(), 0);
     let mut previous = 0;
     for found in all(&regex, of, Some(0)) {
-        let Some(whole) = found.get(0) else { break };
-        if whole.start() == of.len() || whole.end() <= previous {
+        let whole = found?.whole();
+        if whole.start == of.len() || whole.end <= previous {
             continue;
         }
-        parts.push(Datum::text(&of[from..whole.start()]));
-        (from, previous) = (whole.end(), whole.end());
+        parts.push(Datum::text(&of[from..whole.start]));
+        (from, previous) = (whole.end, whole.end);
     }
     parts.push(Datum::text(&of[from..]));
     Ok(parts)
 }
 
 /// The nth match behind a position.
-fn nth_match<'t>(regex: &'t Regex, of: &'t str, start: i64, nth: i64) -> Option<Captures<'t>> {
-    all(regex, of, byte_of(of, start)).nth(usize::try_from(nth - 1).ok()?)
+fn nth_match<'t>(regex: &'t Regex, of: &'t str, start: i64, nth: i64) -> SqlResult<Option<Found<'t>>> {
+    let mut all = all(regex, of, byte_of(of, start)).zip(1..);
+    all.find(|(found, n)| found.is_err() || *n == nth).map(|(found, _)| found).transpose()
+}
+
+/// The group that `subexpr` means: without groups the first one is all of the match.
+fn group_meant(found: &Found<'_>, subexpr: i64) -> usize {
+    if subexpr == 1 && found.groups() == 0 { 0 } else { subexpr as usize }
 }
 
 fn instr(a: &[Datum]) -> SqlResult<Datum> {
@@ -175,10 +183,10 @@ fn instr(a: &[Datum]) -> SqlResult<Datum> {
     let flags = flags_without_global(a, 5, "regexp_instr")?;
     let group = parameter(a, 6, "subexpr", 0, 0)?;
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags)?);
-    let found = nth_match(&regex, of, start, nth);
-    let part = found.as_ref().and_then(|found| found.get(group as usize));
+    let found = nth_match(&regex, of, start, nth)?;
+    let part = found.and_then(|found| found.range(group_meant(&found, group)));
     number(part.map_or(0, |part| {
-        let at = if at_end == 1 { part.end() } else { part.start() };
+        let at = if at_end == 1 { part.end } else { part.start };
         of[..at].chars().count() + 1
     }))
 }
@@ -188,33 +196,34 @@ fn substr(a: &[Datum]) -> SqlResult<Datum> {
     let flags = flags_without_global(a, 4, "regexp_substr")?;
     let group = parameter(a, 5, "subexpr", 0, 0)?;
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags)?);
-    let found = nth_match(&regex, of, start, nth);
-    let part = found.as_ref().and_then(|found| found.get(group as usize));
-    Ok(part.map_or(Datum::Null, |part| Datum::text(part.as_str())))
+    let found = nth_match(&regex, of, start, nth)?;
+    let part = found.and_then(|found| found.part(group_meant(&found, group)));
+    Ok(part.map_or(Datum::Null, Datum::text))
 }
 
 fn count(a: &[Datum]) -> SqlResult<Datum> {
     let start = parameter(a, 2, "start", 1, 1)?;
     let regex = compile(text(&a[1]), flags_without_global(a, 3, "regexp_count")?)?;
-    number(all(&regex, text(&a[0]), byte_of(text(&a[0]), start)).count())
+    number(
+        all(&regex, text(&a[0]), byte_of(text(&a[0]), start)).try_fold(0, |n, found| found.map(|_| n + 1))?,
+    )
 }
 
-fn first_match(a: &[Datum]) -> SqlResult<Datum> {
+pub(super) fn first_match(a: &[Datum]) -> SqlResult<Datum> {
     let regex = compile(text(&a[1]), flags_without_global(a, 2, "regexp_match")?)?;
-    Ok(regex.captures(text(&a[0])).map_or(Datum::Null, |found| groups(&found)))
+    Ok(regex.find(text(&a[0]), 0)?.map_or(Datum::Null, |found| groups(&found)))
 }
 
 fn is_like(a: &[Datum]) -> SqlResult<Datum> {
     let regex = compile(text(&a[1]), flags_without_global(a, 2, "regexp_like")?)?;
-    Ok(Datum::Bool(regex.is_match(text(&a[0]))))
+    regex.is_match(text(&a[0])).map(Datum::Bool)
 }
 
 /// The part that the first group matched, or all of it.
 fn substring(of: &str, pattern: &str) -> SqlResult<Datum> {
     let regex = compile(pattern, Flags::default())?;
-    let found = regex.captures(of);
-    let part = found.as_ref().and_then(|found| found.get(usize::from(found.len() > 1)));
-    Ok(part.map_or(Datum::Null, |part| Datum::text(part.as_str())))
+    let part = regex.find(of, 0)?.and_then(|found| found.part(group_meant(&found, 1)));
+    Ok(part.map_or(Datum::Null, Datum::text))
 }
 
 fn similar(a: &[Datum]) -> SqlResult<Datum> {
@@ -259,15 +268,15 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("similar_to_escape", [TEXT, TEXT] -> TEXT, |_, a| similar(a)),
 ];
 
-fn every_match(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+pub(super) fn every_match(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let flags = flags(a, 2)?;
     let (regex, of) = (compile(text(&a[1]), flags)?, text(&a[0]));
     let found = all(&regex, of, Some(0)).take(if flags.global { usize::MAX } else { 1 });
-    let rows: Vec<_> = found.map(|found| Ok(vec![groups(&found)])).collect();
+    let rows: Vec<_> = found.map(|found| Ok(vec![groups(&found?)])).collect();
     Ok(Box::new(rows.into_iter()))
 }
 
-fn every_part(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
+pub(super) fn every_part(_: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let parts = split(a, "regexp_split_to_table")?;
     Ok(Box::new(parts.into_iter().map(|part| Ok(vec![part]))))
 }

@@ -30,7 +30,7 @@ fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
 }
 
 /// 1-based position, 0 when absent.
-fn position(s: &str, what: &str) -> usize {
+pub(super) fn position(s: &str, what: &str) -> usize {
     s.find(what).map_or(0, |at| s[..at].chars().count() + 1)
 }
 
@@ -85,7 +85,7 @@ fn initcap(s: &str) -> String {
 }
 
 /// Each character of a set becomes that at the same place of another, or none.
-fn translate(s: &str, from: &str, to: &str) -> String {
+pub(super) fn translate(s: &str, from: &str, to: &str) -> String {
     let to: Vec<char> = to.chars().collect();
     let mapped = |c: char| match from.chars().position(|of| of == c) {
         Some(at) => to.get(at).copied(),

@@ -403,6 +403,10 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("tsvector_to_array", [TSVECTOR] -> TEXT_ARRAY, |_, a| {
         Ok(strings(vector(&a[0])?.lexemes().iter().map(|lexeme| &*lexeme.word)))
     }),
+    function!("ts_rewrite", [TSQUERY, TSQUERY, TSQUERY] -> TSQUERY, |_, a| {
+        of_query(query(&a[0])?.rewritten(query(&a[1])?, query(&a[2])?)?)
+    }),
+    function!("_ts_sorted", [TSQUERY] -> TSQUERY, |_, a| of_query(query(&a[0])?.sorted()?)),
     function!("numnode", [TSQUERY] -> INT4, |_, a| {
         Ok(Datum::Int4(query(&a[0])?.root.as_ref().map_or(0, Wanted::count) as i32))
     }),

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::{Jsonb, Node, quote, write};
 use crate::{
-    Array, Datum, Formatting, Record, SqlError, SqlResult, SqlType, Styles, oids, sqlstate, text_of,
+    Array, Datum, Formatting, Record, SqlError, SqlResult, SqlType, Styles, hstore, oids, sqlstate, text_of,
 };
 
 /// Appends a value as JSON text, as to_json() gives it. NULL is null.
@@ -26,6 +26,9 @@ pub(crate) fn append_lines(
         Datum::Bool(b) => out.push_str(if *b { "true" } else { "false" }),
         Datum::Jsonb(json) => write(json.root(), out),
         Datum::Text(text) if ty.oid == oids::JSON => out.push_str(text),
+        Datum::Text(text) if ty.oid == oids::HSTORE => {
+            out.push_str(&hstore::json(&hstore::parse(text)?, false))
+        }
         Datum::Array(array) => append_array(array, &array.items, 0, f, comma, out)?,
         Datum::Record(record) => append_record(record, f, comma, out)?,
         _ => {
@@ -111,6 +114,12 @@ pub(crate) fn node_of<'a>(datum: &'a Datum, ty: SqlType, f: &Formatting<'_>) -> 
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => Node::Integer(*n),
         Datum::Jsonb(json) => json.root().into(),
         Datum::Text(text) if ty.oid == oids::JSON => Node::read(text)?,
+        Datum::Text(text) if ty.oid == oids::HSTORE => {
+            let value = |value: Option<String>| value.map_or(Node::Null, |text| Node::String(text.into()));
+            Node::Object(
+                hstore::parse(text)?.into_iter().map(|(name, text)| (name.into(), value(text))).collect(),
+            )
+        }
         Datum::Text(text) => Node::String(Cow::Borrowed(text)),
         Datum::Array(array) => array_node(array, &array.items, 0, f)?,
         Datum::Record(record) => {

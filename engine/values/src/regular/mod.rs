@@ -1,16 +1,16 @@
-//! Regular expressions, by the regex crate. Its time is linear in the text whatever the pattern is, so no client can keep a processor
-//! busy with one; what such a machine cannot do (back references, look-ahead) is refused, where PostgreSQL goes back and forth.
+//! Regular expressions: their flags, and the compiled ones that a thread keeps.
 
+mod machine;
 mod similar;
 mod translate;
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
+pub(crate) use machine::{Found, Regex};
 pub(crate) use similar::similar_to_regular;
 
 use crate::{SqlError, SqlResult, sqlstate};
-use regex::{Regex, RegexBuilder};
 
 /// Compiled patterns that a thread keeps, as many as a session of PostgreSQL.
 const KEPT: usize = 32;
@@ -88,29 +88,11 @@ pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
 
 /// Whether a part of `text` matches.
 pub fn matches(text: &str, pattern: &str, ignore_case: bool) -> SqlResult<bool> {
-    compile(pattern, Flags { ignore_case, ..Flags::default() }).map(|regex| regex.is_match(text))
+    compile(pattern, Flags { ignore_case, ..Flags::default() })?.is_match(text)
 }
 
 fn compiled(pattern: &str, flags: Flags) -> SqlResult<Compiled> {
-    let (translated, with_embedded) = translate::translate(pattern, flags)?;
-    let regex = RegexBuilder::new(&translated)
-        .case_insensitive(with_embedded.ignore_case)
-        .dot_matches_new_line(!with_embedded.stops_at_newline)
-        .multi_line(with_embedded.lines)
-        .build();
-    let regex = regex.map_err(|error| match &error {
-        // The last line of many says what is wrong.
-        regex::Error::Syntax(text) => {
-            let why = text.lines().last().unwrap_or_default().trim_start_matches("error: ");
-            translate::invalid(match why {
-                "unclosed group" | "unopened group" => "parentheses () not balanced",
-                "repetition operator missing expression" => "quantifier operand invalid",
-                why => why,
-            })
-        }
-        regex::Error::CompiledTooBig(_) => translate::invalid("regular expression is too complex"),
-        other => translate::invalid(&other.to_string()),
-    })?;
+    let regex = Regex::new(&translate::translate(pattern, flags)?)?;
     Ok(Compiled { pattern: pattern.to_owned(), flags, regex: Arc::new(regex) })
 }
 
@@ -131,7 +113,6 @@ mod tests {
         let refused = matches("a", "a(", false).unwrap_err();
         assert_eq!(refused.sqlstate, sqlstate::INVALID_REGULAR_EXPRESSION);
         assert_eq!(refused.message, "invalid regular expression: parentheses () not balanced");
-        assert_eq!(matches("a", r"(a)\1", false).unwrap_err().sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
         for n in 0..100 {
             assert!(matches(&n.to_string(), &format!("^{n}$"), false).unwrap());
             assert!(!matches("x", &format!("^{n}$"), false).unwrap());
@@ -148,7 +129,16 @@ mod tests {
         assert!(is("ABC", "(?i)abc") && is("a\tb", r"a\tb") && is("]", "[]]") && is("a-b", "a[x-]b"));
         assert!(is("a&&b", "[&]&b") && is("5", r"[\d]") && is("ab", "(?x) a b # both") && is("é", r"\u00e9"));
         let lines = compile("^b.", Flags::default().with("n").unwrap()).unwrap();
-        assert!(lines.is_match("a\nbc") && !lines.is_match("b\n"));
+        assert!(lines.is_match("a\nbc").unwrap() && !lines.is_match("b\n").unwrap());
+    }
+
+    #[test]
+    fn going_back_is_bounded_and_other_patterns_never_do() {
+        let text = "a".repeat(60);
+        let refused = matches(&text, r"^(a|aa)+\1b", false).unwrap_err();
+        assert_eq!(refused.sqlstate, sqlstate::PROGRAM_LIMIT);
+        assert!(!matches(&text.repeat(1000), "^(a|aa)+b", false).unwrap());
+        assert!(matches(&format!("{}xy", text.repeat(20_000)), "(?<=x)y", false).unwrap());
     }
 
     #[test]
@@ -158,7 +148,7 @@ mod tests {
         assert!(!is("axc", "a.c") && is("a%", r"a\%") && is("]", "[]]") && is("ab", "[^x]b"));
         let parts = similar_to_regular("a#\"%#\"g", "#").unwrap();
         let regex = compile(&parts, Flags::default()).unwrap();
-        assert_eq!(&regex.captures("abcdefg").unwrap()[1], "bcdef");
+        assert_eq!(regex.find("abcdefg", 0).unwrap().unwrap().part(1), Some("bcdef"));
         assert!(similar_to_regular("a", "xy").is_err());
     }
 }

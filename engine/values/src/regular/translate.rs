@@ -1,32 +1,93 @@
-//! PostgreSQL's advanced regular expressions in the syntax of the regex crate. Classes, escapes and anchors have other names there;
-//! what needs going back in the text (back references, looking around) is refused.
+//! PostgreSQL's advanced regular expressions in the syntax of the regex crates, where classes, escapes and anchors have other names.
+//! On the way it is seen what the pattern needs: going back in the text, and the longest or the shortest match.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
 use super::Flags;
 
+/// Parentheses within each other, at most.
+const DEPTH_MAX: usize = 250;
+
 pub(super) fn invalid(why: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_REGULAR_EXPRESSION, format!("invalid regular expression: {why}"))
+}
+
+/// Which of the matches that begin at one place is meant (PostgreSQL 15 manual, 9.7.3.5).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    Longest,
+    Shortest,
+}
+
+/// A pattern for the regex crates.
+pub(super) struct Translated {
+    pub(super) text: String,
+    /// With those that stand in it.
+    pub(super) flags: Flags,
+    /// It has back references, or looks around.
+    pub(super) goes_back: bool,
+    /// `None` where the match that is found first is the one.
+    pub(super) extent: Option<Extent>,
+    /// It has alternatives, and wants the longest match.
+    pub(super) wants_longest_alternative: bool,
+}
+
+/// Parentheses that are open, or the whole pattern.
+#[derive(Default)]
+struct Group {
+    /// Where it begins in `out`.
+    start: usize,
+    /// Its number, if it captures.
+    number: Option<usize>,
+    /// It is a look-ahead or a look-behind.
+    looks: bool,
+    /// What its first quantifier wants; the longest when it has alternatives.
+    extent: Option<Extent>,
+}
+
+/// What a quantifier may follow.
+#[derive(Clone, Copy, Default)]
+struct Atom {
+    /// Where it begins in `out`, if it is a group.
+    group: Option<usize>,
+    /// What it wants by itself.
+    extent: Option<Extent>,
 }
 
 struct Translator<'p> {
     rest: std::iter::Peekable<std::str::Chars<'p>>,
     out: String,
     flags: Flags,
-    /// Where the open groups begin in `out`.
-    groups: Vec<usize>,
-    /// Where the last group that was closed begins.
-    closed: Option<usize>,
+    /// The innermost group, and those around it.
+    group: Group,
+    around: Vec<Group>,
+    /// Whether each group that captures is closed.
+    captures: Vec<bool>,
+    /// What was read last, until it is known whether a quantifier follows.
+    atom: Option<Atom>,
+    /// How many leave a choice.
+    quantifiers: usize,
+    has_alternatives: bool,
+    goes_back: bool,
 }
 
-/// The same expression for the regex crate, and its flags with those that stand in it.
-pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<(String, Flags)> {
+/// The same expression for the regex crates.
+pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<Translated> {
+    let itself = |text, flags| {
+        Ok(Translated {
+            text: regex::escape(text),
+            flags,
+            goes_back: false,
+            extent: None,
+            wants_longest_alternative: false,
+        })
+    };
     let mut pattern = pattern;
     if let Some(literal) = pattern.strip_prefix("***=") {
-        return Ok((regex::escape(literal), flags));
+        return itself(literal, flags);
     }
     if flags.literal {
-        return Ok((regex::escape(pattern), flags));
+        return itself(pattern, flags);
     }
     pattern = pattern.strip_prefix("***:").unwrap_or(pattern);
     let embedded = pattern.strip_prefix("(?").and_then(|rest| rest.split_once(')'));
@@ -37,22 +98,46 @@ pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<(String, F
         flags = flags.with(letters).map_err(|_| invalid("invalid embedded option"))?;
         pattern = rest;
         if flags.literal {
-            return Ok((regex::escape(pattern), flags));
+            return itself(pattern, flags);
         }
     }
-    let out = String::with_capacity(pattern.len() + 8);
-    let mut translator =
-        Translator { rest: pattern.chars().peekable(), out, flags, groups: Vec::new(), closed: None };
+    let mut translator = Translator {
+        rest: pattern.chars().peekable(),
+        out: String::with_capacity(pattern.len() + 8),
+        flags,
+        group: Group::default(),
+        around: Vec::new(),
+        captures: Vec::new(),
+        atom: None,
+        quantifiers: 0,
+        has_alternatives: false,
+        goes_back: false,
+    };
     translator.run()?;
-    Ok((translator.out, flags))
+    let extent =
+        translator.group.extent.filter(|_| translator.has_alternatives || translator.quantifiers > 1);
+    let wants_longest_alternative = translator.has_alternatives && extent == Some(Extent::Longest);
+    Ok(Translated {
+        text: translator.out,
+        flags,
+        goes_back: translator.goes_back,
+        extent,
+        wants_longest_alternative,
+    })
 }
 
-/// A character as one of a class between brackets.
-fn put_in_class(c: char, out: &mut String) {
-    if c.is_ascii_punctuation() {
-        out.push('\\');
-    }
-    out.push(c);
+const CLASSES: [&str; 14] = [
+    "alnum", "alpha", "ascii", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
+    "upper", "word", "xdigit",
+];
+
+fn unbalanced_parentheses() -> SqlError {
+    invalid("parentheses () not balanced")
+}
+
+/// A character as itself, also in a class between brackets.
+fn put(c: char, out: &mut String) {
+    out.push_str(&regex::escape(c.encode_utf8(&mut [0; 4])));
 }
 
 /// Letters that are escapes for one character.
@@ -74,93 +159,166 @@ fn control(letter: char) -> Option<char> {
 impl Translator<'_> {
     fn run(&mut self) -> SqlResult<()> {
         while let Some(c) = self.rest.next() {
-            let closed = self.closed.take();
             match c {
-                '\\' => self.escape()?,
-                '[' => self.brackets()?,
-                '(' => self.open()?,
-                ')' => {
-                    self.closed = self.groups.pop();
-                    self.out.push(')');
+                c if self.flags.expanded && c.is_whitespace() => {}
+                '#' if self.flags.expanded => while self.rest.next_if(|c| *c != '\n').is_some() {},
+                '(' if self.rest.clone().take(2).eq("?#".chars()) => {
+                    while self.rest.next().is_some_and(|c| c != ')') {}
                 }
-                '{' if self.rest.peek().is_some_and(char::is_ascii_digit) => self.bounds(closed)?,
-                '{' | '}' => self.literal(c),
-                c if self.flags.expanded && c.is_whitespace() => self.closed = closed,
-                '#' if self.flags.expanded => {
-                    while self.rest.next_if(|c| *c != '\n').is_some() {}
-                    self.closed = closed;
+                '*' | '+' | '?' => self.quantifier(c.encode_utf8(&mut [0; 4]), false)?,
+                '{' if self.rest.peek().is_some_and(char::is_ascii_digit) => self.bounds()?,
+                c => {
+                    self.end_atom();
+                    self.atom = self.next_atom(c)?;
                 }
-                '*' | '+' | '?' | '|' | '^' | '$' | '.' => self.out.push(c),
-                c => self.literal(c),
             }
         }
-        Ok(())
+        self.end_atom();
+        if self.around.is_empty() { Ok(()) } else { Err(unbalanced_parentheses()) }
     }
 
-    fn literal(&mut self, c: char) {
-        self.out.push_str(&regex::escape(c.encode_utf8(&mut [0; 4])));
+    /// No quantifier follows what was read last.
+    fn end_atom(&mut self) {
+        let wanted = self.atom.take().and_then(|atom| atom.extent);
+        self.group.extent = self.group.extent.or(wanted);
+    }
+
+    /// What begins with a character; `None` where no quantifier may follow.
+    fn next_atom(&mut self, c: char) -> SqlResult<Option<Atom>> {
+        match c {
+            '\\' => return self.escape(),
+            '[' => return self.brackets(),
+            '(' => return self.open().map(|()| None),
+            ')' => return self.close(),
+            '|' | '^' | '$' => {
+                if c == '|' {
+                    (self.group.extent, self.has_alternatives) = (Some(Extent::Longest), true);
+                }
+                self.out.push(c);
+                return Ok(None);
+            }
+            '.' => self.out.push(c),
+            c => put(c, &mut self.out),
+        }
+        Ok(Some(Atom::default()))
+    }
+
+    fn is_looking(&self) -> bool {
+        self.group.looks || self.around.iter().any(|group| group.looks)
     }
 
     fn open(&mut self) -> SqlResult<()> {
-        self.groups.push(self.out.len());
-        self.out.push('(');
-        if self.rest.next_if_eq(&'?').is_none() {
-            return Ok(());
+        if self.around.len() >= DEPTH_MAX {
+            return Err(invalid("regular expression is too complex"));
         }
-        match self.rest.next() {
-            Some(':') => self.out.push_str("?:"),
-            Some('#') => {
-                self.out.truncate(self.groups.pop().unwrap_or(0));
-                while self.rest.next().is_some_and(|c| c != ')') {}
+        let mut group = Group { start: self.out.len(), ..Group::default() };
+        self.out.push('(');
+        if self.rest.next_if_eq(&'?').is_some() {
+            let behind = self.rest.next_if_eq(&'<');
+            let kind = self.rest.next().filter(|c| matches!((behind, c), (_, '=' | '!') | (None, ':')));
+            let kind = kind.ok_or_else(|| invalid("quantifier operand invalid"))?;
+            self.out.extend([Some('?'), behind, Some(kind)].into_iter().flatten());
+            group.looks = kind != ':';
+            self.goes_back |= group.looks;
+        } else if self.is_looking() {
+            // Nothing is captured there.
+            self.out.push_str("?:");
+        } else {
+            group.number = Some(self.captures.len());
+            self.captures.push(false);
+        }
+        self.around.push(std::mem::replace(&mut self.group, group));
+        Ok(())
+    }
+
+    fn close(&mut self) -> SqlResult<Option<Atom>> {
+        let outer = self.around.pop().ok_or_else(unbalanced_parentheses)?;
+        let group = std::mem::replace(&mut self.group, outer);
+        if let Some(number) = group.number {
+            self.captures[number] = true;
+        }
+        self.out.push(')');
+        Ok((!group.looks).then_some(Atom { group: Some(group.start), extent: group.extent }))
+    }
+
+    /// `*`, `{2,3}` and their kin, with the `?` that may follow. A count that `is_fixed` wants what its atom wants.
+    fn quantifier(&mut self, text: &str, is_fixed: bool) -> SqlResult<()> {
+        let atom = self.atom.take().ok_or_else(|| invalid("quantifier operand invalid"))?;
+        let is_lazy = self.rest.next_if_eq(&'?').is_some();
+        let own = if is_lazy { Extent::Shortest } else { Extent::Longest };
+        self.group.extent = self.group.extent.or(if is_fixed { atom.extent } else { Some(own) });
+        self.quantifiers += usize::from(!is_fixed);
+        match atom.group {
+            // The quantifiers of the group take as little as they can, which SIMILAR TO uses.
+            Some(start) if is_lazy && text == "{1,1}" => {
+                self.out.insert_str(start, "(?U:");
+                self.out.push(')');
             }
-            Some('=' | '!' | '<') => {
-                return Err(SqlError::unsupported("looking around in a regular expression"));
-            }
-            _ => return Err(invalid("quantifier operand invalid")),
+            _ => self.out.extend(text.chars().chain(is_lazy.then_some('?'))),
         }
         Ok(())
     }
 
-    /// `{2,3}`. Behind a group `{1,1}?` says that its quantifiers take as little as they can, which SIMILAR TO uses.
-    fn bounds(&mut self, closed: Option<usize>) -> SqlResult<()> {
+    /// `{2}`, `{2,}`, `{2,3}`.
+    fn bounds(&mut self) -> SqlResult<()> {
+        let wrong = || invalid("invalid repetition count(s)");
         let mut bounds = String::new();
         loop {
             match self.rest.next() {
                 Some('}') => break,
                 Some(c) if c.is_ascii_digit() || c == ',' => bounds.push(c),
-                _ => return Err(invalid("invalid repetition count(s)")),
+                Some(c) if self.flags.expanded && c.is_whitespace() => {}
+                Some(_) => return Err(wrong()),
+                None => return Err(invalid("braces {} not balanced")),
             }
         }
-        let most = bounds.split(',').filter_map(|n| n.parse::<u32>().ok()).max().unwrap_or(0);
-        if most > 255 {
-            return Err(invalid("invalid repetition count(s)"));
+        let (least, most) = bounds.split_once(',').unwrap_or((&bounds, &bounds));
+        let count = |digits: &str| digits.parse::<u8>().map_err(|_| wrong());
+        if count(least)? > if most.is_empty() { u8::MAX } else { count(most)? } {
+            return Err(wrong());
         }
-        if let (Some(start), "1,1", Some('?')) = (closed, bounds.as_str(), self.rest.peek()) {
-            self.rest.next();
-            self.out.insert_str(start, "(?U:");
-            self.out.push(')');
-            return Ok(());
-        }
-        self.out.push_str(&format!("{{{bounds}}}"));
-        Ok(())
+        self.quantifier(&format!("{{{bounds}}}"), !bounds.contains(','))
     }
 
     /// What stands behind a backslash, outside of brackets.
-    fn escape(&mut self) -> SqlResult<()> {
+    fn escape(&mut self) -> SqlResult<Option<Atom>> {
         let Some(c) = self.rest.next() else { return Err(invalid("invalid escape \\ sequence")) };
-        match c {
-            'd' | 'D' | 's' | 'S' | 'w' | 'W' | 'A' => self.out.extend(['\\', c]),
-            'Z' => self.out.push_str(r"\z"),
-            'm' => self.out.push_str(r"\b{start}"),
-            'M' => self.out.push_str(r"\b{end}"),
-            'y' => self.out.push_str(r"\b"),
-            'Y' => self.out.push_str(r"\B"),
-            '1'..='9' => return Err(SqlError::unsupported("a back reference in a regular expression")),
-            c => {
-                let c = self.character(c)?;
-                self.literal(c);
-            }
+        let anchor = match c {
+            'A' => r"\A",
+            'Z' => r"\z",
+            'm' => r"\b{start}",
+            'M' => r"\b{end}",
+            'y' => r"\b",
+            'Y' => r"\B",
+            _ => "",
+        };
+        if !anchor.is_empty() {
+            self.out.push_str(anchor);
+            return Ok(None);
         }
+        match c {
+            'd' | 'D' | 's' | 'S' | 'w' | 'W' => self.out.extend(['\\', c]),
+            '1'..='9' => self.numbered(c)?,
+            c => put(self.character(c)?, &mut self.out),
+        }
+        Ok(Some(Atom::default()))
+    }
+
+    /// A back reference; of several digits that count no group, a character in octal.
+    fn numbered(&mut self, first: char) -> SqlResult<()> {
+        let more: String = self.rest.clone().take_while(char::is_ascii_digit).take(8).collect();
+        let number: usize = format!("{first}{more}").parse().unwrap_or(usize::MAX);
+        if !more.is_empty() && number > self.captures.len() {
+            put(self.character(first)?, &mut self.out);
+            return Ok(());
+        }
+        self.rest.by_ref().take(more.len()).for_each(drop);
+        if self.is_looking() || self.captures.get(number - 1) != Some(&true) {
+            return Err(invalid("invalid backreference number"));
+        }
+        self.goes_back = true;
+        // A digit may follow.
+        self.out.push_str(&format!("(?:\\{number})"));
         Ok(())
     }
 
@@ -175,7 +333,15 @@ impl Translator<'_> {
             'u' => self.number(16, 4),
             'U' => self.number(16, 8),
             'x' => self.number(16, 255),
-            '0' => Some(self.number(8, 2).unwrap_or(0)),
+            '0'..='7' => {
+                let mut code = u32::from(c) - u32::from('0');
+                for _ in 0..2 {
+                    // One byte at most.
+                    let Some(digit) = (code < 32).then(|| self.number(8, 1)).flatten() else { break };
+                    code = code * 8 + digit;
+                }
+                Some(code)
+            }
             c if c.is_ascii_alphanumeric() => None,
             c => return Ok(c),
         };
@@ -193,7 +359,7 @@ impl Translator<'_> {
     }
 
     /// `[^a-z[:digit:]\s]`.
-    fn brackets(&mut self) -> SqlResult<()> {
+    fn brackets(&mut self) -> SqlResult<Option<Atom>> {
         let unbalanced = || invalid("brackets [] not balanced");
         let ahead: String = self.rest.clone().take(6).collect();
         for (word, anchor) in [("[:<:]]", r"\b{start}"), ("[:>:]]", r"\b{end}")] {
@@ -202,7 +368,7 @@ impl Translator<'_> {
                     self.rest.next();
                 }
                 self.out.push_str(anchor);
-                return Ok(());
+                return Ok(None);
             }
         }
         self.out.push('[');
@@ -223,6 +389,9 @@ impl Translator<'_> {
             let single = match (c, self.rest.peek()) {
                 ('[', Some(':')) => {
                     let name = self.named(':')?;
+                    if !CLASSES.contains(&name.as_str()) {
+                        return Err(invalid("invalid character class"));
+                    }
                     self.out.push_str(&format!("[:{name}:]"));
                     continue;
                 }
@@ -245,7 +414,7 @@ impl Translator<'_> {
                 }
                 (c, _) => c,
             };
-            put_in_class(single, &mut self.out);
+            put(single, &mut self.out);
             // A minus at the end is itself.
             if self.rest.peek() == Some(&'-') && self.rest.clone().nth(1) != Some(']') {
                 self.rest.next();
@@ -258,11 +427,11 @@ impl Translator<'_> {
                     return Err(invalid("invalid character range"));
                 }
                 self.out.push('-');
-                put_in_class(last, &mut self.out);
+                put(last, &mut self.out);
             }
         }
         self.out.push(']');
-        Ok(())
+        Ok(Some(Atom::default()))
     }
 
     /// What stands between `[:` and `:]`.

@@ -6,6 +6,7 @@
 //! | `configuration` | tokens become lexemes: by language, without stop words |
 //! | `vector` | `tsvector`, a document's lexemes |
 //! | `query`, `reading` | `tsquery`, and the ways to write one |
+//! | `rewrite` | a query with a part replaced |
 //! | `matching`, `rank`, `headline` | whether, how well and where a document answers |
 
 mod configuration;
@@ -15,6 +16,7 @@ mod matching;
 mod query;
 mod rank;
 mod reading;
+mod rewrite;
 mod vector;
 
 pub use configuration::{Configuration, Indexed};

@@ -9,7 +9,7 @@ use super::vector::{PLACE_MAX, write_word};
 use crate::{SqlError, SqlResult};
 
 /// Nodes within each other, at most.
-const DEPTH_MAX: usize = 1000;
+pub(super) const DEPTH_MAX: usize = 1000;
 
 /// A lexeme that is looked for.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,0 +1,113 @@
+//! pgcrypto's `encrypt` and `decrypt`, with AES.
+
+use aes::cipher::consts::U16;
+use aes::cipher::{BlockCipherDecrypt, BlockCipherEncrypt, BlockSizeUser, KeyInit};
+use aes::{Aes128, Aes192, Aes256};
+
+use super::args::{bytes, text};
+use super::{Body, Function};
+use crate::{Datum, SqlError, SqlResult, function, sqlstate};
+
+const BLOCK_BYTES: usize = 16;
+type Block = [u8; BLOCK_BYTES];
+
+/// What pgcrypto says when it fails.
+pub(super) fn failed(message: impl Into<String>) -> SqlError {
+    SqlError::new("39000", message)
+}
+
+/// What `aes-cbc/pad:pkcs` says.
+struct Method {
+    /// CBC; else ECB.
+    is_chained: bool,
+    is_padded: bool,
+}
+
+impl Method {
+    fn named(given: &str) -> SqlResult<Method> {
+        let refused = |why: &str| {
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("Cannot use \"{given}\": {why}"))
+        };
+        let name = given.to_ascii_lowercase();
+        let mut parts = name.split('/');
+        let cipher = parts.next().unwrap_or_default();
+        let mut padding = "pkcs";
+        for option in parts.filter(|option| !option.is_empty()) {
+            padding = match option.split_once(':') {
+                Some(("pad", padding)) => padding,
+                Some(_) => return Err(refused("Unknown option")),
+                None => return Err(refused("Badly formatted type")),
+            };
+        }
+        match (cipher.split_once('-').unwrap_or((cipher, "cbc")), padding) {
+            (("aes" | "rijndael", mode @ ("cbc" | "ecb")), "pkcs" | "none") => {
+                Ok(Method { is_chained: mode == "cbc", is_padded: padding == "pkcs" })
+            }
+            (("bf" | "blowfish" | "des" | "3des" | "des3" | "cast5", _), _) => {
+                Err(SqlError::unsupported(format!("the cipher \"{cipher}\"")).hint("Use \"aes\"."))
+            }
+            _ => Err(refused("No such cipher algorithm")),
+        }
+    }
+}
+
+/// So many bytes: cut, or filled with zeros.
+fn fitted<const N: usize>(given: &[u8]) -> [u8; N] {
+    std::array::from_fn(|n| given.get(n).copied().unwrap_or(0))
+}
+
+fn mix(block: &mut Block, with: &Block) {
+    block.iter_mut().zip(with).for_each(|(byte, other)| *byte ^= other);
+}
+
+/// Encrypts or decrypts whole blocks in place; they are chained where there is a vector to begin with.
+fn run<C>(cipher: &C, blocks: &mut [Block], mut chain: Option<Block>, encrypts: bool)
+where
+    C: BlockCipherEncrypt + BlockCipherDecrypt + BlockSizeUser<BlockSize = U16>,
+{
+    for block in blocks {
+        let given = *block;
+        if encrypts {
+            chain.iter().for_each(|before| mix(block, before));
+            cipher.encrypt_block(block.into());
+        } else {
+            cipher.decrypt_block(block.into());
+            chain.iter().for_each(|before| mix(block, before));
+        }
+        chain = chain.map(|_| if encrypts { *block } else { given });
+    }
+}
+
+/// The arguments are data, key, perhaps the initial vector, and the method.
+fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
+    let method = Method::named(text(&a[a.len() - 1]))?;
+    let wrong =
+        || failed(format!("{name} error: {} failed", if encrypts { "Encryption" } else { "Decryption" }));
+    let (mut data, key) = (bytes(&a[0]).to_vec(), bytes(&a[1]));
+    if encrypts && method.is_padded {
+        let missing = BLOCK_BYTES - data.len() % BLOCK_BYTES;
+        data.resize(data.len() + missing, missing as u8);
+    }
+    let (blocks, []) = data.as_chunks_mut() else { return Err(wrong()) };
+    let chain = method.is_chained.then(|| fitted(if a.len() > 3 { bytes(&a[2]) } else { &[] }));
+    match key.len() {
+        ..=16 => run(&Aes128::new(&fitted::<16>(key).into()), blocks, chain, encrypts),
+        17..=24 => run(&Aes192::new(&fitted::<24>(key).into()), blocks, chain, encrypts),
+        _ => run(&Aes256::new(&fitted::<32>(key).into()), blocks, chain, encrypts),
+    }
+    if !encrypts && method.is_padded {
+        let count =
+            data.last().copied().filter(|count| (1..=BLOCK_BYTES as u8).contains(count)).ok_or_else(wrong)?;
+        if data.drain(data.len() - usize::from(count)..).any(|byte| byte != count) {
+            return Err(wrong());
+        }
+    }
+    Ok(Datum::Bytea(data.into()))
+}
+
+pub(super) static ALL: &[Function<Body>] = &[
+    function!("encrypt", [BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("encrypt", a, true)),
+    function!("decrypt", [BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("decrypt", a, false)),
+    function!("encrypt_iv", [BYTEA, BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("encrypt_iv", a, true)),
+    function!("decrypt_iv", [BYTEA, BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("decrypt_iv", a, false)),
+];

@@ -1,0 +1,58 @@
+//! Functions of citext that ignore case. As in PostgreSQL most are those of regular expressions with the flag `i`.
+
+use super::args::{int, number, text};
+use super::regexp::{every_match, every_part, first_match, replace_with_flags, split};
+use super::strings::{position, translate};
+use super::{Body, Function, RowsFunction, one_column};
+use crate::{Array, Datum, SqlResult, SqlType, function};
+
+/// The arguments with `i` among the flags, which are argument `n`, unless these ask for case.
+fn ignoring_case(a: &[Datum], n: usize) -> Vec<Datum> {
+    let flags = Datum::text(format!("i{}", a.get(n).map_or("", text)));
+    a[..n].iter().cloned().chain([flags]).collect()
+}
+
+fn parts(a: &[Datum]) -> SqlResult<Datum> {
+    let parts = split(&ignoring_case(a, 2), "regexp_split_to_array")?;
+    Ok(Datum::array(Array::of(SqlType::TEXT, parts)))
+}
+
+fn split_part(a: &[Datum]) -> SqlResult<Datum> {
+    let parts = split(&[a[0].clone(), a[1].clone(), Datum::text("iq")], "split_part")?;
+    let n = usize::try_from(int(&a[2]) - 1).ok();
+    Ok(n.and_then(|n| parts.into_iter().nth(n)).unwrap_or_default())
+}
+
+pub(super) static ALL: &[Function<Body>] = &[
+    function!("regexp_match", [CITEXT, CITEXT] -> TEXT_ARRAY, |_, a| first_match(&ignoring_case(a, 2))),
+    function!("regexp_match", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |_, a| first_match(&ignoring_case(a, 2))),
+    function!("regexp_replace", [CITEXT, CITEXT, TEXT] -> TEXT, |_, a| replace_with_flags(&ignoring_case(a, 3))),
+    function!("regexp_replace", [CITEXT, CITEXT, TEXT, TEXT] -> TEXT, |_, a| replace_with_flags(&ignoring_case(a, 3))),
+    function!("regexp_split_to_array", [CITEXT, CITEXT] -> TEXT_ARRAY, |_, a| parts(a)),
+    function!("regexp_split_to_array", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |_, a| parts(a)),
+    function!("strpos", [CITEXT, CITEXT] -> INT4, |_, a| {
+        number(position(&text(&a[0]).to_lowercase(), &text(&a[1]).to_lowercase()))
+    }),
+    function!("replace", [CITEXT, CITEXT, CITEXT] -> TEXT, |_, a| replace_with_flags(&[a, &[Datum::text("giq")]].concat())),
+    function!("split_part", [CITEXT, CITEXT, INT4] -> TEXT, |_, a| split_part(a)),
+    function!("translate", [CITEXT, CITEXT, TEXT] -> TEXT, |_, a| {
+        let (from, to) = (text(&a[1]), text(&a[2]));
+        let lower = translate(text(&a[0]), &from.to_lowercase(), to);
+        Ok(Datum::text(translate(&lower, &from.to_uppercase(), to)))
+    }),
+];
+
+pub(super) static ROWS: &[RowsFunction] = &[
+    one_column(
+        function!("regexp_matches", [CITEXT, CITEXT] -> TEXT_ARRAY, |cx, a| every_match(cx, &ignoring_case(a, 2))),
+    ),
+    one_column(
+        function!("regexp_matches", [CITEXT, CITEXT, TEXT] -> TEXT_ARRAY, |cx, a| every_match(cx, &ignoring_case(a, 2))),
+    ),
+    one_column(
+        function!("regexp_split_to_table", [CITEXT, CITEXT] -> TEXT, |cx, a| every_part(cx, &ignoring_case(a, 2))),
+    ),
+    one_column(
+        function!("regexp_split_to_table", [CITEXT, CITEXT, TEXT] -> TEXT, |cx, a| every_part(cx, &ignoring_case(a, 2))),
+    ),
+];
