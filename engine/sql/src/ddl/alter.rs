@@ -71,14 +71,23 @@ impl Ddl<'_> {
             return Ok(tag);
         }
         self.refuse_other_than(alter.kind, name)?;
-        for action in &alter.actions {
-            if self.alone {
-                self.refuse_parent_alone(name, action)?;
-            }
-            self.refuse_on_inherited(name, action)?;
-            self.alter_with_parts(name, action, false).await?;
+        for action in self.alter_types_first(name, &alter.actions).await? {
+            self.alter_one(name, action).await?;
         }
         Ok(tag)
+    }
+
+    /// One action, on the table that the statement names and on those below.
+    pub(super) async fn alter_one(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        self.refuse_alone_or_inherited(name, action)?;
+        self.alter_with_parts(name, action, false).await
+    }
+
+    pub(super) fn refuse_alone_or_inherited(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        if self.alone {
+            self.refuse_parent_alone(name, action)?;
+        }
+        self.refuse_on_inherited(name, action)
     }
 
     /// Says that there is no such relation, where that is all right.
@@ -107,10 +116,7 @@ impl Ddl<'_> {
             Action::DropColumn { if_exists, name: column, cascade } => {
                 self.drop_column(name, column, *if_exists, *cascade).await
             }
-            Action::SetType { column, ty, collation, using } => {
-                let (table, n) = self.lock_column(name, column).await?;
-                self.alter_type(table, n, (ty, collation.as_ref()), using.as_ref()).await
-            }
+            Action::SetType { .. } => self.set_types(name, &[action]).await.map(|_| ()),
             Action::SetDefault { column, value } => self.set_default(name, column, Some(value)).await,
             Action::DropDefault { column } => self.set_default(name, column, None).await,
             Action::SetNotNull { column } => {

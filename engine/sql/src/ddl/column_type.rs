@@ -1,14 +1,16 @@
 //! ALTER COLUMN TYPE.
 
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use sextant_parser::ast;
+use sextant_parser::ast::{self, AlterTableAction as Action, ObjectName};
+use sextant_parser::{Node, walk_expression};
 use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::foreign_key::refuse_types;
-use super::partition::refuse_of_partition_key;
+use super::partition::{name_of, refuse_of_partition_key};
 use super::sequence::{Options, ask_identity};
 use crate::bind::Declared;
 use crate::catalog::{ColumnInfo, TableInfo};
@@ -21,29 +23,149 @@ fn is_ordered_anew(old: &TableInfo, new: &TableInfo, n: usize) -> bool {
         && old.indexes.iter().any(|index| index.inputs.contains(&n))
 }
 
+/// All that may be columns in an expression.
+fn names_in(expr: &ast::Expr) -> Vec<String> {
+    let mut all = Vec::new();
+    walk_expression(&mut expr.clone(), &mut |node| {
+        if let Node::Expr(expr) = node
+            && let ast::ExprKind::Column(names) = &expr.kind
+        {
+            all.extend(names.iter().cloned());
+        }
+    });
+    all
+}
+
+/// What is said about a column's next type.
+#[derive(Clone, Copy)]
+pub(super) struct NewType<'t> {
+    /// The column, from 0.
+    pub(super) n: usize,
+    pub(super) ty: &'t ast::TypeName,
+    pub(super) collation: Option<&'t ObjectName>,
+    pub(super) using: Option<&'t ast::Expr>,
+}
+
 impl Ddl<'_> {
-    /// Gives a column another type. The table is locked.
-    pub(super) async fn alter_type(
+    /// ALTER TABLE with changes of types. As in PostgreSQL what is dropped goes first, then all types change at once, so that each
+    /// USING sees the old row. Returns the actions that are left, in their order.
+    pub(super) async fn alter_types_first<'t>(
         &mut self,
-        table: Arc<TableInfo>,
-        n: usize,
-        (ty, collation): (&ast::TypeName, Option<&ast::ObjectName>),
-        using: Option<&ast::Expr>,
-    ) -> SqlResult<()> {
-        refuse_of_partition_key(&table, n, "alter")?;
+        name: &ObjectName,
+        actions: &'t [Action],
+    ) -> SqlResult<Vec<&'t Action>> {
+        if !actions.iter().any(|action| matches!(action, Action::SetType { .. })) {
+            return Ok(actions.iter().collect());
+        }
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        let is_there = |column: &str| table.column(column).is_some();
+        let (mut types, mut read) = (Vec::new(), Vec::new());
+        for action in actions {
+            if let Action::SetType { using: Some(using), .. } = action {
+                read.extend(names_in(using));
+            }
+        }
+        let mut rest = Vec::new();
+        for action in actions {
+            match action {
+                Action::SetType { column, .. } if is_there(column) => types.push(action),
+                Action::DropColumn { name: column, .. } if is_there(column) && !read.contains(column) => {
+                    self.alter_one(name, action).await?;
+                }
+                Action::DropDefault { column }
+                | Action::DropNotNull { column }
+                | Action::DropIdentity { column, .. }
+                | Action::DropExpression { column, .. }
+                    if is_there(column) =>
+                {
+                    self.alter_one(name, action).await?;
+                }
+                Action::DropConstraint { name: constraint, .. } if table.has_constraint(constraint) => {
+                    self.alter_one(name, action).await?;
+                }
+                other => rest.push(other),
+            }
+        }
+        for action in &types {
+            self.refuse_alone_or_inherited(name, action)?;
+        }
+        // A table that inherits by two ways is converted once.
+        let (mut todo, mut seen) = (VecDeque::from([name.clone()]), BTreeSet::from([table.oid]));
+        while let Some(name) = todo.pop_front().filter(|_| !types.is_empty()) {
+            let table = self.set_types(&name, &types).await?;
+            let followers = self.view().followers_of(table);
+            todo.extend(followers.iter().filter(|one| seen.insert(one.oid)).map(|one| name_of(one)));
+        }
+        Ok(rest)
+    }
+
+    /// Runs such actions on one table; its OID.
+    pub(super) async fn set_types(&mut self, name: &ObjectName, actions: &[&Action]) -> SqlResult<u32> {
+        let mut all = Vec::new();
+        for action in actions {
+            let Action::SetType { column, ty, collation, using } = action else { continue };
+            self.refuse_shaped(name, action)?;
+            let (_, n) = self.lock_column(name, column).await?;
+            all.push(NewType { n, ty, collation: collation.as_ref(), using: using.as_ref() });
+        }
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        self.alter_types(&table, &all).await.map(|()| table.oid)
+    }
+
+    /// Gives columns other types, in one pass over the rows. The table is locked.
+    pub(super) async fn alter_types(&mut self, table: &Arc<TableInfo>, all: &[NewType<'_>]) -> SqlResult<()> {
+        let mut changed = (**table).clone();
+        let mut values: Vec<(usize, Expr)> = Vec::new();
+        for new in all {
+            let (n, (to, value)) = (new.n, self.converted(table, new).await?);
+            if changed.columns[n].ty != table.columns[n].ty {
+                let message = format!("cannot alter type of column \"{}\" twice", table.columns[n].name);
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            (changed.columns[n].ty, changed.columns[n].declared) = (to.ty, to.user);
+            values.push((n, value));
+        }
+        changed.layout = TableInfo::layout_of(&changed.columns);
+        let view = self.view();
+        for index in &mut changed.indexes {
+            *index = index.rebound(&changed.name, &changed.columns, &view, &|text| Ok(text.to_owned()))?;
+        }
+        for new in all {
+            self.refuse_key_types(&changed, new.n)?;
+        }
+        // The bytes are the same, and so are the keys.
+        let stays = |(n, value): &(usize, Expr)| {
+            matches!(value, Expr::Column(same) if same == n) && !is_ordered_anew(table, &changed, *n)
+        };
+        let changed = if values.iter().all(stays) {
+            self.binder()?.rules(&changed)?;
+            self.db.catalog.alter_table(self.txn, table, changed).await?
+        } else {
+            self.rewrite(table, changed, &values).await?
+        };
+        for NewType { n, .. } in all {
+            let column = &changed.columns[*n];
+            if let Some(sequence) = column.identity.and_then(|_| self.sequence_of(table.oid, *n)) {
+                self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
+            }
+            self.ask_keys_of(&changed, *n).await?;
+        }
+        Ok(())
+    }
+
+    /// A column's new type, and its value over the old row.
+    async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(Declared, Expr)> {
+        let NewType { n, ty, collation, using } = *new;
+        refuse_of_partition_key(table, n, "alter")?;
         let to = self.binder()?.type_named(ty)?;
         self.hold_type(to.user.as_ref()).await?;
         let to = Declared { ty: self.with_collation(to.ty, collation)?, ..to };
         self.hold_collation(to.ty).await?;
-        self.refuse_dependents(&table, n)?;
+        self.refuse_dependents(table, n)?;
         let column = &table.columns[n];
-        let sequence = match column.identity {
-            Some(_) => {
-                ask_identity(to.ty)?;
-                self.sequence_of(table.oid, n)
-            }
-            None => None,
-        };
+        if column.identity.is_some() {
+            ask_identity(to.ty)?;
+        }
         let value = match column.default.as_deref().filter(|_| column.generated) {
             Some(_) if using.is_some() => {
                 let message = "cannot specify USING when altering type of generated column";
@@ -52,34 +174,14 @@ impl Ddl<'_> {
             }
             Some(text) => {
                 let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
-                self.binder()?.generation(&table, &column, &kept::expression(text)?)?
+                self.binder()?.generation(table, &column, &kept::expression(text)?)?
             }
-            None => self.binder()?.conversion(&table, n, &to, using)?,
+            None => self.binder()?.conversion(table, n, &to, using)?,
         };
-        let mut changed = (*table).clone();
-        changed.columns[n].ty = to.ty;
-        changed.columns[n].declared.clone_from(&to.user);
-        if !table.columns[n].generated {
-            self.binder()?.default_after(&table.columns[n], &to)?;
+        if !column.generated {
+            self.binder()?.default_after(column, &to)?;
         }
-        changed.layout = TableInfo::layout_of(&changed.columns);
-        let view = self.view();
-        for index in &mut changed.indexes {
-            *index = index.rebound(&changed.name, &changed.columns, &view, &|text| Ok(text.to_owned()))?;
-        }
-        self.refuse_key_types(&changed, n)?;
-        let changed = match value {
-            // The bytes are the same, and so are the keys.
-            Expr::Column(same) if same == n && !is_ordered_anew(&table, &changed, n) => {
-                self.binder()?.rules(&changed)?;
-                self.db.catalog.alter_table(self.txn, &table, changed).await?
-            }
-            value => self.rewrite(&table, changed, &[(n, value)]).await?,
-        };
-        if let Some(sequence) = sequence {
-            self.change_sequence(&sequence, &Options::of_type(to.ty)).await?;
-        }
-        self.ask_keys_of(&changed, n).await
+        Ok((to, value))
     }
 
     /// What is computed of a column, or keeps its type.

@@ -12,6 +12,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::cascade::others_depend;
+use super::column_type::NewType;
 use super::create_table::Pieces;
 use super::partition::name_of;
 use super::type_drop::Need;
@@ -249,8 +250,13 @@ impl Ddl<'_> {
                 }
                 AttributeChange::SetType { attribute, .. } => {
                     let (table, n) = self.lock_column(&name, &attribute.name).await?;
-                    let ty = (&attribute.ty, attribute.collation.as_ref());
-                    self.alter_type(table, n, ty, None).await?;
+                    let new = NewType {
+                        n,
+                        ty: &attribute.ty,
+                        collation: attribute.collation.as_ref(),
+                        using: None,
+                    };
+                    self.alter_types(&table, &[new]).await?;
                 }
             }
         }
