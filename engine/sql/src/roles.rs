@@ -6,8 +6,11 @@ use sextant_parser::ast::RoleName;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::catalog::{CatalogView, SUPERUSER};
+use crate::catalog::{CatalogView, SUPERUSER, SettingsPlace};
 use crate::{Database, SessionContext};
+
+/// The setting that turns triggers, rules and foreign keys off.
+const REPLICATION_ROLE: &str = "session_replication_role";
 
 /// What is known of a client by the name that it gives.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,9 +44,7 @@ pub fn login(db: &Database, name: &str, database: &str) -> SqlResult<Login> {
     let database = view.database_named(database).map_or(view.own_database(), |database| database.oid);
     let role = view.role_named(name);
     let oid = role.map_or(SUPERUSER, |role| role.oid);
-    // Later ones win: those for everybody, for the database, for the role, for the role in the database.
-    let places = [(0, 0), (database, 0), (0, oid), (database, oid)];
-    let places = places.into_iter().filter(|(_, of)| *of == 0 || role.is_some());
+    let places = settings_places(database, oid).into_iter().filter(|(_, of)| *of == 0 || role.is_some());
     let settings = places.flat_map(|place| view.role_settings(place));
     let settings = settings.filter_map(|setting| setting.split_once('='));
     Ok(Login {
@@ -59,6 +60,12 @@ pub fn login(db: &Database, name: &str, database: &str) -> SqlResult<Login> {
     })
 }
 
+/// Where a session's first settings come from. Later ones win: those for everybody, for the database, for the role, for the role in
+/// the database.
+fn settings_places(database: u32, role: u32) -> [SettingsPlace; 4] {
+    [(0, 0), (database, 0), (0, role), (database, role)]
+}
+
 /// A role that a session may go on as.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Identity {
@@ -71,7 +78,7 @@ pub struct Identity {
 /// Who a session becomes when the setting `role` or `session_authorization` gets a value; `None` for other settings, and for `none`.
 ///
 /// # Errors
-/// 22023 for a name that is no role, 42501 for a role that the session may not be.
+/// 22023 for a name that is no role, 42501 for a role that the session may not be, or a setting that is for superusers.
 pub fn identity(
     db: &Database,
     ctx: &SessionContext,
@@ -79,7 +86,7 @@ pub fn identity(
     setting: &str,
     value: &str,
 ) -> SqlResult<Option<Identity>> {
-    if !tells_identity(setting) {
+    if !tells_identity(setting) && !is_for_superusers(setting) {
         return Ok(None);
     }
     ctx.identity(&db.catalog.view(txn), setting, value)
@@ -87,6 +94,10 @@ pub fn identity(
 
 fn tells_identity(setting: &str) -> bool {
     ["role", "session_authorization"].iter().any(|one| setting.eq_ignore_ascii_case(one))
+}
+
+fn is_for_superusers(setting: &str) -> bool {
+    setting.eq_ignore_ascii_case(REPLICATION_ROLE)
 }
 
 impl Login {
@@ -123,6 +134,9 @@ impl SessionContext {
 
     /// See [`identity`].
     fn identity(&self, view: &CatalogView, setting: &str, name: &str) -> SqlResult<Option<Identity>> {
+        if !self.begins_with(view, setting, name) {
+            self.may_set(view, setting)?;
+        }
         let is_role = setting.eq_ignore_ascii_case("role");
         if is_role && name == "none" || !tells_identity(setting) {
             return Ok(None);
@@ -143,6 +157,32 @@ impl SessionContext {
         match refused {
             Some(message) => Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)),
             None => Ok(Some(Identity { role, superuser: view.is_superuser(role) })),
+        }
+    }
+
+    /// 42501 for a setting that only superusers may change, of those that change what statements do here.
+    pub(crate) fn may_set(&self, view: &CatalogView, setting: &str) -> SqlResult<()> {
+        if !is_for_superusers(setting) || view.is_superuser(self.role()) {
+            return Ok(());
+        }
+        let message = format!("permission denied to set parameter \"{}\"", setting.to_ascii_lowercase());
+        Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
+    }
+
+    /// Whether ALTER ROLE or ALTER DATABASE gave the session this value.
+    fn begins_with(&self, view: &CatalogView, setting: &str, value: &str) -> bool {
+        let places = settings_places(view.own_database(), self.session().login_role);
+        let all = places.into_iter().flat_map(|place| view.role_settings(place));
+        let own =
+            all.filter_map(|one| one.split_once('=')).rfind(|(name, _)| name.eq_ignore_ascii_case(setting));
+        own.is_some_and(|(_, given)| given == value)
+    }
+
+    /// Whether `session_replication_role` is `replica`. Asked of the settings themselves, for a routine may have changed it just now.
+    pub(crate) fn is_replica(&self) -> bool {
+        match self.settings() {
+            Some(settings) => settings.show(REPLICATION_ROLE).is_ok_and(|role| role == "replica"),
+            None => self.session().settings.get(REPLICATION_ROLE).is_some_and(|role| role == "replica"),
         }
     }
 

@@ -117,6 +117,16 @@ impl Binder<'_> {
         table: &Arc<TableInfo>,
         parts: Option<&Partitions>,
     ) -> SqlResult<Referential> {
+        self.linked(table, parts, |binder, key, table| binder.fires(binder.view.key_state(key, table)))
+    }
+
+    /// The same with the keys that `counts` says yes to, for changes of a table.
+    pub(crate) fn linked(
+        &mut self,
+        table: &Arc<TableInfo>,
+        parts: Option<&Partitions>,
+        counts: fn(&Self, &ForeignKeyInfo, u32) -> bool,
+    ) -> SqlResult<Referential> {
         let mut referential = Referential::default();
         // Of a partitioned table its partitions have the rows.
         let mut todo = match parts {
@@ -139,10 +149,16 @@ impl Binder<'_> {
                 refers: Vec::new(),
             };
             for key in &table.foreign_keys {
+                if !counts(self, key, table.oid) {
+                    continue;
+                }
                 linked.refers.push(self.link(table.clone(), key)?);
                 self.tables.push((key.parent, TableLock::RowShare));
             }
             for (child, key) in self.view.referring(table.oid) {
+                if !counts(self, &key, table.oid) {
+                    continue;
+                }
                 let mut link = self.link(child.clone(), &key)?;
                 if let Some(own) = link.below.as_ref().and_then(|below| below.links.get(&table.oid)) {
                     link = own.clone();

@@ -83,7 +83,7 @@ mod view_rows;
 mod window;
 mod with;
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, At};
@@ -256,6 +256,8 @@ pub(crate) struct Binder<'a> {
     uses: RefCell<uses::Uses>,
     /// Nobody asks for the query's rows: it is a new view's.
     pub(crate) is_described: bool,
+    /// Whether `session_replication_role` is `replica`, once something depends on that.
+    pub(crate) is_replica: OnceCell<bool>,
 }
 
 impl<'a> Binder<'a> {
@@ -319,6 +321,7 @@ impl<'a> Binder<'a> {
             whose: None,
             uses: RefCell::default(),
             is_described: false,
+            is_replica: OnceCell::new(),
         }
     }
 

@@ -143,6 +143,13 @@ impl Binder<'_> {
             return Ok(Vec::new());
         }
         let mut found = self.routines_called(&call.name);
+        if call.name.schema().is_none_or(|schema| schema == "pg_catalog") {
+            let is_free =
+                |own: &&Arc<RoutineInfo>| found.iter().all(|made| made.input_oids() != own.input_oids());
+            let own: Vec<_> =
+                crate::catalog::builtin_routines(call.name.name()).filter(is_free).cloned().collect();
+            found.extend(own);
+        }
         if is_aggregates || !call.order_by.is_empty() {
             found.retain(|routine| routine.aggregate().is_some());
         }
@@ -211,8 +218,10 @@ impl Binder<'_> {
         }
         let (args, input_types) = self.placed_arguments(candidate, &types, args)?;
         let callee = self.callee(&candidate.routine, input_types, result)?;
-        self.use_routine(&candidate.routine);
-        self.note_routine(&call.name, &candidate.routine);
+        if !candidate.routine.is_builtin() {
+            self.use_routine(&candidate.routine);
+            self.note_routine(&call.name, &candidate.routine);
+        }
         Ok(Called::Routine(callee, args))
     }
 

@@ -9,6 +9,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, TypeCatalog, sqlstate
 use super::{Binder, Scope, SystemTrigger};
 use crate::catalog::{
     CatalogView, ColumnInfo, Events, Firing, IndexInfo, Names, RoutineInfo, TableInfo, TriggerInfo, ViewInfo,
+    fires,
 };
 use crate::expr::Expr;
 use crate::kept;
@@ -117,6 +118,11 @@ impl Triggers {
 }
 
 impl Binder<'_> {
+    /// Whether a trigger, rule or foreign key in this state fires. The plan is one for the session's replication role from now on.
+    pub(crate) fn fires(&self, state: &str) -> bool {
+        fires(state, *self.is_replica.get_or_init(|| self.ctx.is_replica()))
+    }
+
     /// The triggers of a table that fire, and those of the tables that it is a partition of, for rows.
     pub(crate) fn triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
         let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
@@ -127,7 +133,10 @@ impl Binder<'_> {
         let view = self.view.clone();
         let (mut all, mut of, mut is_own) = (Vec::new(), Some(table.clone()), true);
         while let Some(from) = of {
-            for info in view.triggers_on(from.oid).iter().filter(|info| info.is_enabled()) {
+            for info in view.triggers_on(from.oid) {
+                if !self.fires(view.trigger_state(info, table.oid)) {
+                    continue;
+                }
                 if !is_own && !info.each_row || is_own && table.partitioning.is_some() && info.each_row {
                     continue;
                 }
@@ -168,7 +177,7 @@ impl Binder<'_> {
     pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
         let view = self.view.clone();
         let mut all = Vec::new();
-        for info in view.triggers_on(of.oid).iter().filter(|info| info.is_enabled()) {
+        for info in view.triggers_on(of.oid).iter().filter(|info| self.fires(&info.state)) {
             let does = Does::Call(function_of(info, &view)?);
             all.push(BoundTrigger { info: info.clone(), does, condition: None, columns: Vec::new() });
         }

@@ -51,6 +51,10 @@ pub(crate) enum Commented {
     Locale(u32),
     /// What the text in an index is ordered by.
     OfIndex(u32),
+    /// Whether a foreign key is enabled, and the table for whose changes.
+    KeyState(u32, u32),
+    /// Whether a trigger is enabled, and the partition for which.
+    TriggerState(u32, u32),
 }
 
 impl Commented {
@@ -88,6 +92,8 @@ impl Commented {
             Commented::KeptEventTrigger(oid) => (PG_EVENT_TRIGGER, oid, Commented::KEPT_PART),
             Commented::KeptCollation(oid, namespace) => (PG_COLLATION, oid, namespace as i32),
             Commented::OfIndex(oid) => (system::PG_INDEX.oid, oid, Commented::KEPT_PART),
+            Commented::KeyState(oid, table) => (system::PG_CONSTRAINT.oid, oid, table as i32),
+            Commented::TriggerState(oid, table) => (system::PG_TRIGGER.oid, oid, table as i32),
             Commented::Locale(oid) => (system::PG_DATABASE.oid, oid, Commented::KEPT_PART),
         }
     }

@@ -53,8 +53,8 @@ impl CatalogView {
                 let found = all.into_iter().find(|one| one.oid == oid);
                 ("event trigger", found.map_or_else(|| oid.to_string(), |one| one.name))
             }
-            Commented::Constraint(oid) => ("constraint", oid.to_string()),
-            Commented::Trigger(oid) => ("trigger", oid.to_string()),
+            Commented::Constraint(oid) | Commented::KeyState(oid, _) => ("constraint", oid.to_string()),
+            Commented::Trigger(oid) | Commented::TriggerState(oid, _) => ("trigger", oid.to_string()),
             Commented::Policy(oid) => ("policy", oid.to_string()),
         }
     }

@@ -39,10 +39,9 @@ impl EventTrigger {
         Some(EventTrigger { oid, name, event, tags, function, state })
     }
 
-    /// Whether it is called for a command.
+    /// Whether it is one for a command.
     pub(crate) fn is_for(&self, event: &str, tag: &str) -> bool {
-        let is_on = matches!(&*self.state, "O" | "A");
-        is_on && self.event == event && (self.tags.is_empty() || self.tags.iter().any(|one| one == tag))
+        self.event == event && (self.tags.is_empty() || self.tags.iter().any(|one| one == tag))
     }
 }
 

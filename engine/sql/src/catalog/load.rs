@@ -168,7 +168,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
         let place = (row.oid("classoid"), row.oid("objoid"), row.number("objsubid") as i32);
         view.apply(&Change::Comment(place, Some(row.text("description").into())));
     }
-    last_oid = view.collations().fold(last_oid, |n, made| n.max(made.oid));
+    last_oid = view.collations().fold(last_oid, |n, made| n.max(made.oid)).max(view.last_oid_of_states());
     let order = view.locale_of(view.database).order()?;
     if !order.is_bytes() {
         view.default_collation = Collation { oid: DEFAULT_COLLATION, order };

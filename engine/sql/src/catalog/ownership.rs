@@ -274,6 +274,8 @@ impl CatalogView {
             | Commented::Collation(_)
             | Commented::KeptCollation(..)
             | Commented::Locale(_)
+            | Commented::KeyState(..)
+            | Commented::TriggerState(..)
             | Commented::OfIndex(_)
             | Commented::Role(_) => Kind::Type,
         }

@@ -57,12 +57,6 @@ impl RuleInfo {
         format!("{RULE}{relation} {name}")
     }
 
-    /// Whether it counts in an ordinary session.
-    #[must_use]
-    pub fn is_enabled(&self) -> bool {
-        matches!(self.state.as_str(), "O" | "A")
-    }
-
     /// As `ev_type` has it.
     #[must_use]
     pub fn letter(&self) -> &'static str {

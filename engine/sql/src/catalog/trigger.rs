@@ -111,12 +111,6 @@ impl TriggerInfo {
         let (deferrable, deferred) = self.constraint.unwrap_or_default();
         ConstraintTiming::of_flags(deferrable, deferred)
     }
-
-    /// Whether it fires in an ordinary session.
-    #[must_use]
-    pub fn is_enabled(&self) -> bool {
-        matches!(self.state.as_str(), "O" | "A")
-    }
 }
 
 impl CatalogView {

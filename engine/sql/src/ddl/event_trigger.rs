@@ -184,7 +184,8 @@ pub(super) async fn begin(
     statement: &Statement,
 ) -> SqlResult<Option<Watched>> {
     let before = db.catalog.view(Some(txn));
-    let triggers = before.event_triggers();
+    let mut triggers = before.event_triggers();
+    triggers.retain(|one| crate::catalog::fires(&one.state, ctx.is_replica()));
     let Some(tag) = tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
     let watched = Watched { triggers, tag, before };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };

@@ -122,7 +122,7 @@ impl Ddl<'_> {
     /// 23503 if a row of a partition, which is about to be none, is referred to.
     pub(super) async fn refuse_referred(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
         let parts = self.view().partitions(table);
-        let referential = self.binder()?.referential(table, parts.as_deref())?;
+        let referential = self.binder()?.linked(table, parts.as_deref(), |_, _, _| true)?;
         let view = self.view();
         for linked in referential.tables.values() {
             // Keys that refer to the partition itself go on doing so.

@@ -84,6 +84,7 @@ mod sequence;
 mod statistics;
 mod temporary;
 mod trigger;
+mod trigger_state;
 mod truncate;
 mod type_drop;
 mod type_enum;

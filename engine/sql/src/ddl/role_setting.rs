@@ -53,6 +53,7 @@ impl Ddl<'_> {
         match to {
             None => all.clear(),
             Some(SetVariable { name, value, .. }) => {
+                self.ctx.may_set(&self.db.catalog.view(Some(self.txn)), name)?;
                 let settings = self.ctx.settings();
                 let value = match (value, settings) {
                     (SetValue::Current, Some(settings)) => Some(settings.show(name)?),

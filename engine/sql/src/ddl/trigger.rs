@@ -1,10 +1,9 @@
-//! CREATE, ALTER and DROP TRIGGER; ENABLE and DISABLE TRIGGER.
+//! CREATE, ALTER and DROP TRIGGER.
 
 use std::sync::Arc;
 
 use sextant_parser::ast::{
-    CreateTrigger, Drop, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerSelection,
-    TriggerTime,
+    CreateTrigger, Drop, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
 };
 use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -160,27 +159,6 @@ impl Ddl<'_> {
         let new = TriggerInfo { name: to.to_owned(), ..TriggerInfo::clone(&old) };
         self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await
     }
-
-    /// ENABLE and DISABLE TRIGGER.
-    pub(super) async fn set_triggers(
-        &mut self,
-        on: &ObjectName,
-        which: &TriggerSelection,
-        state: FiringState,
-    ) -> SqlResult<()> {
-        let all = match which {
-            TriggerSelection::Name(name) => vec![self.trigger_on(name, on).await?],
-            TriggerSelection::All | TriggerSelection::User => {
-                let relation = self.triggered(on, false).await?;
-                self.view().triggers_on(relation.oid()).to_vec()
-            }
-        };
-        for old in all {
-            let new = TriggerInfo { state: letter(state).to_owned(), ..TriggerInfo::clone(&old) };
-            self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
-        }
-        Ok(())
-    }
 }
 
 /// As `tgenabled` and `ev_enabled` have it.
@@ -193,7 +171,7 @@ pub(super) fn letter(state: FiringState) -> &'static str {
     }
 }
 
-fn missing(name: &str, on: &str) -> SqlError {
+pub(super) fn missing(name: &str, on: &str) -> SqlError {
     let message = format!("trigger \"{name}\" for table \"{on}\" does not exist");
     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
 }

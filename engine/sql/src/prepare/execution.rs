@@ -279,9 +279,10 @@ impl Execution {
         Ok(())
     }
 
-    /// Whether it was planned for another role than it runs as: that one may have other rights.
+    /// Whether it was planned for another role than it runs as: that one may have other rights, or other triggers.
     fn is_of_another(&self) -> bool {
         (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.is_secured())
+            || self.prepared.is_replica.is_some_and(|was| was != self.ctx.is_replica())
     }
 
     /// The same within a function that only reads: it sees what the statement sees that called that.

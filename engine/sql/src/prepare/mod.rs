@@ -62,6 +62,8 @@ pub struct Prepared {
     role: u32,
     /// `row_security` was on.
     secured: bool,
+    /// Whether `session_replication_role` was `replica`, where that matters.
+    is_replica: Option<bool>,
     denied: Option<SqlError>,
 }
 
@@ -169,6 +171,7 @@ impl Prepared {
             used: parameters.used,
             role: ctx.role(),
             secured: ctx.is_secured(),
+            is_replica: Some(ctx.is_replica()),
             denied: None,
         }
     }
@@ -225,6 +228,8 @@ pub async fn prepare(
     };
     let parameters = binder.finish_params()?;
     let denied = binder.check_rights().err();
+    // A rule that did not count may do so in the other role.
+    let is_replica = binder.is_replica.get().copied().or_else(|| view.has_rules().then(|| ctx.is_replica()));
     let places = std::mem::take(&mut binder.places);
     let used = std::mem::take(&mut binder.used);
     columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
@@ -246,6 +251,7 @@ pub async fn prepare(
         used,
         role: ctx.role(),
         secured: ctx.is_secured(),
+        is_replica,
         denied,
     }))
 }

@@ -113,7 +113,7 @@ pub(crate) fn rewrite(
     let Some(relation) = binder.find(name)? else { return Ok(None) };
     let view = binder.view.clone();
     let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
-    let all: Vec<&RuleInfo> = all.filter(|rule| rule.is_enabled()).collect();
+    let all: Vec<&RuleInfo> = all.filter(|rule| binder.fires(&rule.state)).collect();
     if let Statement::Insert(insert) = statement
         && insert.on_conflict.is_some()
         && all.iter().any(|rule| rule.event != Events::DELETE)

@@ -12,7 +12,7 @@ use crate::bind::{Binder, Scope, figured_name};
 use crate::catalog::rows::{self, Row};
 use crate::catalog::{
     AccessMethod, CheckInfo, Commented, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT,
-    PLPGSQL, PUBLIC, PartitionBound, Place, Relation, TableInfo, from_kept, is_kept, is_shared,
+    PLPGSQL, PUBLIC, PartitionBound, Place, Relation, TableInfo, from_kept, is_kept, is_shared, is_state,
 };
 use crate::context::TEMPORARY;
 use crate::kept::{self, to_stored};
@@ -509,7 +509,8 @@ fn comments(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
     };
     // What is kept of statistics is nobody's comment.
     let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT;
-    let own = seen.view.comments().filter(|(place, _)| is_own(place.0) && !is_kept(**place));
+    let own =
+        seen.view.comments().filter(|(place, _)| is_own(place.0) && !is_kept(**place) && !is_state(**place));
     let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
     let public: (Place, Arc<str>) = (Commented::Schema(PUBLIC).place(), "standard public schema".into());
     if seen.view.namespace_name(PUBLIC).is_some() && seen.view.comment(public.0).is_none() {

@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::{Catalog, rows};
 use crate::catalog::model::{ConstraintTiming, ForeignAction, ForeignKeyInfo, Relation, TableInfo};
-use crate::catalog::system;
+use crate::catalog::{Commented, system};
 
 /// A FOREIGN KEY constraint to be made; its parts as in [`ForeignKeyInfo`].
 #[derive(Debug, Clone)]
@@ -86,6 +86,7 @@ impl Catalog {
         txn: &mut Transaction,
         key: &ForeignKeyInfo,
     ) -> SqlResult<()> {
+        self.drop_comments(txn, Commented::Constraint(key.oid)).await?;
         self.delete(txn, &system::PG_CONSTRAINT, 0, &[Datum::Oid(key.oid)]).await
     }
 }

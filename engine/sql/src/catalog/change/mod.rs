@@ -426,6 +426,7 @@ impl Catalog {
         self.drop_comments(txn, Commented::Relation(table.oid, 0)).await?;
         self.drop_comments(txn, Commented::Statistics(table.oid, 0)).await?;
         self.drop_triggers(txn, table.oid).await?;
+        self.drop_states(txn, table.oid).await?;
         self.drop_policies(txn, table.oid).await?;
         for relation in view.relations() {
             if let Relation::Sequence(s) = relation

@@ -341,7 +341,7 @@ fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> 
         _ => 0,
     };
     let rules = view.rules_on(relation).iter().filter_map(|rule| rule.rule());
-    for rule in rules.filter(|rule| rule.instead && rule.condition.is_none() && rule.is_enabled()) {
+    for rule in rules.filter(|rule| rule.instead && rule.condition.is_none()) {
         changes |= bit(rule.event);
     }
     if triggers {

@@ -1,0 +1,108 @@
+//! ENABLE and DISABLE TRIGGER. ALL means the table's foreign keys, too, and those that refer to it.
+
+use std::sync::Arc;
+
+use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
+use sextant_tables::txn::{LockWait, TableLock};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::Ddl;
+use super::trigger::{letter, missing};
+use crate::catalog::{Commented, ENABLED, ForeignKeyInfo, TableInfo, TriggerInfo};
+
+impl Ddl<'_> {
+    pub(super) async fn set_triggers(
+        &mut self,
+        on: &ObjectName,
+        which: &TriggerSelection,
+        state: FiringState,
+    ) -> SqlResult<()> {
+        let (relation, state) = (self.triggered(on, false).await?, letter(state));
+        let oid = relation.oid();
+        let below = self.lock_partitions(oid).await?;
+        let view = self.view();
+        let above = view.line_of(oid).into_iter().skip(1).flat_map(|above| view.triggers_on(above));
+        let mut all: Vec<_> = view.triggers_on(oid).iter().chain(above.filter(|one| one.each_row)).collect();
+        match (which, view.table(oid)) {
+            (TriggerSelection::Name(name), _) => {
+                all.retain(|one| one.name == *name);
+                if all.is_empty() {
+                    return Err(missing(name, relation.name().1));
+                }
+            }
+            (TriggerSelection::All, Some(table)) => self.set_keys(table, &below, state).await?,
+            _ => {}
+        }
+        for trigger in all {
+            self.set_trigger(trigger, oid, &below, state).await?;
+        }
+        Ok(())
+    }
+
+    /// The partitions of a table at all levels, each behind the one that it is a part of.
+    async fn lock_partitions(&mut self, table: u32) -> SqlResult<Vec<u32>> {
+        let (mut all, mut next) = (vec![table], 0);
+        while let Some(above) = all.get(next).copied() {
+            for part in self.view().parts_of(above) {
+                self.txn.lock_table(part.oid, TableLock::ShareRowExclusive, LockWait::Block).await?;
+                self.txn.begin_statement();
+                all.push(part.oid);
+            }
+            next += 1;
+        }
+        Ok(all.split_off(1))
+    }
+
+    /// Gives a trigger a state for a table, whose own it is or which has it from above, and for the partitions below.
+    async fn set_trigger(
+        &mut self,
+        old: &TriggerInfo,
+        table: u32,
+        below: &[u32],
+        state: &str,
+    ) -> SqlResult<()> {
+        let (before, catalog) = (self.view(), &self.db.catalog);
+        let default = if old.relation == table { state } else { &old.state };
+        if old.relation == table {
+            let new = TriggerInfo { state: state.to_owned(), ..old.clone() };
+            catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
+        } else {
+            catalog.set_state(self.txn, Commented::TriggerState(old.oid, table), state, default).await?;
+        }
+        for part in below.iter().filter(|_| old.each_row) {
+            let state = if self.alone { before.trigger_state(old, *part) } else { state };
+            catalog.set_state(self.txn, Commented::TriggerState(old.oid, *part), state, default).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives the keys at whose ends a table is a state for it, and for the partitions that have them from it.
+    async fn set_keys(&mut self, table: &Arc<TableInfo>, below: &[u32], state: &str) -> SqlResult<()> {
+        let view = self.view();
+        let referring: Vec<_> = view.referring(table.oid).into_iter().map(|(_, key)| key).collect();
+        let first =
+            referring.first().map(|key| ('a', key)).or(table.foreign_keys.first().map(|key| ('c', key)));
+        if let Some((end, key)) = first.filter(|_| !self.is_superuser()) {
+            let message =
+                format!("permission denied: \"RI_ConstraintTrigger_{end}_{}\" is a system trigger", key.oid);
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        let parts = below.iter().filter(|_| !self.alone).filter_map(|oid| view.table(*oid));
+        for part in std::iter::once(table).chain(parts) {
+            let own = |key: &'_ Arc<ForeignKeyInfo>| part.key_from(table, key).map(|own| own.oid);
+            for key in table
+                .foreign_keys
+                .iter()
+                .filter_map(own)
+                .chain(referring.iter().map(|key| key.oid))
+                .collect::<Vec<_>>()
+            {
+                self.db
+                    .catalog
+                    .set_state(self.txn, Commented::KeyState(key, part.oid), state, ENABLED)
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+}
