@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use sextant_history::archive::{EncryptedArchive, open as open_archive};
+use sextant_history::archive::{Archive, open as open_archive};
 use sextant_history::page::{PageChain, PastError, PastPage};
 use sextant_history::volume::VolumeHistory;
-use sextant_redo::{Origin, Page, PageId, page};
+use sextant_redo::{Geometry, Origin, Page, PageId, page};
 use tokio::sync::mpsc;
 
 use super::{Past, Wanted};
@@ -18,9 +18,12 @@ use super::{Past, Wanted};
 /// Pages that are read at once, at most.
 const AT_ONCE: usize = 32;
 
+/// Gives the pages of the volume that a branch began from.
+type Before<'a> = &'a dyn Fn(Origin, Geometry) -> Arc<Past>;
+
 struct Archived<'a> {
     origin: &'a Origin,
-    archive: &'a EncryptedArchive,
+    archive: &'a dyn Archive,
     /// As its newest lists had it.
     history: RefCell<Rc<VolumeHistory<'a>>>,
     /// What it began from, if it is a branch.
@@ -34,26 +37,41 @@ fn text(error: impl std::fmt::Display) -> String {
 /// Answers until nobody can ask any more. If the history cannot be opened all who wait are told why, and this ends: whoever asks next
 /// begins anew.
 pub(super) async fn serve(origin: Origin, mut wanted: mpsc::UnboundedReceiver<Wanted>) {
-    let archive = match open_archive(&origin.archive) {
-        Ok(archive) => archive,
-        Err(error) => return refuse(wanted, &text(error)),
+    let served = match open_archive(&origin.archive) {
+        Ok(archive) => answer(&origin, &archive, &Past::new, &mut wanted).await,
+        Err(error) => Err(text(error)),
     };
-    let archived = match Archived::open(&origin, &archive).await {
+    if let Err(why) = served {
+        refuse(wanted, &why);
+    }
+}
+
+/// Opens the history for the first who asks, and answers until nobody can ask any more. If it cannot be opened that one is told why.
+pub(super) async fn answer(
+    origin: &Origin,
+    archive: &dyn Archive,
+    before: Before<'_>,
+    wanted: &mut mpsc::UnboundedReceiver<Wanted>,
+) -> Result<(), String> {
+    let Some(first) = wanted.recv().await else { return Ok(()) };
+    // Who asked may have given up, here and below.
+    let archived = &match Archived::open(origin, archive, before).await {
         Ok(archived) => archived,
-        Err(why) => return refuse(wanted, &why),
+        Err(why) => {
+            let _ = first.reply.send(Err(why.clone()));
+            return Err(why);
+        }
     };
+    let read = |Wanted { page, reply }| async move { drop(reply.send(archived.page(page).await)) };
     let mut reading = FuturesUnordered::new();
+    reading.push(read(first));
     loop {
         tokio::select! {
             biased;
             Some(()) = reading.next() => {}
             next = wanted.recv(), if reading.len() < AT_ONCE => {
-                let Some(Wanted { page, reply }) = next else { return };
-                let archived = &archived;
-                reading.push(async move {
-                    // Who asked may have given up.
-                    let _ = reply.send(archived.page(page).await);
-                });
+                let Some(next) = next else { return Ok(()) };
+                reading.push(read(next));
             }
         }
     }
@@ -66,15 +84,19 @@ fn refuse(mut wanted: mpsc::UnboundedReceiver<Wanted>, why: &str) {
     }
 }
 
-async fn open<'a>(origin: &Origin, archive: &'a EncryptedArchive) -> Result<Rc<VolumeHistory<'a>>, String> {
+async fn open<'a>(origin: &Origin, archive: &'a dyn Archive) -> Result<Rc<VolumeHistory<'a>>, String> {
     VolumeHistory::open(archive, (origin.cluster, origin.volume)).await.map(Rc::new).map_err(text)
 }
 
 impl<'a> Archived<'a> {
-    async fn open(origin: &'a Origin, archive: &'a EncryptedArchive) -> Result<Archived<'a>, String> {
+    async fn open(
+        origin: &'a Origin,
+        archive: &'a dyn Archive,
+        before: Before<'_>,
+    ) -> Result<Archived<'a>, String> {
         let history = open(origin, archive).await?;
         let about = history.about();
-        let before = about.origin.clone().map(|before| Past::new(before, about.geometry));
+        let before = about.origin.clone().map(|origin| before(origin, about.geometry));
         Ok(Archived { origin, archive, history: RefCell::new(history), before })
     }
 

@@ -1,7 +1,7 @@
 //! What a copy of a volume in another region reads of the archive: every page as of a point, and the log behind it.
 
 use futures_util::StreamExt;
-use sextant_history::archive::{self, ArchiveError};
+use sextant_history::archive::{self, Archive, ArchiveError};
 use sextant_history::page::PastPage;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_redo::{ClusterId, Lsn, Page, PageId, VolumeId};
@@ -31,7 +31,8 @@ pub fn pages_as_of(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     std::thread::Builder::new().name("copy".to_owned()).spawn(move || {
         runtime.block_on(async {
-            if let Err(error) = read_pages(&archive, of, (point, above), &sender).await {
+            let read = async { read_pages(&archive::open(&archive)?, of, (point, above), &sender).await };
+            if let Err(error) = read.await {
                 // Who wanted them has gone, if this fails.
                 let _ = sender.send(Err(error)).await;
             }
@@ -40,14 +41,17 @@ pub fn pages_as_of(
     Ok(pages)
 }
 
-async fn read_pages(
-    archive: &str,
+/// Sends what [`pages_as_of`] gives, on the caller's thread.
+///
+/// # Errors
+/// When the archive does not give a page.
+pub async fn read_pages(
+    archive: &dyn Archive,
     of: (ClusterId, VolumeId),
     (point, above): (Lsn, Lsn),
     sender: &mpsc::Sender<Found>,
 ) -> Result<(), VolumeHistoryError> {
-    let archive = archive::open(archive)?;
-    let history = VolumeHistory::open(&archive, of).await?;
+    let history = VolumeHistory::open(archive, of).await?;
     let mut wanted = history.pages(point).await?;
     wanted.drain(..wanted.partition_point(|(lsn, _)| *lsn <= above));
     let history = &history;
@@ -78,16 +82,23 @@ pub async fn log_behind(
     let address = archive.clone();
     let read = move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        runtime.map(|runtime| {
-            runtime.block_on(async {
-                let archive = archive::open(&archive)?;
-                let history = VolumeHistory::open(&archive, of).await?;
-                history.log_behind(after, LOG_BYTES).await
-            })
-        })
+        runtime
+            .map(|runtime| runtime.block_on(async { read_log(&archive::open(&archive)?, of, after).await }))
     };
     let unread = |why: String| ArchiveError::Unclear { object: address.clone(), why };
     let found = tokio::task::spawn_blocking(read).await.map_err(|error| unread(error.to_string()))?;
-    let found = found.map_err(|error| unread(error.to_string()))??;
+    found.map_err(|error| unread(error.to_string()))?
+}
+
+/// [`log_behind`] on the caller's thread.
+///
+/// # Errors
+/// As there.
+pub async fn read_log(
+    archive: &dyn Archive,
+    of: (ClusterId, VolumeId),
+    after: Lsn,
+) -> Result<Vec<Located>, VolumeHistoryError> {
+    let found = VolumeHistory::open(archive, of).await?.log_behind(after, LOG_BYTES).await?;
     Ok(found.into_iter().map(|record| Located::new(record.pg, record.lsn, record.bytes)).collect())
 }

@@ -16,24 +16,30 @@ mod point;
 mod store;
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sextant_history::archive::Archive;
 use sextant_meta::{PgInfo, VolumeInfo};
 use sextant_redo::{Copying, Geometry, Lsn, Origin, Page, PageId, VolumeEpoch};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
 use crate::follow::PageSource;
+use crate::host::Host;
 use crate::{BoxFuture, VolumeError};
 
-pub use copied::{log_behind, pages_as_of};
+pub use copied::{log_behind, pages_as_of, read_log, read_pages};
 pub use point::{VolumeHistoryError, point_at};
 pub use store::standing_still;
 
 /// How long a page may take. Others than the one that is missing are not held up.
 const PATIENCE: Duration = Duration::from_secs(10);
+
+/// Gives the archive that an origin names.
+pub type Archives = Rc<dyn Fn(&str) -> Rc<dyn Archive>>;
 
 /// Somebody waits for a page.
 pub(super) struct Wanted {
@@ -45,6 +51,8 @@ pub(super) struct Wanted {
 enum Pages {
     /// In the archive. To the thread that reads it, once there is one.
     Archived(Mutex<Option<mpsc::UnboundedSender<Wanted>>>),
+    /// In the archive. To the task that reads it.
+    Beside(mpsc::UnboundedSender<Wanted>),
     /// Here. Others are zero.
     Known(BTreeMap<PageId, Page>),
 }
@@ -69,7 +77,20 @@ impl Past {
         Arc::new(Past { origin, geometry, pages: Pages::Archived(Mutex::default()) })
     }
 
-    /// The same where somebody has read them already: in a simulator, which has no threads.
+    /// The same, read by a task of `host` and without a time limit: in a simulator, which has no threads.
+    #[must_use]
+    pub fn beside(origin: Origin, geometry: Geometry, host: &Rc<dyn Host>, archives: &Archives) -> Arc<Past> {
+        let (task, mut wanted) = mpsc::unbounded_channel();
+        let (of, on, archives) = (origin.clone(), Rc::clone(host), Rc::clone(archives));
+        host.spawn(Box::pin(async move {
+            let archive = archives(&of.archive);
+            let before = |origin, geometry| Past::beside(origin, geometry, &on, &archives);
+            while archived::answer(&of, &*archive, &before, &mut wanted).await.is_err() {}
+        }));
+        Arc::new(Past { origin, geometry, pages: Pages::Beside(task) })
+    }
+
+    /// The same where somebody has read them already.
     #[must_use]
     pub fn known(origin: Origin, geometry: Geometry, pages: BTreeMap<PageId, Page>) -> Arc<Past> {
         Arc::new(Past { origin, geometry, pages: Pages::Known(pages) })
@@ -99,14 +120,21 @@ impl Past {
     /// # Errors
     /// [`VolumeError::NoOrigin`] when the archive does not give it in time.
     pub async fn page(&self, page: PageId) -> Result<Page, VolumeError> {
-        let thread = match &self.pages {
-            Pages::Archived(thread) => thread,
-            Pages::Known(pages) => return Ok(pages.get(&page).cloned().unwrap_or_else(Page::zero)),
-        };
         let fail = |why: String| VolumeError::NoOrigin { page, archive: self.origin.archive.clone(), why };
         let (reply, answer) = oneshot::channel();
-        self.ask(thread, Wanted { page, reply }).map_err(|error| fail(error.to_string()))?;
-        match timeout(PATIENCE, answer).await {
+        let answer = match &self.pages {
+            Pages::Archived(thread) => {
+                self.ask(thread, Wanted { page, reply }).map_err(|error| fail(error.to_string()))?;
+                timeout(PATIENCE, answer).await
+            }
+            Pages::Beside(task) => {
+                // Without the task no answer comes, which says it.
+                let _ = task.send(Wanted { page, reply });
+                Ok(answer.await)
+            }
+            Pages::Known(pages) => return Ok(pages.get(&page).cloned().unwrap_or_else(Page::zero)),
+        };
+        match answer {
             Ok(Ok(answer)) => answer.map_err(fail),
             Ok(Err(_)) => Err(fail("the thread that reads it has ended".to_owned())),
             Err(_) => Err(fail(format!("no answer within {PATIENCE:?}"))),
