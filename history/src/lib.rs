@@ -12,6 +12,7 @@
 //! | [`mod@fold`] | neighbouring runs made into one |
 //! | [`retention`] | what is needed, and what may be deleted |
 //! | [`volume`] | the groups of a volume together, and which of its points can be had |
+//! | `newest` | the point up to which all of them are archived |
 //! | [`survey`] | what an archive has, and whether all of it can be read |
 //!
 //! Nothing here knows a clock, chance or a thread: time and random numbers are arguments, all but the keys and salts of encrypted
@@ -25,6 +26,7 @@ pub mod fold;
 pub mod list;
 pub mod log;
 pub mod name;
+mod newest;
 pub mod page;
 pub mod retention;
 pub mod run;

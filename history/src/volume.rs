@@ -1,6 +1,5 @@
 //! The history of a whole volume: its groups together, and which of its points can be had.
 
-use sextant_redo::points::{GroupLog, points};
 use sextant_redo::{ClusterId, Copying, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError};
@@ -108,21 +107,6 @@ impl<'a> VolumeHistory<'a> {
     pub fn seconds(&self) -> Option<[u32; 2]> {
         let seconds = || self.groups[0].list().runs.iter().filter_map(|run| run.seconds).flatten();
         seconds().min().zip(seconds().max()).map(|(first, last)| [first, last])
-    }
-
-    /// The highest point up to which all groups are archived.
-    ///
-    /// Groups that are seldom written have an old archived point, and nothing above it. So the volume's chain of records is followed
-    /// through all groups, from the last point that is known to be archived.
-    pub async fn newest_point(&self) -> Result<Lsn, VolumeHistoryError> {
-        let written = self.groups.iter().map(|group| group.list().archived);
-        let archived = written.filter(|archived| *archived > Lsn::ZERO).min().unwrap_or(Lsn::ZERO);
-        let low = self.groups[0].known_point(archived).await?;
-        let mut logs = Vec::with_capacity(self.groups.len());
-        for group in &self.groups {
-            logs.push(GroupLog { links: group.links_above(low).await?, end: low });
-        }
-        Ok(points(low, &logs).vdl)
     }
 
     /// The point at which a second was over (Unix time, by the writer's clock). The newest one if nothing was written since; the last

@@ -2,7 +2,7 @@
 
 use sextant_redo::{Lsn, RecordLinks};
 
-use super::{Beginning, CHUNKS, GroupHistory};
+use super::{CHUNKS, GroupHistory};
 use crate::run::{EntryKind, ReadError, RunFault};
 
 impl GroupHistory<'_> {
@@ -17,10 +17,35 @@ impl GroupHistory<'_> {
                 return Ok(known);
             }
         }
-        Ok(match self.beginning {
-            Beginning::Empty => Lsn::ZERO,
-            Beginning::Branch(point) => point,
-        })
+        Ok(self.beginning.lsn())
+    }
+
+    /// The lowest consistency point at or above `from` that the times of this history know, or at which the volume began.
+    pub(crate) async fn first_known_point(&self, from: Lsn) -> Result<Option<Lsn>, ReadError> {
+        if from <= self.beginning.lsn() {
+            return Ok(Some(self.beginning.lsn()));
+        }
+        let runs = &self.list.runs;
+        for at in (0..runs.len()).filter(|at| runs[*at].seconds.is_some() && runs[*at].to >= from) {
+            let run = self.run(at).await?;
+            let known = run.seconds().iter().map(|second| second.cpl).find(|cpl| *cpl >= from);
+            if known.is_some() {
+                return Ok(known);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Above this the runs have all records, up to the archived point: no gap lies there, and nothing was deleted.
+    pub(crate) fn joined_from(&self) -> Lsn {
+        let mut from = self.list.archived;
+        for run in self.list.runs.iter().rev() {
+            if run.to != from {
+                break;
+            }
+            from = run.from;
+        }
+        from
     }
 
     /// The links of all records above `low`, in order.
