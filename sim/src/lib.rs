@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | [`rng`], [`schedule`], `clock` | randomness, virtual time, the clocks of processes |
 //! | [`profile`] | what a seed draws: cluster, workload, which faults exist |
-//! | `archive` | the archive that storage nodes write the history to |
+//! | `archive` | the archive that storage nodes write the history to, and branches read |
 //! | [`disk`] | a disk that tears, loses, lies and fills up, behind the storage server's seam |
 //! | `executor` | the tasks of one process |
 //! | `node` | storage node: the server's own shell over that disk and a host in virtual time |

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use sextant_meta::lease::Leases;
 use sextant_meta::promotion::Promotions;
+use sextant_meta::region::{RegionChange, Upstream};
 use sextant_meta::state::{Applied, Command, MetaState, NodeRecord, Outcome};
 use sextant_meta::{Grant, MetaError, Origin, VolumeInfo, WriterInfo};
 use sextant_redo::{
@@ -21,20 +22,31 @@ use crate::schedule::Time;
 
 /// The cluster of every run.
 pub(crate) const CLUSTER: ClusterId = ClusterId(0x5e);
+/// The first volume of every run.
+pub(crate) const NAME: &str = "bank";
 /// Length of a writer's lease.
 pub(crate) const LEASE: Duration = Duration::from_millis(1000);
 const PORT: u16 = 1000;
 
+/// What the metadata service is asked.
+#[derive(Debug, Clone)]
+pub(crate) enum Question {
+    /// The volume of that name.
+    Named(String),
+    /// Something of this volume.
+    Of(VolumeId, MetaRequest),
+}
+
 /// What a writer asks, or an operator: [`MetaRequest::BeginReplacement`], [`MetaRequest::RevertReplacement`] and
-/// [`MetaRequest::DropVolume`] come from outside; the writer notices the first by [`MetaRequest::Volume`], brings the successor
-/// up to date and does the rest. [`MetaRequest::CopyGone`] is a storage node's.
+/// [`MetaRequest::DropVolume`] come from outside; the writer notices the first by [`Question::Named`], brings the successor
+/// up to date and does the rest. [`MetaRequest::CopyGone`] is a storage node's. New volumes get the shape of the one
+/// that is asked of.
 #[derive(Debug, Clone)]
 pub(crate) enum MetaRequest {
     Acquire { instance: String },
     Renew { instance: String, epoch: VolumeEpoch },
     AddPg { epoch: VolumeEpoch, pg: PgId },
     MarkCreated { epoch: VolumeEpoch, pg: PgId, membership: MembershipEpoch, node: NodeId },
-    Volume,
     BeginReplacement { pg: PgId, membership: MembershipEpoch, old: NodeId },
     MarkHydrated { epoch: VolumeEpoch, pg: PgId, new: NodeId },
     FinishReplacement { pg: PgId, membership: MembershipEpoch, old: NodeId, new: NodeId },
@@ -43,6 +55,10 @@ pub(crate) enum MetaRequest {
     DropVolume,
     CopyGone { pg: PgId, membership: MembershipEpoch, node: NodeId },
     ForgetOrigin { epoch: VolumeEpoch },
+    CreateBranch { name: String, origin: Origin },
+    CreateFollower { name: String, follows: Upstream },
+    ExchangeNames { with: VolumeId },
+    Region(RegionChange),
 }
 
 /// What it is told.
@@ -91,6 +107,7 @@ pub(crate) struct Meta {
     term: u64,
     /// A member that led before and believes that it still does.
     deposed: Option<usize>,
+    /// The one that is played: it has a supervisor, and is compared in the end.
     pub(crate) volume: VolumeId,
     /// Nodes by their index in the run.
     pub(crate) nodes: Vec<NodeId>,
@@ -151,7 +168,7 @@ impl Meta {
             }
         }
         let alive = self.nodes.iter().copied().collect();
-        let name = "bank".to_owned();
+        let name = NAME.to_owned();
         let create = match origin {
             None => Command::CreateVolume { name, geometry, segments, alive },
             Some(origin) => {
@@ -224,9 +241,14 @@ impl Meta {
         self.state().nodes[&self.nodes[node]].az
     }
 
-    /// The volume as it is.
+    /// The volume that is played, as it is.
     pub(crate) fn info(&self) -> Option<VolumeInfo> {
-        self.state().volume_info(self.volume).ok()
+        self.info_of(self.volume)
+    }
+
+    /// A volume as it is, unless it was dropped.
+    pub(crate) fn info_of(&self, volume: VolumeId) -> Option<VolumeInfo> {
+        self.state().volume_info(volume).ok()
     }
 
     /// Volumes that were dropped.
@@ -235,10 +257,10 @@ impl Meta {
     }
 
     /// What a member that lost the lead answers: nothing, since no quorum confirms it.
-    pub(crate) fn on_deposed(&mut self, request: &MetaRequest) -> Option<Result<MetaReply, MetaError>> {
+    pub(crate) fn on_deposed(&mut self, question: &Question) -> Option<Result<MetaReply, MetaError>> {
         let believed = self.deposed.filter(|_| self.mutant == Some(Mutant::MetaWithoutQuorum))?;
-        let MetaRequest::Renew { epoch, .. } = request else { return None };
-        let known = self.members[believed].state.volume(self.volume).ok()?.epoch;
+        let Question::Of(volume, MetaRequest::Renew { epoch, .. }) = question else { return None };
+        let known = self.members[believed].state.volume(*volume).ok()?.epoch;
         (known == *epoch).then_some(Ok(MetaReply::Renewed(known)))
     }
 
@@ -246,16 +268,23 @@ impl Meta {
     pub(crate) fn on(
         &mut self,
         now: Time,
-        request: &MetaRequest,
+        question: &Question,
         alive: BTreeSet<NodeId>,
     ) -> Result<MetaReply, MetaError> {
-        let id = self.volume;
+        let (id, request) = match question {
+            Question::Of(id, request) => (*id, request),
+            Question::Named(name) => {
+                let id = self.state().volume_named(name);
+                let id = id.ok_or_else(|| MetaError::UnknownVolume { name: name.clone() })?;
+                return self.state().volume_info(id).map(MetaReply::Volume);
+            }
+        };
         let volume = |applied| match applied {
             Applied::Volume(info) => Ok(MetaReply::Volume(info)),
             _ => Err(MetaError::Refused { reason: "the state machine answered something else".into() }),
         };
         match request.clone() {
-            MetaRequest::Acquire { instance } => self.acquire(now, instance).map(MetaReply::Granted),
+            MetaRequest::Acquire { instance } => self.acquire(now, id, instance).map(MetaReply::Granted),
             MetaRequest::Renew { instance, epoch } => {
                 let record = self.state().volume(id)?;
                 let held =
@@ -263,7 +292,7 @@ impl Meta {
                 if !held {
                     return Err(MetaError::Fenced { current: record.epoch });
                 }
-                self.renewed(epoch, now);
+                self.renewed(id, epoch, now);
                 Ok(MetaReply::Renewed(epoch))
             }
             MetaRequest::AddPg { epoch, pg } => {
@@ -273,7 +302,6 @@ impl Meta {
                 let (membership, nodes) = (Some(membership), vec![node]);
                 self.apply(Command::MarkCreated { volume: id, epoch, pg, membership, nodes }).and_then(volume)
             }
-            MetaRequest::Volume => self.state().volume_info(id).map(MetaReply::Volume),
             MetaRequest::BeginReplacement { pg, membership, old } => {
                 let begin =
                     Command::BeginReplacement { volume: id, pg, membership, old, automatic: false, alive };
@@ -297,36 +325,59 @@ impl Meta {
             MetaRequest::ForgetOrigin { epoch } => {
                 self.apply(Command::ForgetOrigin { volume: id, epoch }).and_then(volume)
             }
-            MetaRequest::DropVolume => self.drop_volume(now),
+            MetaRequest::CreateBranch { name, origin } => {
+                let VolumeInfo { geometry, segments, .. } = self.state().volume_info(id)?;
+                let create =
+                    Command::CreateBranch { name, geometry, segments, origin, alive, encrypted: false };
+                self.apply(create).and_then(volume)
+            }
+            MetaRequest::CreateFollower { name, follows } => {
+                let VolumeInfo { geometry, segments, .. } = self.state().volume_info(id)?;
+                let create =
+                    Command::CreateFollower { name, geometry, segments, follows, alive, encrypted: false };
+                self.apply(create).and_then(volume)
+            }
+            MetaRequest::ExchangeNames { with } => self.exchange_names(now, id, with),
+            MetaRequest::Region(change) => {
+                self.apply(Command::Region { volume: id, change }).and_then(volume)
+            }
+            MetaRequest::DropVolume => self.drop_volume(now, id),
             MetaRequest::CopyGone { pg, membership, node } => {
                 self.apply(Command::CopyGone { volume: id, pg, membership, node }).map(|_| MetaReply::Done)
             }
         }
     }
 
-    fn drop_volume(&mut self, now: Time) -> Result<MetaReply, MetaError> {
+    fn exchange_names(&mut self, now: Time, a: VolumeId, b: VolumeId) -> Result<MetaReply, MetaError> {
+        let (a, b) = ((a, self.state().volume(a)?.epoch), (b, self.state().volume(b)?.epoch));
+        let leader = &mut self.members[self.leader];
+        let clock = leader.now(now);
+        [a, b].into_iter().for_each(|(volume, epoch)| leader.leases.grants(volume, epoch, clock));
+        self.apply(Command::ExchangeNames { a, b }).map(|_| MetaReply::Done)
+    }
+
+    fn drop_volume(&mut self, now: Time, id: VolumeId) -> Result<MetaReply, MetaError> {
         let leader = &self.members[self.leader];
-        let record = leader.state.volume(self.volume)?;
+        let record = leader.state.volume(id)?;
         let expected = record.epoch;
-        let remaining = leader.leases.remaining(self.volume, expected, leader.now(now));
+        let remaining = leader.leases.remaining(id, expected, leader.now(now));
         if let Some(holder) = record.writer.as_ref().filter(|_| !remaining.is_zero()) {
             let remaining_ms = remaining.as_millis().max(1) as u64;
             return Err(MetaError::LeaseHeld { holder: holder.instance.clone(), remaining_ms });
         }
-        self.apply(Command::DropVolume { volume: self.volume, expected }).map(|_| MetaReply::Done)
+        self.apply(Command::DropVolume { volume: id, expected }).map(|_| MetaReply::Done)
     }
 
-    fn renewed(&mut self, epoch: VolumeEpoch, now: Time) {
+    fn renewed(&mut self, id: VolumeId, epoch: VolumeEpoch, now: Time) {
         let leader = &mut self.members[self.leader];
-        leader.leases.renewed(self.volume, epoch, leader.now(now));
+        leader.leases.renewed(id, epoch, leader.now(now));
     }
 
-    fn acquire(&mut self, now: Time, instance: String) -> Result<Grant, MetaError> {
-        let id = self.volume;
+    fn acquire(&mut self, now: Time, id: VolumeId, instance: String) -> Result<Grant, MetaError> {
         let leader = &mut self.members[self.leader];
         let clock = leader.now(now);
         let record = leader.state.volume(id)?;
-        let (expected, holder) = (record.epoch, record.writer.as_ref().map(|w| w.instance.clone()));
+        let (expected, holder) = (record.epoch, record.holder().map(ToOwned::to_owned));
         let held = (expected, holder.as_deref());
         let free =
             leader.promotions.asks(&leader.leases, (id, &instance), held, clock).map_err(|remaining| {
@@ -346,7 +397,7 @@ impl Meta {
         };
         match self.apply(Command::Acquire { volume: id, expected, writer })? {
             Applied::Volume(volume) => {
-                self.renewed(volume.epoch, now);
+                self.renewed(id, volume.epoch, now);
                 self.members[self.leader].promotions.granted(id, &instance, free, clock);
                 Ok(Grant { epoch: volume.epoch, lease_ms, volume })
             }

@@ -118,6 +118,18 @@ mutants! {
     DeleteBeforeFloor = "delete-before-floor",
     /// A run has a page image that lacks records from before the run.
     ImageOlderThanRun = "image-older-than-run",
+    /// A keeper that is asked to archive takes all its log for durable.
+    ArchiveAboveVdl = "archive-above-vdl",
+    /// A run has void records, as that of a copy would which lacks the newest truncation list.
+    PastFromUnclearedCopy = "past-from-uncleared-copy",
+    /// A fold ends before the last page of its runs.
+    FoldDropsRecords = "fold-drops-records",
+    /// A keeper takes its list for the newest because its number was free.
+    CountOldListNumber = "count-old-list-number",
+    /// The point at which a clone begins is not marked in the archive.
+    OriginNotKept = "origin-not-kept",
+    /// A volume that follows another one goes on where that one's LSNs leap, without being opened again.
+    FollowOverAJump = "follow-over-a-jump",
     /// A restored volume gives its origin up before it has all pages itself.
     EndOriginEarly = "end-origin-early",
     /// The log of a restored volume begins below the point that its pages are of.

@@ -174,6 +174,8 @@ pub struct Profile {
     pub calendar: u64,
     /// In the end the volume is restored out of the archive, and the run goes on with that.
     pub restores: bool,
+    /// An operator clones the volume, rewinds it and has another one follow it; the run goes on with the new one.
+    pub branches: bool,
     /// How long faults strike.
     pub fault_time: Time,
     /// Mean time between two faults.
@@ -228,6 +230,7 @@ impl Profile {
             archive_fails: false,
             calendar: 1,
             restores: false,
+            branches: false,
             fault_time: 20 * SECOND,
             fault_gap: SECOND,
             faults: Vec::new(),
@@ -253,6 +256,10 @@ impl Profile {
         if archives.percent(30) && profile.nodes_per_az == 2 && profile.has_good_disks() {
             profile.archive = true;
             profile.restores = archives.percent(50);
+            profile.branches = archives.percent(70);
+        }
+        if profile.branches {
+            profile.make_room_for_images();
         }
         profile
     }
@@ -309,6 +316,7 @@ impl Profile {
             archive_fails: true,
             calendar: 1,
             restores: false,
+            branches: false,
             fault_time: rng.between(4, 10) * SECOND,
             fault_gap: [100 * MS, 300 * MS, 700 * MS][rng.index(3)],
             faults,
@@ -319,6 +327,21 @@ impl Profile {
             profile.keep_all_log();
         }
         profile
+    }
+
+    /// The first record that a branch has of a page brings all of it: a mini-transaction of such records is to fit.
+    pub(crate) fn make_room_for_images(&mut self) {
+        self.lal = self.lal.max(128 << 10);
+    }
+
+    /// For scripts that take minutes, most of whose events would be those of scrubbing.
+    pub(crate) fn scrub_seldom(&mut self) {
+        self.health.scrub_period = Duration::from_secs(60);
+    }
+
+    /// Pages that the volume grows to.
+    pub(crate) fn pages(&self) -> u64 {
+        u64::from(self.groups) * self.pages_per_pg
     }
 
     /// No disk loses or damages anything.

@@ -42,6 +42,12 @@ pub struct Stats {
     pub past_pages: u64,
     /// Volumes that were restored out of it.
     pub restored: u64,
+    /// Clones that were made.
+    pub cloned: u64,
+    /// Rewinds, and those that were undone.
+    pub rewound: u64,
+    /// Volumes that followed another one.
+    pub followed: u64,
     /// Longest time without an acknowledgement, in microseconds.
     pub stall: Time,
     /// Longest time from healing to the first new commit.
@@ -82,6 +88,9 @@ impl Stats {
         self.pages += other.pages;
         self.past_pages += other.past_pages;
         self.restored += other.restored;
+        self.cloned += other.cloned;
+        self.rewound += other.rewound;
+        self.followed += other.followed;
         self.stall = self.stall.max(other.stall);
         self.first_commit = self.first_commit.max(other.first_commit);
         self.converged = self.converged.max(other.converged);
@@ -107,7 +116,11 @@ impl fmt::Display for Stats {
             "page images {}, checkpoints {}, log files freed {}",
             self.images, self.checkpoints, self.log_files_freed
         )?;
-        writeln!(f, "pages of the past compared {}, volumes restored {}", self.past_pages, self.restored)?;
+        writeln!(
+            f,
+            "pages of the past compared {}; volumes restored {}, cloned {}, rewound {}, followed {}",
+            self.past_pages, self.restored, self.cloned, self.rewound, self.followed
+        )?;
         writeln!(
             f,
             "storage nodes from one another: {} page images, {} bytes of log",

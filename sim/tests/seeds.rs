@@ -26,12 +26,13 @@ fn a_seed_is_one_run() {
     assert_ne!(run(3, None, false).hash, run(4, None, false).hash);
 }
 
-/// The background of storage nodes is part of what seeds try.
+/// The background of storage nodes is part of what seeds try, and so are branches.
 #[test]
 fn nodes_make_pages_and_use_their_log_again() {
     let mut total = sextant_sim::stats::Stats::default();
     (0..20).for_each(|seed| total.add(&run(seed, None, false).stats));
     assert!(total.images > 1_000 && total.checkpoints > 200 && total.log_files_freed > 200, "{total}");
+    assert!(total.cloned + total.rewound + total.followed > 0, "{total}");
 }
 
 fn assert_caught(mutant: Mutant, seeds: std::ops::Range<u64>) {

@@ -15,8 +15,8 @@ const FULL_QUORUM: usize = 3;
 
 /// An opening under `epoch` came through and found `vdl`.
 pub fn opening_keeps_commits(model: &Model, epoch: VolumeEpoch, vdl: Lsn) -> Checked {
-    let lost = model.commits.iter().rev().find(|(lsn, commit)| {
-        commit.acked && commit.epoch < epoch && **lsn > vdl && model.is_live(commit.epoch, **lsn, epoch)
+    let lost = model.commits.iter().rev().find(|((lsn, _), commit)| {
+        commit.acked && commit.epoch < epoch && *lsn > vdl && model.is_live(commit.epoch, *lsn, epoch)
     });
     check("I1", lost.is_none(), || {
         format!("the opening under {epoch:?} found VDL {vdl}, but {lost:?} was acknowledged")

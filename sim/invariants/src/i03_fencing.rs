@@ -26,7 +26,8 @@ pub fn allocation_is_disjoint(model: &Model, epoch: VolumeEpoch, first: Lsn, cpl
 
 /// An opening came through whose range ends at `base`: nothing older lies above it.
 pub fn range_covers_all(model: &Model, epoch: VolumeEpoch, base: Lsn) -> Checked {
-    let above = model.commits.range(Lsn(base.0 + 1)..).find(|(_, commit)| commit.epoch < epoch);
+    let above =
+        model.commits.range((Lsn(base.0 + 1), VolumeEpoch(0))..).find(|(_, commit)| commit.epoch < epoch);
     check("I3", above.is_none(), || {
         format!(
             "the truncation range of {epoch:?} ends at {base}, but an older writer has allocated {above:?}"

@@ -31,3 +31,10 @@ pub fn point_is_there(id: PageId, point: Lsn, error: Option<&dyn std::fmt::Displ
         format!("{id:?} as of {point} is lost: {}", error.map_or_else(String::new, ToString::to_string))
     })
 }
+
+/// A keeper makes list `number` of a group. Its last one did not count, for there was list `newest` by then: it must go on from that.
+pub fn keeper_goes_on_from_the_newest(number: u64, newest: u64) -> Checked {
+    check("I14", number > newest, || {
+        format!("a keeper goes on with list {number}, though its last one came when there was list {newest}")
+    })
+}

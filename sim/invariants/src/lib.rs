@@ -33,13 +33,14 @@ pub mod i12_currency;
 pub mod i13_replicas;
 pub mod i14_history;
 pub mod i15_branches;
+pub mod i16_regions;
 pub mod model;
 pub mod time;
 
 /// An invariant that does not hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// I1 to I15, or "panic".
+    /// I1 to I16, or "panic".
     pub invariant: &'static str,
     /// What was seen.
     pub what: String,

@@ -1,18 +1,15 @@
 //! What the volume must hold, kept naively: every record that any writer logged, every commit that was acknowledged,
 //! every opening that came through. What a writer must see follows by definition, not by the cores' code.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{Lsn, Page, PageId, PgId, VolumeEpoch, page};
 
-/// A version of a page.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Version {
-    /// The writer's epoch.
-    pub epoch: VolumeEpoch,
-    /// Checksum of the page's bytes at that version.
-    pub sum: u32,
-}
+/// A reader that knows of every opening.
+pub const NEWEST: VolumeEpoch = VolumeEpoch(u64::MAX);
+
+/// An LSN, and the epoch that logged it. A volume that follows another one logs an LSN again once an opening has made it void.
+pub type Place = (Lsn, VolumeEpoch);
 
 /// A mini-transaction, by its consistency point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,10 +34,11 @@ pub struct Opening {
 /// See the module.
 #[derive(Debug, Default)]
 pub struct Model {
-    versions: BTreeMap<PageId, BTreeMap<Lsn, Version>>,
-    records: BTreeMap<PgId, BTreeMap<Lsn, VolumeEpoch>>,
+    /// Checksums of each page's bytes.
+    versions: BTreeMap<PageId, BTreeMap<Place, u32>>,
+    records: BTreeMap<PgId, BTreeSet<Place>>,
     /// By consistency point.
-    pub commits: BTreeMap<Lsn, Commit>,
+    pub commits: BTreeMap<Place, Commit>,
     /// In the order in which they came through.
     pub openings: Vec<Opening>,
 }
@@ -55,16 +53,16 @@ impl Model {
         changes: &[(PageId, Lsn, u32)],
     ) {
         for (page, lsn, sum) in changes {
-            self.versions.entry(*page).or_default().insert(*lsn, Version { epoch, sum: *sum });
+            self.versions.entry(*page).or_default().insert((*lsn, epoch), *sum);
             let pg = PgId((page.0 / pages_per_pg) as u32);
-            self.records.entry(pg).or_default().insert(*lsn, epoch);
+            self.records.entry(pg).or_default().insert((*lsn, epoch));
         }
-        self.commits.insert(cpl, Commit { epoch, acked: false });
+        self.commits.insert((cpl, epoch), Commit { epoch, acked: false });
     }
 
     /// The volume begins as another one was at `point`, which is a consistency point of its own from then on.
     pub fn begins(&mut self, point: Lsn) {
-        self.commits.insert(point, Commit { epoch: VolumeEpoch(0), acked: true });
+        self.commits.insert((point, VolumeEpoch(0)), Commit { epoch: VolumeEpoch(0), acked: true });
     }
 
     /// True when a reader of epoch `reader` must see what `epoch` wrote at `lsn`, if its read point reaches there.
@@ -79,10 +77,10 @@ impl Model {
     pub fn page(&self, page: PageId, read_point: Lsn, reader: VolumeEpoch) -> (Lsn, u32) {
         let versions = self.versions.get(&page);
         let newest = versions.and_then(|versions| {
-            let seen = |(lsn, v): &(&Lsn, &Version)| self.is_live(v.epoch, **lsn, reader);
-            versions.range(..=read_point).rev().find(seen)
+            let seen = |((lsn, epoch), _): &(&Place, &u32)| self.is_live(*epoch, *lsn, reader);
+            versions.range(..=(read_point, reader)).rev().find(seen)
         });
-        newest.map_or_else(|| (Lsn::ZERO, page::checksum(&Page::zero().0)), |(lsn, v)| (*lsn, v.sum))
+        newest.map_or_else(|| (Lsn::ZERO, page::checksum(&Page::zero().0)), |((lsn, _), sum)| (*lsn, *sum))
     }
 
     /// The last record of a group at or below `at`, for a reader of epoch `reader`.
@@ -90,8 +88,8 @@ impl Model {
     pub fn last_record(&self, pg: PgId, at: Lsn, reader: VolumeEpoch) -> Lsn {
         let records = self.records.get(&pg);
         let newest = records.and_then(|records| {
-            let seen = |(lsn, epoch): &(&Lsn, &VolumeEpoch)| self.is_live(**epoch, **lsn, reader);
-            records.range(..=at).rev().find(seen)
+            let seen = |(lsn, epoch): &&Place| self.is_live(*epoch, *lsn, reader);
+            records.range(..=(at, reader)).rev().find(seen)
         });
         newest.map_or(Lsn::ZERO, |(lsn, _)| *lsn)
     }
@@ -99,12 +97,20 @@ impl Model {
     /// True when `lsn` ends a mini-transaction that is live for `reader`, or is the beginning of the log.
     #[must_use]
     pub fn is_consistency_point(&self, lsn: Lsn, reader: VolumeEpoch) -> bool {
-        lsn == Lsn::ZERO || self.commits.get(&lsn).is_some_and(|c| self.is_live(c.epoch, lsn, reader))
+        let mut logged = self.commits.range((lsn, VolumeEpoch(0))..=(lsn, reader));
+        lsn == Lsn::ZERO || logged.any(|(_, commit)| self.is_live(commit.epoch, lsn, reader))
+    }
+
+    /// The consistency points that no opening has made void, in order.
+    #[must_use]
+    pub fn points(&self) -> Vec<Lsn> {
+        let live = self.commits.keys().filter(|(lsn, epoch)| self.is_live(*epoch, *lsn, NEWEST));
+        live.map(|(lsn, _)| *lsn).collect()
     }
 
     /// Highest consistency point logged.
     #[must_use]
     pub fn end(&self) -> Lsn {
-        self.commits.last_key_value().map_or(Lsn::ZERO, |(lsn, _)| *lsn)
+        self.commits.last_key_value().map_or(Lsn::ZERO, |((lsn, _), _)| *lsn)
     }
 }

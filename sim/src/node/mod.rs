@@ -9,9 +9,8 @@ pub(crate) mod sabotage;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use sextant_history::list::{ABOUT_FORMAT, About};
 use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
-use sextant_redo::{Geometry, Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
+use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
 use sextant_segment_store::NodeError;
 use sextant_segment_store::core::{Entry, Store, Ticket};
 use sextant_segment_store::disk::{Disk, Flush};
@@ -22,7 +21,7 @@ use sextant_segment_store::log::LogIdentity;
 use sextant_segment_store::node::{Node, NodeOptions};
 use sextant_segment_store::server::ReplySink;
 
-use crate::archive::{NodeArchive, SimArchive};
+use crate::archive::{ProcessArchive, SimArchive};
 use crate::disk::{Crash, SimDisk};
 use crate::meta::CLUSTER;
 use crate::mutant::Mutant;
@@ -55,8 +54,6 @@ pub(crate) type Lost = Option<String>;
 const QUEUE_BYTES: u64 = 8 << 20;
 /// More log than any run has.
 const HOLD_BYTES: u64 = 1 << 40;
-/// Hours of the past that are kept.
-pub(crate) const WINDOW_H: u32 = 24;
 
 type Replies = Rc<RefCell<Vec<(Ticket, Reply)>>>;
 type Opened = Rc<RefCell<Option<Result<Rc<Node>, NodeError>>>>;
@@ -97,7 +94,6 @@ pub(crate) struct StorageNode {
     options: NodeOptions,
     health: HealthOptions,
     archive: Option<Rc<SimArchive>>,
-    about: About,
     agenda: Rc<Agenda>,
     host: Rc<SimHost>,
     node: Option<Rc<Node>>,
@@ -149,14 +145,6 @@ impl StorageNode {
             },
             health: profile.health,
             archive,
-            about: About {
-                format: ABOUT_FORMAT,
-                name: "bank".to_owned(),
-                geometry: Geometry { pages_per_pg: profile.pages_per_pg },
-                segments: profile.segments,
-                window_h: if mutant == Some(Mutant::DeleteBeforeFloor) { 0 } else { WINDOW_H },
-                origin: None,
-            },
             peers: Rc::new(SimPeers::new(host.clone(), mutant)),
             host,
             agenda,
@@ -248,14 +236,13 @@ impl StorageNode {
     /// Has the node keep the history of its groups, if the run has an archive.
     fn keep_history(&self, node: &Rc<Node>) {
         let Some(shared) = self.archive.clone() else { return };
-        let (host, calendar, about) = (self.host.clone(), shared.clone(), self.about.clone());
-        let operations = Cell::new(self.life + self.identity.node.0);
+        let (host, calendar, peers) = (self.host.clone(), shared.clone(), self.peers.clone());
         let keeping = Keeping {
-            archive: Rc::new(NodeArchive { shared, host: host.clone(), operations }),
+            archive: Rc::new(ProcessArchive::new(shared, host.clone(), self.life + self.identity.node.0)),
             clock: Box::new(move || calendar.second(host.now())),
             random: self.life << 32 | self.identity.node.0,
             hold_bytes: if self.mutant == Some(Mutant::FreeUnarchivedLog) { 1 } else { HOLD_BYTES },
-            describe: Box::new(move |_| Some(about.clone())),
+            describe: Box::new(move |volume| peers.about(volume)),
         };
         history::keep(node, keeping);
     }
@@ -280,6 +267,7 @@ impl StorageNode {
             return out.push(NodeOut::Reply(ticket, reply));
         }
         if let Some(mutant) = self.mutant {
+            self.archive.iter().for_each(|archive| archive.sabotage.overhear(&request));
             sabotage::request(mutant, &node.store(), &mut request);
             if sabotage::reads_page(&request) {
                 self.page_reads.insert(ticket);
@@ -288,6 +276,10 @@ impl StorageNode {
         let (id, sent) = (ticket.connection, self.replies.clone());
         node.connect(id, Rc::new(Connection { id, waiting: RefCell::default(), sent }));
         self.host.set_now(now);
+        if let Some(forged) = self.mutant.and_then(|mutant| sabotage::before(mutant, &node.store(), &request))
+        {
+            node.on_request(ticket, forged);
+        }
         node.on_request(ticket, request);
         node.send(id);
         self.run(out);

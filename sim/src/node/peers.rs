@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use sextant_history::list::About;
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{MembershipEpoch, NodeId, SegmentId, VolumeId};
 use sextant_segment_store::disk::LocalFuture;
@@ -34,6 +35,8 @@ pub(crate) struct Told {
     pub(crate) groups: BTreeMap<SegmentId, Membership>,
     /// Former members that may still have a copy.
     pub(crate) former: BTreeMap<SegmentId, Vec<NodeId>>,
+    /// What each volume is.
+    pub(crate) volumes: Rc<BTreeMap<VolumeId, About>>,
     /// Volumes that were dropped.
     pub(crate) dropped: BTreeSet<VolumeId>,
 }
@@ -67,6 +70,11 @@ impl SimPeers {
     /// The metadata service tells.
     pub(crate) fn learn(&self, told: Told) {
         self.told.replace(told);
+    }
+
+    /// What the metadata service has told of a volume.
+    pub(crate) fn about(&self, volume: VolumeId) -> Option<About> {
+        self.told.borrow().volumes.get(&volume).cloned()
     }
 
     /// What the node has to tell the metadata service.

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, PageResult, Reply, Request, SegmentError};
-use sextant_redo::{PAGE_SIZE, Page, page};
+use sextant_redo::{Lsn, PAGE_SIZE, Page, page};
 use sextant_segment_store::core::{Entry, Store, Ticket};
 use sextant_segment_store::disk::Disk;
 use sextant_segment_store::log::{self, FileHeader, GroupHeader};
@@ -22,6 +22,13 @@ pub(super) fn request(mutant: Mutant, store: &Store, request: &mut Request) {
     {
         *epochs = slot.segment.state().epochs;
     }
+}
+
+/// What the node is told in front of a request.
+pub(super) fn before(mutant: Mutant, store: &Store, request: &Request) -> Option<Request> {
+    let (Mutant::ArchiveAboveVdl, Request::Archive { segment }) = (mutant, request) else { return None };
+    let state = store.segments().get(segment)?.segment.state();
+    Some(Request::Advance { segment: *segment, epochs: state.epochs, vdl: state.scl, pgmrpl: Lsn::ZERO })
 }
 
 /// Changes an answer on its way out; `reads_page` says what was asked.

@@ -1,5 +1,5 @@
-//! Many small runs are folded into one, and pages are swept again and again. Pages of the past come out of both. Pins the mutant
-//! `image-older-than-run`.
+//! Many small runs are folded into one, and pages are swept again and again. Pages of the past come out of both. Pins the mutants
+//! `image-older-than-run` and `fold-drops-records`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -8,7 +8,7 @@ use crate::schedule::{MS, SECOND};
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "folded-history",
     shows: "pages of the past are right out of runs that were folded",
-    catches: &[Mutant::ImageOlderThanRun],
+    catches: &[Mutant::ImageOlderThanRun, Mutant::FoldDropsRecords],
     profile: |profile| {
         profile.archive = true;
         profile.groups = 1;

@@ -11,14 +11,15 @@ pub(super) const SCENARIO: Scenario = Scenario {
     profile: |profile| {
         profile.archive = true;
         profile.groups = 1;
-        profile.commit_gap = 100 * MS;
+        profile.commit_gap = 400 * MS;
+        profile.scrub_seldom();
         profile.fault_time = 600 * SECOND;
     },
     steps: || {
         vec![
             Step::new(
                 "there is a run that no list names; its keeper loses power",
-                |w| w.acked_count() > 30 && w.has_unlisted_run(),
+                |w| w.acked_count() > 10 && w.has_unlisted_run(),
                 |w| {
                     let keeper = w.keeper().expect("who stored the run had made a list before");
                     w.power_off(&[keeper]);

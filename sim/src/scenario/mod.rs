@@ -9,23 +9,29 @@ mod allocation_limit;
 mod archive_away;
 mod archived_openings;
 mod bounded_memory;
+mod clones;
 mod dropped_volume;
 mod dying_openings;
 mod failing_peer;
 mod folded_history;
 mod forgotten_ranges;
 mod holes;
+mod kept_origin;
 mod lagging_copies;
+mod late_group;
 mod late_zombie;
 mod lost_cache;
 mod lost_full_segments;
 mod lost_grant;
 mod lost_keeper;
 mod merged_ranges;
+mod other_region;
 mod past_window;
 mod restored_volume;
+mod rewound_zombie;
 mod rotten_pages;
 mod split_mtr;
+mod stale_list;
 mod stale_writer;
 mod stranded_copy;
 mod stranded_tail;
@@ -33,6 +39,7 @@ mod torn_groups;
 mod two_leaders;
 mod two_of_six;
 mod unaligned_copies;
+mod uncleared_keeper;
 mod unheard_revert;
 mod unreadable_pages;
 mod vdl_of_a_lost_batch;
@@ -78,23 +85,29 @@ pub const ALL: &[&Scenario] = &[
     &archive_away::SCENARIO,
     &archived_openings::SCENARIO,
     &bounded_memory::SCENARIO,
+    &clones::SCENARIO,
     &dropped_volume::SCENARIO,
     &dying_openings::SCENARIO,
     &failing_peer::SCENARIO,
     &folded_history::SCENARIO,
     &forgotten_ranges::SCENARIO,
     &holes::SCENARIO,
+    &kept_origin::SCENARIO,
     &lagging_copies::SCENARIO,
+    &late_group::SCENARIO,
     &late_zombie::SCENARIO,
     &lost_cache::SCENARIO,
     &lost_full_segments::SCENARIO,
     &lost_grant::SCENARIO,
     &lost_keeper::SCENARIO,
     &merged_ranges::SCENARIO,
+    &other_region::SCENARIO,
     &past_window::SCENARIO,
     &restored_volume::SCENARIO,
+    &rewound_zombie::SCENARIO,
     &rotten_pages::SCENARIO,
     &split_mtr::SCENARIO,
+    &stale_list::SCENARIO,
     &stale_writer::SCENARIO,
     &stranded_copy::SCENARIO,
     &stranded_tail::SCENARIO,
@@ -102,6 +115,7 @@ pub const ALL: &[&Scenario] = &[
     &two_leaders::SCENARIO,
     &two_of_six::SCENARIO,
     &unaligned_copies::SCENARIO,
+    &uncleared_keeper::SCENARIO,
     &unheard_revert::SCENARIO,
     &unreadable_pages::SCENARIO,
     &vdl_of_a_lost_batch::SCENARIO,

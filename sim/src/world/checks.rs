@@ -2,7 +2,7 @@
 
 use sextant_meta::MetaError;
 use sextant_redo::wire::SegmentState;
-use sextant_redo::{Lsn, NodeId, SegmentId, VolumeEpoch};
+use sextant_redo::{Lsn, NodeId, PageId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::phases::Phase;
 use super::{Process, World};
@@ -12,42 +12,75 @@ use crate::invariants::i10_metadata::{self, Asked, Said};
 use crate::invariants::i12_currency::{FirstAck, Proof};
 use crate::invariants::{
     Checked, i01_durability, i03_fencing, i04_page_truth, i06_no_lie, i07_order, i09_garbage, i12_currency,
-    i13_replicas, i15_branches,
+    i13_replicas, i15_branches, i16_regions,
 };
 use crate::meta::{MetaReply, node_at};
-use crate::model::Opening;
+use crate::model::{NEWEST, Opening};
 use crate::writer::{Out, ReadKind};
+
+/// A volume, and the epoch of its writer.
+type Writing = (VolumeId, VolumeEpoch);
 
 impl World {
     /// Checks one thing that writer `number` tells.
     pub(super) fn told(&mut self, number: usize, out: &Out) -> Checked {
-        let Some(epoch) = self.writers.get(&number).map(|p| p.writer.epoch) else { return Ok(()) };
+        let Some(process) = self.writers.get(&number) else { return Ok(()) };
+        let (volume, epoch) = (process.writer.volume, process.writer.epoch);
         match out {
-            Out::Opened { vdl, base } => self.opened(number, epoch, *vdl, *base),
+            Out::Opened { vdl, base } => self.opened(number, (volume, epoch), *vdl, *base),
             Out::Logged { first, cpl, changes } => {
                 self.stats.logged += 1;
-                i03_fencing::allocation_is_disjoint(&self.model, epoch, *first, *cpl)?;
-                self.model.logged(epoch, *cpl, self.profile.pages_per_pg, changes);
+                i03_fencing::allocation_is_disjoint(&self.lines[&volume].model, epoch, *first, *cpl)?;
+                let pages_per_pg = self.profile.pages_per_pg;
+                let line = self.line_mut(volume);
+                line.model.logged(epoch, *cpl, pages_per_pg, changes);
+                line.source = None;
                 Ok(())
             }
-            Out::Points { vcl, vdl } => self.moved(number, epoch, Points { vcl: *vcl, vdl: *vdl }),
-            Out::Acked { cpl } => self.acked(number, epoch, *cpl),
+            Out::Copied { changes } => self.copied((volume, epoch), changes),
+            Out::Again { reach } => {
+                if number == self.current {
+                    self.again = Some((process.writer.instance, *reach));
+                }
+                Ok(())
+            }
+            Out::Points { vcl, vdl } => self.moved(number, (volume, epoch), Points { vcl: *vcl, vdl: *vdl }),
+            Out::Acked { cpl } => self.acked(number, (volume, epoch), *cpl),
             Out::Served { page, read_point, image } => {
                 let image = i06_no_lie::page_is_sealed(*page, image)?;
                 let vdl = self.writers.get(&number).map_or(Lsn::ZERO, |p| p.points.vdl);
                 i07_order::reads_stay_at_or_below_vdl(*read_point, vdl)?;
                 i07_order::page_is_not_from_the_future(*page, image.lsn(), *read_point)?;
-                i04_page_truth::page_is_its_records(&self.model, epoch, *page, *read_point, &image)
+                i04_page_truth::page_is_its_records(
+                    &self.lines[&volume].model,
+                    epoch,
+                    *page,
+                    *read_point,
+                    &image,
+                )
             }
             Out::Read { page, since, at, image, kind } => {
                 let vdl = self.writers.get(&number).map_or(Lsn::ZERO, |p| p.points.vdl);
                 let span = (*since, at.unwrap_or(vdl));
-                match self.ground.as_ref().filter(|ground| image.lsn() <= ground.point) {
+                match self.lines[&volume].ground.as_ref().filter(|ground| image.lsn() <= ground.origin.lsn) {
                     Some(ground) => {
                         let origin = ground.pages.get(page);
-                        i15_branches::page_is_its_origins(&self.model, epoch, *page, *since, image, origin)?;
+                        i15_branches::page_is_its_origins(
+                            &self.lines[&volume].model,
+                            epoch,
+                            *page,
+                            *since,
+                            image,
+                            origin,
+                        )?;
                     }
-                    None => i04_page_truth::page_is_of_its_time(&self.model, epoch, *page, span, image)?,
+                    None => i04_page_truth::page_is_of_its_time(
+                        &self.lines[&volume].model,
+                        epoch,
+                        *page,
+                        span,
+                        image,
+                    )?,
                 }
                 self.stats.pages += 1;
                 if *kind == ReadKind::Final {
@@ -65,15 +98,21 @@ impl World {
                 }
                 Ok(())
             }
-            Out::Newest { statement } => self.reads_newest(number, epoch, *statement),
+            Out::Newest { statement } => self.reads_newest(number, (volume, epoch), *statement),
             Out::Heard { vdl } => {
                 let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
                 let before = std::mem::replace(&mut process.points, Points { vcl: *vdl, vdl: *vdl });
-                i13_replicas::told_what_is_durable(&self.model, epoch, before.vdl, *vdl)
+                i13_replicas::told_what_is_durable(&self.lines[&volume].model, epoch, before.vdl, *vdl)
             }
             Out::Cached { page, applied, image } => {
                 self.stats.pages += 1;
-                i13_replicas::cached_page_is_its_log(&self.model, epoch, *page, *applied, image)
+                i13_replicas::cached_page_is_its_log(
+                    &self.lines[&volume].model,
+                    epoch,
+                    *page,
+                    *applied,
+                    image,
+                )
             }
             Out::Unfit { page, error } => i13_replicas::log_fits(*page, error),
             Out::Ended { why } => {
@@ -88,30 +127,60 @@ impl World {
         }
     }
 
-    fn opened(&mut self, number: usize, epoch: VolumeEpoch, vdl: Lsn, base: Lsn) -> Checked {
+    fn opened(&mut self, number: usize, (volume, epoch): Writing, vdl: Lsn, base: Lsn) -> Checked {
         self.note(|_| format!("writer {number} has opened under {epoch:?}: VDL {vdl}, range to {base}"));
         self.stats.openings += 1;
-        i01_durability::opening_keeps_commits(&self.model, epoch, vdl)?;
-        i03_fencing::range_covers_all(&self.model, epoch, base)?;
-        self.model.openings.push(Opening { epoch, vdl, base });
+        i01_durability::opening_keeps_commits(&self.lines[&volume].model, epoch, vdl)?;
+        i03_fencing::range_covers_all(&self.lines[&volume].model, epoch, base)?;
+        self.line_mut(volume).model.openings.push(Opening { epoch, vdl, base });
+        let line = &self.lines[&volume];
+        if let Some((source, _)) = line.source.filter(|(_, begins)| vdl >= *begins) {
+            i16_regions::copy_is_its_source(
+                &line.model,
+                &self.lines[&source].model,
+                self.profile.pages(),
+                epoch,
+                vdl,
+            )?;
+        }
         let points = Points { vcl: vdl, vdl };
         if let Some(process) = self.writers.get_mut(&number) {
             (process.points, process.last_ack) = (points, vdl);
         }
-        i02_points::points_advance(&self.model, epoch, Points::default(), points)?;
-        self.on_a_quorum(epoch, vdl)
+        i02_points::points_advance(&self.lines[&volume].model, epoch, Points::default(), points)?;
+        self.on_a_quorum((volume, epoch), vdl)
     }
 
-    fn moved(&mut self, number: usize, epoch: VolumeEpoch, points: Points) -> Checked {
+    /// A volume that follows another one has logged a mini-transaction. What its pages must be then, the other one's model says.
+    fn copied(&mut self, (volume, epoch): Writing, changes: &[(PageId, Lsn)]) -> Checked {
+        // What a follower logs once the volume is written is void.
+        let (Some((source, _)), Some((_, cpl))) = (self.lines[&volume].source, changes.last()) else {
+            return Ok(());
+        };
+        let source = &self.lines[&source].model;
+        changes.iter().try_for_each(|(page, lsn)| i16_regions::record_is_the_sources(source, *page, *lsn))?;
+        let version = |(page, lsn): &(PageId, Lsn)| (*page, *lsn, source.page(*page, *lsn, NEWEST).1);
+        let changes: Vec<_> = changes.iter().map(version).collect();
+        // Its records lie in its own truncation range, which voids older epochs only.
+        i03_fencing::allocation_is_disjoint(&self.lines[&volume].model, epoch, Lsn::MAX, *cpl)?;
+        let pages_per_pg = self.profile.pages_per_pg;
+        self.line_mut(volume).model.logged(epoch, *cpl, pages_per_pg, &changes);
+        self.stats.logged += 1;
+        Ok(())
+    }
+
+    fn moved(&mut self, number: usize, (volume, epoch): Writing, points: Points) -> Checked {
         let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
         let before = std::mem::replace(&mut process.points, points);
-        i02_points::points_advance(&self.model, epoch, before, points)?;
-        if points.vdl > before.vdl { self.on_a_quorum(epoch, points.vdl) } else { Ok(()) }
+        i02_points::points_advance(&self.lines[&volume].model, epoch, before, points)?;
+        if points.vdl > before.vdl { self.on_a_quorum((volume, epoch), points.vdl) } else { Ok(()) }
     }
 
     /// What is declared durable stands on the disks of a write quorum of each group. The bad disk counts as it says.
-    fn on_a_quorum(&self, epoch: VolumeEpoch, vdl: Lsn) -> Checked {
-        let Some(info) = self.meta.info() else { return Ok(()) };
+    fn on_a_quorum(&mut self, (volume, epoch): Writing, vdl: Lsn) -> Checked {
+        let line = self.line_mut(volume);
+        line.vdl = line.vdl.max(vdl);
+        let Some(info) = self.meta.info_of(volume) else { return Ok(()) };
         for pg in &info.pgs {
             let segment = sextant_redo::SegmentId { volume: info.id, pg: pg.pg };
             let standing = |node: usize| match self.nodes[node].disk.is_damaged() {
@@ -119,14 +188,18 @@ impl World {
                 false => self.nodes[node].scl(segment),
             };
             let copies: Vec<_> = pg.members.iter().map(|m| (m.kind, standing(node_at(m.addr)))).collect();
-            i01_durability::durable_on_a_quorum(&self.model, epoch, vdl, pg.pg, &copies)?;
+            i01_durability::durable_on_a_quorum(&self.lines[&volume].model, epoch, vdl, pg.pg, &copies)?;
         }
         Ok(())
     }
 
     /// The metadata service has answered writer `number`: what it said of the epoch fits all that it said before.
     pub(super) fn heard(&mut self, number: usize, id: u64, reply: &Result<MetaReply, MetaError>) -> Checked {
-        let Some(sent) = self.asked.remove(&(number, id)) else { return Ok(()) };
+        let Some((sent, mut volume)) = self.asked.remove(&(number, id)) else { return Ok(()) };
+        if let Ok(MetaReply::Volume(info)) = reply {
+            volume = Some(info.id);
+        }
+        let Some(volume) = volume else { return Ok(()) };
         let said = match reply {
             Ok(MetaReply::Granted(grant)) => Said::Granted(grant.epoch),
             Ok(MetaReply::Renewed(epoch)) => Said::Current(*epoch),
@@ -135,8 +208,9 @@ impl World {
             Ok(MetaReply::Done) | Err(_) => return Ok(()),
         };
         let asked = Asked { sent, answered: self.schedule.now(), said };
-        i10_metadata::fits(&self.history, &asked)?;
-        self.history.push(asked);
+        let epochs = &mut self.line_mut(volume).epochs;
+        i10_metadata::fits(epochs, &asked)?;
+        epochs.push(asked);
         Ok(())
     }
 
@@ -145,13 +219,13 @@ impl World {
         let Some(info) = self.meta.info() else { return Ok(()) };
         for pg in &info.pgs {
             let now = Membership::of(pg);
-            match self.memberships.get(&pg.pg) {
+            match self.played().memberships.get(&pg.pg) {
                 Some(before) if *before == now => continue,
                 Some(before) => i08_membership::step_is_sound(before, &now)?,
                 None => {}
             }
             i08_membership::is_sound(&now)?;
-            self.memberships.insert(pg.pg, now);
+            self.line_mut(info.id).memberships.insert(pg.pg, now);
         }
         Ok(())
     }
@@ -169,7 +243,10 @@ impl World {
                 sound.filter_map(|(n, at)| copy(n, at)).collect();
             for (node, (state, pgmrpl)) in &copies {
                 i08_membership::copy_is_not_ahead(&Membership::of(pg), *node, state)?;
-                let of_epoch = |p: &&Process| p.writer.epoch == state.epochs.volume && p.writer.is_serving();
+                let of_epoch = |p: &&Process| {
+                    (p.writer.volume, p.writer.epoch) == (info.id, state.epochs.volume)
+                        && p.writer.is_serving()
+                };
                 if let Some(reader) = self.writers.values().find(of_epoch) {
                     i09_garbage::floor_spares_readers(*node, *pgmrpl, reader.writer.oldest_read())?;
                 }
@@ -184,7 +261,7 @@ impl World {
         Ok(())
     }
 
-    fn reads_newest(&mut self, number: usize, epoch: VolumeEpoch, statement: Option<u64>) -> Checked {
+    fn reads_newest(&mut self, number: usize, (volume, epoch): Writing, statement: Option<u64>) -> Checked {
         let now = self.schedule.now();
         let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
         let (since, proof) = match statement.and_then(|statement| process.statements.remove(&statement)) {
@@ -192,25 +269,29 @@ impl World {
             None if self.clocks_differ => return Ok(()),
             None => (now, Proof::Lease(process.writer.instance)),
         };
-        i12_currency::state_is_newest(&self.first_acks, epoch, since, proof)
+        i12_currency::state_is_newest(&self.lines[&volume].first_acks, epoch, since, proof)
     }
 
-    fn acked(&mut self, number: usize, epoch: VolumeEpoch, cpl: Lsn) -> Checked {
+    fn acked(&mut self, number: usize, (volume, epoch): Writing, cpl: Lsn) -> Checked {
         let now = self.schedule.now();
         self.mix(cpl.0);
         let Some(process) = self.writers.get_mut(&number) else { return Ok(()) };
         let before = std::mem::replace(&mut process.last_ack, cpl);
-        let instance = process.writer.instance;
-        if self.first_acks.iter().all(|ack| ack.epoch != epoch) {
-            self.first_acks.push(FirstAck { epoch, instance, at: now });
+        let (instance, points) = (process.writer.instance, process.points);
+        let first_acks = &mut self.line_mut(volume).first_acks;
+        if first_acks.iter().all(|ack| ack.epoch != epoch) {
+            first_acks.push(FirstAck { epoch, instance, at: now });
         }
         i07_order::acks_come_in_order(before, cpl)?;
-        i02_points::ack_below_vdl(epoch, cpl, process.points)?;
-        i03_fencing::ack_is_not_void(&self.model, epoch, cpl)?;
-        if let Some(commit) = self.model.commits.get_mut(&cpl) {
+        i02_points::ack_below_vdl(epoch, cpl, points)?;
+        i03_fencing::ack_is_not_void(&self.lines[&volume].model, epoch, cpl)?;
+        if let Some(commit) = self.line_mut(volume).model.commits.get_mut(&(cpl, epoch)) {
             commit.acked = true;
         }
         self.stats.acked += 1;
+        if volume != self.meta.volume {
+            return Ok(());
+        }
         if self.phase == Phase::Faults {
             self.stats.stall = self.stats.stall.max(now - self.last_ack);
         }

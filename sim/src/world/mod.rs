@@ -9,17 +9,23 @@
 //! | `replicas` | read replicas, and what writers tell them |
 //! | `faults` | the fault atlas: what strikes, what is allowed at once, how it is healed |
 //! | `checks` | what a writer tells, against model and invariants |
-//! | `history` | the archive, and volumes that are restored out of it |
+//! | `line` | what is known of each volume |
+//! | `history` | the archive while it is written |
+//! | `past` | pages out of the archive against the model |
+//! | `branches` | the operator: restores, clones, rewinds, has a volume follow |
 //! | `replace` | the operator: replaces members |
 //! | `phases` | faults, healing, convergence, the comparison at the end |
 //! | `stage` | what a script sees and may do |
 
+mod branches;
 mod checks;
 mod faults;
 mod history;
+mod line;
 mod links;
 mod network;
 mod nodes;
+mod past;
 mod phases;
 mod replace;
 mod replicas;
@@ -30,23 +36,18 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
-use sextant_history::list::List;
 use sextant_meta::MetaError;
 use sextant_meta::state::COPIES_PER_AZ;
 use sextant_redo::wire::{Reply, Request};
-use sextant_redo::{Geometry, Lsn, NodeId, PgId};
+use sextant_redo::{Geometry, Lsn, NodeId, VolumeId};
 use sextant_volume::follow::ToReplica;
 
 use crate::archive::SimArchive;
 use crate::clock::Clock;
 use crate::disk::Reliability;
 use crate::invariants::i02_points::Points;
-use crate::invariants::i08_membership::Membership;
-use crate::invariants::i10_metadata::Asked;
-use crate::invariants::i12_currency::FirstAck;
 use crate::invariants::{Checked, Violation};
-use crate::meta::{Meta, MetaReply, MetaRequest};
-use crate::model::Model;
+use crate::meta::{Meta, MetaReply, Question};
 use crate::mutant::Mutant;
 use crate::node::{NodeOut, StorageNode};
 use crate::profile::{ARCHIVES, Profile, REPLICAS};
@@ -54,7 +55,9 @@ use crate::rng::Rng;
 use crate::scenario::{Scenario, Step};
 use crate::schedule::{MS, SECOND, Schedule, Time};
 use crate::stats::Stats;
-use crate::writer::{Ground, Out, Timer, Writer};
+use crate::writer::{Out, Timer, Writer};
+pub(crate) use branches::{At, Wish};
+use line::{Ground, Line};
 use links::{Direction, Link};
 use network::{Asker, MetaCut, Network};
 use phases::Phase;
@@ -90,7 +93,7 @@ enum Event {
     Dial { writer: usize, link: u64, node: usize },
     Dialed { writer: usize, link: u64, accepted: bool },
     Arrive { link: u64, direction: Direction },
-    ToMeta { writer: usize, id: u64, request: MetaRequest },
+    ToMeta { writer: usize, id: u64, request: Question },
     FromMeta { writer: usize, id: u64, reply: Result<MetaReply, MetaError> },
     Node { node: usize, life: u64, number: u64 },
     Start { node: usize },
@@ -148,12 +151,14 @@ pub(crate) struct World {
     /// Draws what happens to the archive, and which points of the past are looked at.
     archivist: Rng,
     archive: Option<Rc<SimArchive>>,
-    /// The newest list of group 0 when the archive was last looked at.
-    list: Option<List>,
-    /// The VDL at seconds of the calendar.
-    moments: Vec<(u64, Lsn)>,
-    /// What the volume was restored from.
-    ground: Option<Rc<Ground>>,
+    /// Every volume that there was.
+    lines: BTreeMap<VolumeId, Line>,
+    /// What an operator waits to do, and the point that the archive must reach for it.
+    wish: Option<(Wish, Lsn)>,
+    /// The volume that had the name before the last rewind.
+    left: Option<VolumeId>,
+    /// A writer has ended so that its instance opens the volume again, with room for records up to there.
+    again: Option<(usize, Lsn)>,
     script: Option<fn() -> Vec<Step>>,
     profile: Profile,
     mutant: Option<Mutant>,
@@ -173,25 +178,18 @@ pub(crate) struct World {
     network: Network,
     /// Connections of writers, by number.
     links: BTreeMap<u64, Link>,
-    model: Model,
     phase: Phase,
     /// The node whose disk may be bad.
     liar: usize,
     stats: Stats,
     hash: u64,
     last_ack: Time,
-    /// When each request to the metadata service left, by writer and id.
-    asked: BTreeMap<(usize, u64), Time>,
+    /// When each request to the metadata service left and of which volume it asked, by writer and id.
+    asked: BTreeMap<(usize, u64), (Time, Option<VolumeId>)>,
     /// Events for processes that stand still.
     held: Vec<Event>,
-    /// What the metadata service has said of the volume's epoch.
-    history: Vec<Asked>,
-    /// Of each writer that has acknowledged a commit.
-    first_acks: Vec<FirstAck>,
     /// A clock has leapt or stood still: leases prove nothing any more.
     clocks_differ: bool,
-    /// Members of each group when they last changed.
-    memberships: BTreeMap<PgId, Membership>,
     /// Pages that the comparison at the end still waits for.
     pages_left: u64,
     tracing: bool,
@@ -251,15 +249,16 @@ impl World {
         profile: Profile,
         mutant: Option<Mutant>,
         tracing: bool,
-        ground: Option<Ground>,
+        restored: Option<(Ground, Rc<SimArchive>)>,
     ) -> World {
         let geometry = Geometry { pages_per_pg: profile.pages_per_pg };
         let clocks = std::array::from_fn(|_| Clock::ahead(rng.below(SECOND)));
         let shape = (geometry, profile.segments);
-        let ground = ground.map(Rc::new);
-        let meta =
-            Meta::new(profile.nodes_per_az, shape, clocks, mutant, ground.as_ref().map(history::origin_of));
-        let archive = profile.archive.then(|| SimArchive::new(profile.calendar, mutant));
+        let (ground, before) = restored.unzip();
+        let origin = ground.as_ref().map(|ground| ground.origin.clone());
+        let meta = Meta::new(profile.nodes_per_az, shape, clocks, mutant, origin);
+        let lines = BTreeMap::from([(meta.volume, ground.map_or_else(Line::default, Line::on))]);
+        let archive = profile.archive.then(|| SimArchive::new(profile.calendar, mutant, before));
         let mut node = |id: &NodeId| StorageNode::new(*id, &profile, rng.fork(), mutant, archive.clone());
         let nodes: Vec<StorageNode> = meta.nodes.iter().map(&mut node).collect();
         let liar = rng.index(nodes.len());
@@ -273,9 +272,10 @@ impl World {
             following: Vec::new(),
             archivist: Rng::new(!seed ^ ARCHIVES),
             archive,
-            list: None,
-            moments: Vec::new(),
-            ground,
+            lines,
+            wish: None,
+            left: None,
+            again: None,
             script: None,
             mutant,
             nodes,
@@ -287,7 +287,6 @@ impl World {
             writers: BTreeMap::new(),
             next_writer: 0,
             current: 0,
-            model: Model::default(),
             phase: Phase::Faults,
             liar,
             stats: Stats { seeds: 1, ..Stats::default() },
@@ -295,10 +294,7 @@ impl World {
             last_ack: 0,
             asked: BTreeMap::new(),
             held: Vec::new(),
-            history: Vec::new(),
-            first_acks: Vec::new(),
             clocks_differ: false,
-            memberships: BTreeMap::new(),
             pages_left: 0,
             tracing,
             trace: Vec::new(),
@@ -322,7 +318,6 @@ impl World {
             self.node_outs = out;
             self.perform_node(node).expect("a new node only waits");
         }
-        self.ground.iter().for_each(|ground| self.model.begins(ground.point));
         self.note(|world| format!("{:?}", world.profile));
         self.start_writer(0);
         (0..self.profile.replicas).for_each(|_| self.start_replica());

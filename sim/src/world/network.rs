@@ -8,6 +8,7 @@ use sextant_segment_store::core::Ticket;
 
 use super::links::ToNode;
 use super::{Event, World};
+use crate::meta::Question;
 use crate::profile::Profile;
 use crate::rng::Rng;
 use crate::schedule::Time;
@@ -196,7 +197,8 @@ impl World {
             }
             Out::Close { link } => self.send_to_node(link, ToNode::Close),
             Out::ToMeta { id, request } => {
-                self.asked.insert((writer, id), self.schedule.now());
+                let volume = if let Question::Of(volume, _) = &request { Some(*volume) } else { None };
+                self.asked.insert((writer, id), (self.schedule.now(), volume));
                 if !self.network.meta_cut.to && !self.network.loses(&mut self.rng) {
                     let after = self.network.delay(&mut self.rng, &self.profile);
                     self.schedule.after(after, Event::ToMeta { writer, id, request });
@@ -205,6 +207,8 @@ impl World {
             Out::Timer { after, timer } => self.schedule.after(after, Event::Alarm { writer, timer }),
             Out::Opened { .. }
             | Out::Logged { .. }
+            | Out::Copied { .. }
+            | Out::Again { .. }
             | Out::Points { .. }
             | Out::Acked { .. }
             | Out::Served { .. }

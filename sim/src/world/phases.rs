@@ -2,15 +2,17 @@
 //! copies converge; then a last opening, and every page is read and compared.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use sextant_redo::{Lsn, SegmentId};
 use sextant_segment_store::peers::Membership;
 
 use super::{Event, World};
 use crate::invariants::{Checked, Violation, i04_page_truth, i05_convergence, i10_metadata, i11_liveness};
-use crate::meta::{MetaRequest, node_at};
+use crate::meta::{MetaRequest, Question, node_at};
 use crate::node::peers::Told;
 use crate::schedule::{MS, SECOND, Time};
+use crate::writer::Writer;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
@@ -42,11 +44,13 @@ impl World {
         self.schedule.after(50 * MS + self.rng.below(100 * MS), Event::Supervise);
         if !self.writers.contains_key(&self.current) && !self.is_dropped() {
             let instance = usize::from(self.rng.percent(50));
-            self.start_writer(instance);
+            let (instance, reach) = self.again.take().unwrap_or((instance, Lsn::ZERO));
+            self.start_reaching(instance, reach);
         }
         self.close_orphans();
         self.tell_members();
         self.tend_archive()?;
+        self.tend_branches()?;
         self.copies_are_sound()
     }
 
@@ -59,12 +63,15 @@ impl World {
             for (segment, membership) in self.nodes[node].peers.take_gone() {
                 let gone = MetaRequest::CopyGone { pg: segment.pg, membership, node: self.meta.nodes[node] };
                 // Refused when the members have changed since; the node says it again.
-                let _ = self.meta.on(self.schedule.now(), &gone, BTreeSet::new());
+                let _ =
+                    self.meta.on(self.schedule.now(), &Question::Of(segment.volume, gone), BTreeSet::new());
             }
         }
-        let mut told = Told { dropped: self.meta.dropped().clone(), ..Told::default() };
-        for pg in self.meta.info().iter().flat_map(|info| &info.pgs) {
-            let segment = SegmentId { volume: self.meta.volume, pg: pg.pg };
+        let infos: Vec<_> = self.lines.keys().filter_map(|volume| self.meta.info_of(*volume)).collect();
+        let volumes = Rc::new(infos.iter().map(|info| (info.id, self.about(info))).collect());
+        let mut told = Told { volumes, dropped: self.meta.dropped().clone(), ..Told::default() };
+        for (volume, pg) in infos.iter().flat_map(|info| info.pgs.iter().map(|pg| (info.id, pg))) {
+            let segment = SegmentId { volume, pg: pg.pg };
             let members = pg.members.iter().map(|member| member.node).collect();
             let full = pg.members.iter().filter(|m| m.kind.is_full()).map(|m| m.node).collect();
             told.groups.insert(segment, Membership { epoch: pg.membership, members, full });
@@ -80,9 +87,10 @@ impl World {
         self.script_is_over()?;
         self.end_faults();
         self.set_archive_away(false);
+        self.end_branching();
         let at = self.schedule.now();
         self.note(|_| "HEALED".to_owned());
-        self.phase = Phase::Healed { at, end: self.model.end(), committed: false, acked: at };
+        self.phase = Phase::Healed { at, end: self.played().model.end(), committed: false, acked: at };
         self.schedule.after(LOOK, Event::Look);
         Ok(())
     }
@@ -115,6 +123,10 @@ impl World {
             return Ok(());
         }
         self.writers.values_mut().for_each(|process| process.writer.working = false);
+        if self.has_zombie() {
+            let what = "the writer from before a rewind ends";
+            return i11_liveness::in_time(what, false, since, i11_liveness::CONVERGE_DEADLINE);
+        }
         let idle = self.writers.get(&self.current).is_some_and(|process| process.writer.is_idle());
         let converged = if idle { self.converged() } else { Ok(()) };
         let current = self.replicas_are_current();
@@ -156,7 +168,8 @@ impl World {
 
     /// A writer that woke up from a pause may hold the lease, and another one wait for it.
     fn take_the_serving_writer(&mut self) {
-        let serving = self.writers.iter().filter(|(_, process)| process.writer.is_serving());
+        let serves = |writer: &Writer| writer.is_serving() && writer.volume == self.meta.volume;
+        let serving = self.writers.iter().filter(|(_, process)| serves(&process.writer));
         if let Some((number, _)) = serving.max_by_key(|(_, process)| process.writer.epoch) {
             self.current = *number;
         }
@@ -169,7 +182,7 @@ impl World {
         let (epoch, vdl) = (process.writer.epoch, process.writer.vdl());
         for pg in &info.pgs {
             let segment = SegmentId { volume: info.id, pg: pg.pg };
-            let last = self.model.last_record(pg.pg, vdl, epoch);
+            let last = self.played().model.last_record(pg.pg, vdl, epoch);
             let nodes = pg.members.iter().map(|m| node_at(m.addr));
             let sound = nodes.filter(|n| !self.nodes[*n].disk.is_damaged());
             let scls: Vec<Lsn> = sound.clone().map(|node| self.nodes[node].scl(segment)).collect();
@@ -201,7 +214,7 @@ impl World {
                     let made = self.nodes[*node].page_at(segment, page, vdl);
                     let image =
                         made.map_err(|error| Violation { invariant: "I5", what: error.to_string() })?;
-                    i04_page_truth::page_is_its_records(&self.model, epoch, page, vdl, &image)?;
+                    i04_page_truth::page_is_its_records(&self.played().model, epoch, page, vdl, &image)?;
                     self.stats.pages += 1;
                     images.push((self.meta.nodes[*node], image));
                 }
@@ -209,7 +222,7 @@ impl World {
                 i05_convergence::pages_are_equal(page, vdl, &bytes)?;
             }
         }
-        self.past_is_true(epoch)?;
+        self.past_is_true()?;
         i10_metadata::replicas_are_equal(self.meta.members_agree())?;
         self.phase = Phase::Compare;
         let instance = process_instance(self);

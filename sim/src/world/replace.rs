@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use sextant_redo::NodeId;
+use sextant_redo::{NodeId, VolumeId};
 
 use super::phases::Phase;
 use super::{Event, World};
 use crate::invariants::Checked;
-use crate::meta::MetaRequest;
+use crate::meta::{MetaReply, MetaRequest, Question};
 use crate::rng::Rng;
 use crate::schedule::SECOND;
 
@@ -31,12 +31,19 @@ impl World {
 
     /// Asks for a step. Without a node that may succeed it is refused.
     pub(super) fn operate(&mut self, step: &MetaRequest) {
-        let up = (0..self.nodes.len()).filter(|node| self.nodes[*node].up);
-        let alive: BTreeSet<NodeId> = up.map(|node| self.meta.nodes[node]).collect();
-        if self.meta.on(self.schedule.now(), step, alive).is_ok() {
-            self.note(|_| format!("OPERATOR {step:?}"));
+        if self.command(self.meta.volume, step.clone()).is_some() {
             self.stats.fault(if self.is_dropped() { "volume dropped" } else { "member replaced" });
         }
+    }
+
+    /// The operator asks something of a volume; `None` if it is refused.
+    pub(super) fn command(&mut self, volume: VolumeId, request: MetaRequest) -> Option<MetaReply> {
+        let up = (0..self.nodes.len()).filter(|node| self.nodes[*node].up);
+        let alive: BTreeSet<NodeId> = up.map(|node| self.meta.nodes[node]).collect();
+        let question = Question::Of(volume, request);
+        let reply = self.meta.on(self.schedule.now(), &question, alive).ok()?;
+        self.note(|_| format!("OPERATOR {question:?}"));
+        Some(reply)
     }
 }
 

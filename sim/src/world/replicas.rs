@@ -160,6 +160,11 @@ impl World {
         self.with_writer(replica, |w, _, _, out| w.on_news(news, out))
     }
 
+    /// The replicas end, and no others begin.
+    pub(super) fn end_replicas(&mut self) {
+        self.following.drain(..).for_each(|following| drop(self.writers.remove(&following.replica)));
+    }
+
     /// True when every replica still has its first cache.
     pub(crate) fn kept_their_caches(&self) -> bool {
         let process = |following: &Following| self.writers.get(&following.replica);

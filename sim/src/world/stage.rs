@@ -28,6 +28,8 @@ pub(super) struct Stage {
     pub(super) steps: VecDeque<Step>,
     pub(super) openings_died: u64,
     pub(super) all_ask_the_deposed: bool,
+    /// A writer whose questions to the metadata service are lost.
+    pub(super) cut_from_meta: Option<usize>,
     opening_death_seen: u64,
     answers: u64,
     moment: Time,
@@ -296,6 +298,11 @@ impl World {
     /// They do again.
     pub(crate) fn end_meta_cut(&mut self) {
         self.network.meta_cut = MetaCut::default();
+    }
+
+    /// The writer of now reaches the metadata service no more, or all do again.
+    pub(crate) fn cut_writer_from_meta(&mut self, cuts: bool) {
+        self.stage.cut_from_meta = cuts.then_some(self.current);
     }
 
     /// The operator drops the volume. Refused while a lease runs.

@@ -1,6 +1,7 @@
 //! Writers of a run: they start, and hear what nodes and the metadata service answer.
 
 use sextant_meta::MetaError;
+use sextant_redo::Lsn;
 use sextant_redo::wire::{Reply, SegmentError};
 
 use super::nodes::brief_reply;
@@ -8,18 +9,25 @@ use super::phases::Phase;
 use super::{Event, Process, World};
 use crate::clock::Clock;
 use crate::invariants::{Checked, i06_no_lie, i11_liveness};
-use crate::meta::{MetaReply, MetaRequest};
+use crate::meta::{MetaReply, Question};
 use crate::model::Model;
 use crate::schedule::{SECOND, Time};
-use crate::writer::{Out, Writer};
+use crate::writer::{Out, Task, Writer};
 
 impl World {
     pub(super) fn start_writer(&mut self, instance: usize) {
+        self.start_reaching(instance, Lsn::ZERO);
+    }
+
+    /// Starts a writer of the volume that is played, whose opening has room for records up to `reach`.
+    pub(super) fn start_reaching(&mut self, instance: usize, reach: Lsn) {
+        let Some(info) = self.meta.info() else { return };
         let number = self.next_writer;
         self.next_writer += 1;
         self.current = number;
-        let (rng, ground) = (self.rng.fork(), self.ground.clone());
-        let mut writer = Writer::start((number, instance), &self.profile, self.mutant, rng, ground);
+        let task = Task { instance, name: info.name, reach, follows: info.region.follows.is_some() };
+        let (rng, archive) = (self.rng.fork(), self.archive.clone());
+        let mut writer = Writer::start((number, task), &self.profile, self.mutant, rng, archive);
         writer.working = self.phase != Phase::Compare;
         self.stats.writers += 1;
         self.note(|_| format!("writer {number} (engine-{instance}) starts"));
@@ -39,7 +47,9 @@ impl World {
         let mut outs = std::mem::take(&mut self.outs);
         let now = process.clock.read(now);
         process.writer.set_now(now);
-        act(&mut process.writer, now, &self.model, &mut outs);
+        // One that is still opening looks at no model.
+        let line = self.lines.get(&process.writer.volume).unwrap_or(&self.lines[&self.meta.volume]);
+        act(&mut process.writer, now, &line.model, &mut outs);
         process.writer.run(&mut outs);
         let load = process.writer.load();
         let alive = process.writer.alive;
@@ -75,9 +85,9 @@ impl World {
         Ok(())
     }
 
-    pub(super) fn ask_meta(&mut self, writer: usize, id: u64, request: &MetaRequest) -> Checked {
+    pub(super) fn ask_meta(&mut self, writer: usize, id: u64, request: &Question) -> Checked {
         self.mix(id);
-        if self.meta_away {
+        if self.meta_away || self.stage.cut_from_meta == Some(writer) {
             return Ok(());
         }
         self.note(|_| format!("meta <- writer {writer} #{id} {request:?}"));

@@ -121,13 +121,12 @@ impl Client {
             floor: (0, Lsn::ZERO),
             told: Rc::default(),
         };
-        client.grow();
         client.listen();
         client
     }
 
     /// Adds groups until there are as many as the run has.
-    fn grow(&self) {
+    pub(super) fn grow(&self) {
         let (volume, groups) = (Arc::clone(&self.volume), Rc::clone(&self.groups));
         let (wanted, pages) = (u64::from(self.profile.groups), self.profile.pages_per_pg);
         let seam = Seam(Rc::clone(&self.seam.0));
@@ -232,7 +231,10 @@ impl Client {
     fn change(&mut self, out: &mut Vec<Out>) {
         let pages = self.pages();
         let wanted = self.rng.between(1, self.profile.mtr_pages as u64);
-        let chosen: Vec<PageId> = (0..wanted).map(|_| PageId(self.rng.below(pages))).collect();
+        // A clone leaves every third page alone, so that these always come from its origin.
+        let is_clone = self.volume.begins() > Lsn::ZERO && !self.volume.copies_origin();
+        let spare = |page: u64| PageId(page - u64::from(is_clone && page % 3 == 2));
+        let chosen: Vec<PageId> = (0..wanted).map(|_| spare(self.rng.below(pages))).collect();
         let missing: Vec<PageId> =
             chosen.iter().copied().filter(|page| !self.cache.contains_key(page)).collect();
         if !missing.is_empty() {

@@ -7,18 +7,19 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_history::archive::Archive;
 use sextant_meta::{Grant, MetaError, Renewal, VolumeInfo};
 use sextant_redo::{
     ClusterId, Copying, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, Segments, VolumeEpoch, VolumeId,
 };
 use sextant_volume::directory::{Answer, Directory, Instance};
-use sextant_volume::host::timeout;
-use sextant_volume::past::Past;
+use sextant_volume::host::{Host, timeout};
+use sextant_volume::past::{Archives, Past};
 use tokio::sync::oneshot;
 
-use super::Ground;
 use super::machine::{Machine, Seam, Sent};
-use crate::meta::{CLUSTER, LEASE, MetaReply, MetaRequest};
+use crate::archive::{ProcessArchive, SimArchive};
+use crate::meta::{CLUSTER, LEASE, MetaReply, MetaRequest, Question};
 use crate::mutant::Mutant;
 
 /// A question is answered by then, or it failed.
@@ -34,18 +35,17 @@ pub(super) struct SimDirectory {
     waiting: RefCell<BTreeMap<u64, oneshot::Sender<Heard>>>,
     /// What the volume was like before a step was refused: only a mutant looks.
     before: RefCell<Option<VolumeInfo>>,
-    /// What a restored volume begins from.
-    ground: Option<Rc<Ground>>,
+    archive: Option<Rc<SimArchive>>,
 }
 
 impl SimDirectory {
     pub(super) fn new(
         machine: Rc<Machine>,
         mutant: Option<Mutant>,
-        ground: Option<Rc<Ground>>,
+        archive: Option<Rc<SimArchive>>,
     ) -> SimDirectory {
         let (next, waiting, before) = (Cell::new(1), RefCell::default(), RefCell::default());
-        SimDirectory { machine, mutant, next, waiting, before, ground }
+        SimDirectory { machine, mutant, next, waiting, before, archive }
     }
 
     /// An answer has come. One that is not waited for any more is dropped.
@@ -55,7 +55,23 @@ impl SimDirectory {
         }
     }
 
-    async fn ask(&self, request: MetaRequest) -> Heard {
+    /// The archives as this process sees them, if the run has one.
+    pub(super) fn archives(&self) -> Option<Archives> {
+        let (archive, host) = (self.archive.clone()?, Rc::clone(&self.machine.host));
+        Some(Rc::new(move |name: &str| -> Rc<dyn Archive> {
+            Rc::new(ProcessArchive::new(archive.named(name), Rc::clone(&host), 0))
+        }))
+    }
+
+    pub(super) async fn ask(&self, volume: VolumeId, request: MetaRequest) -> Heard {
+        self.send(Question::Of(volume, request)).await
+    }
+
+    async fn named(&self, name: &str) -> Result<VolumeInfo, MetaError> {
+        volume_of(self.send(Question::Named(name.to_owned())).await?)
+    }
+
+    async fn send(&self, request: Question) -> Heard {
         let id = self.next.replace(self.next.get() + 1);
         let (tell, told) = oneshot::channel();
         self.waiting.borrow_mut().insert(id, tell);
@@ -68,21 +84,25 @@ impl SimDirectory {
         }
     }
 
-    async fn ask_for_volume(&self, request: MetaRequest) -> Result<VolumeInfo, MetaError> {
-        match self.ask(request).await? {
-            MetaReply::Volume(info) => Ok(info),
-            other => Err(unexpected(&other)),
-        }
+    async fn ask_for_volume(&self, volume: VolumeId, request: MetaRequest) -> Result<VolumeInfo, MetaError> {
+        volume_of(self.ask(volume, request).await?)
     }
 
     /// A step of a replacement. Mutant: the writer does not look what the members are once one was refused.
-    async fn ask_for_step(&self, request: MetaRequest) -> Result<VolumeInfo, MetaError> {
-        let answer = self.ask_for_volume(request).await;
+    async fn ask_for_step(&self, volume: VolumeId, request: MetaRequest) -> Result<VolumeInfo, MetaError> {
+        let answer = self.ask_for_volume(volume, request).await;
         let refused = matches!(answer, Err(MetaError::Refused { .. } | MetaError::StaleMembership { .. }));
         if !refused || self.mutant != Some(Mutant::RepeatStep) {
             return answer;
         }
         self.before.borrow().clone().map_or(answer, Ok)
+    }
+}
+
+fn volume_of(reply: MetaReply) -> Result<VolumeInfo, MetaError> {
+    match reply {
+        MetaReply::Volume(info) => Ok(info),
+        other => Err(unexpected(&other)),
     }
 }
 
@@ -95,21 +115,21 @@ impl Directory for SimDirectory {
         Box::pin(std::future::ready(Ok(CLUSTER)))
     }
 
-    fn create_volume<'a>(&'a self, _: &'a str, _: Geometry, _: Segments) -> Answer<'a, VolumeInfo> {
-        Box::pin(self.ask_for_volume(MetaRequest::Volume))
+    fn create_volume<'a>(&'a self, name: &'a str, _: Geometry, _: Segments) -> Answer<'a, VolumeInfo> {
+        Box::pin(self.named(name))
     }
 
-    fn volume<'a>(&'a self, _: &'a str) -> Answer<'a, VolumeInfo> {
-        Box::pin(async {
-            let info = self.ask_for_volume(MetaRequest::Volume).await?;
+    fn volume<'a>(&'a self, name: &'a str) -> Answer<'a, VolumeInfo> {
+        Box::pin(async move {
+            let info = self.named(name).await?;
             self.before.replace(Some(info.clone()));
             Ok(info)
         })
     }
 
-    fn acquire<'a>(&'a self, _: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
-        Box::pin(async {
-            match self.ask(MetaRequest::Acquire { instance: instance.name.clone() }).await? {
+    fn acquire<'a>(&'a self, volume: VolumeId, instance: &'a Instance) -> Answer<'a, Grant> {
+        Box::pin(async move {
+            match self.ask(volume, MetaRequest::Acquire { instance: instance.name.clone() }).await? {
                 MetaReply::Granted(grant) => Ok(grant),
                 other => Err(unexpected(&other)),
             }
@@ -118,14 +138,14 @@ impl Directory for SimDirectory {
 
     fn renew<'a>(
         &'a self,
-        _: VolumeId,
+        volume: VolumeId,
         instance: &'a Instance,
         epoch: VolumeEpoch,
         _: Duration,
     ) -> Answer<'a, Renewal> {
         let renewal = |length: Duration| Renewal { lease_ms: length.as_millis() as u64, successor: None };
         Box::pin(async move {
-            match self.ask(MetaRequest::Renew { instance: instance.name.clone(), epoch }).await? {
+            match self.ask(volume, MetaRequest::Renew { instance: instance.name.clone(), epoch }).await? {
                 MetaReply::Renewed(_) if self.mutant == Some(Mutant::EndlessLease) => {
                     Ok(renewal(100 * LEASE))
                 }
@@ -146,38 +166,38 @@ impl Directory for SimDirectory {
         Box::pin(std::future::ready(Ok(())))
     }
 
-    fn add_pg(&self, _: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.ask_for_volume(MetaRequest::AddPg { epoch, pg }))
+    fn add_pg(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, VolumeInfo> {
+        Box::pin(self.ask_for_volume(volume, MetaRequest::AddPg { epoch, pg }))
     }
 
     fn mark_created(
         &self,
-        _: VolumeId,
+        volume: VolumeId,
         epoch: VolumeEpoch,
         (pg, membership): (PgId, MembershipEpoch),
         node: NodeId,
     ) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.ask_for_volume(MetaRequest::MarkCreated { epoch, pg, membership, node }))
+        Box::pin(self.ask_for_volume(volume, MetaRequest::MarkCreated { epoch, pg, membership, node }))
     }
 
     fn mark_hydrated(
         &self,
-        _: VolumeId,
+        volume: VolumeId,
         epoch: VolumeEpoch,
         pg: PgId,
         new: NodeId,
     ) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.ask_for_step(MetaRequest::MarkHydrated { epoch, pg, new }))
+        Box::pin(self.ask_for_step(volume, MetaRequest::MarkHydrated { epoch, pg, new }))
     }
 
     fn finish_replacement(
         &self,
-        _: VolumeId,
+        volume: VolumeId,
         pg: PgId,
         membership: MembershipEpoch,
         (old, new): (NodeId, NodeId),
     ) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.ask_for_step(MetaRequest::FinishReplacement { pg, membership, old, new }))
+        Box::pin(self.ask_for_step(volume, MetaRequest::FinishReplacement { pg, membership, old, new }))
     }
 
     fn past(&self, volume: &VolumeInfo) -> Option<Arc<Past>> {
@@ -186,21 +206,21 @@ impl Directory for SimDirectory {
             Some(Mutant::BranchBeginsTooLow) => Lsn(origin.lsn.0 / 2),
             _ => origin.lsn,
         };
-        let pages = self.ground.as_ref()?.pages.clone();
-        Some(Past::known(Origin { lsn, ..origin }, volume.geometry, pages))
+        let host: Rc<dyn Host> = Rc::new(Seam(Rc::clone(&self.machine)));
+        Some(Past::beside(Origin { lsn, ..origin }, volume.geometry, &host, &self.archives()?))
     }
 
-    fn forget_origin(&self, _: VolumeId, epoch: VolumeEpoch) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.ask_for_volume(MetaRequest::ForgetOrigin { epoch }))
+    fn forget_origin(&self, volume: VolumeId, epoch: VolumeEpoch) -> Answer<'_, VolumeInfo> {
+        Box::pin(self.ask_for_volume(volume, MetaRequest::ForgetOrigin { epoch }))
     }
 
     fn members_known(
         &self,
-        _: VolumeId,
+        volume: VolumeId,
         epoch: VolumeEpoch,
         pg: PgId,
         membership: MembershipEpoch,
     ) -> Answer<'_, VolumeInfo> {
-        Box::pin(self.ask_for_volume(MetaRequest::MembersKnown { epoch, pg, membership }))
+        Box::pin(self.ask_for_volume(volume, MetaRequest::MembersKnown { epoch, pg, membership }))
     }
 }

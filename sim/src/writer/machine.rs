@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 
 use super::connection::Link;
 use crate::archive;
-use crate::meta::{MetaRequest, node_at};
+use crate::meta::{Question, node_at};
 use crate::node::agenda::{Agenda, Due, SimHost};
 use crate::profile::Profile;
 use crate::schedule::Time;
@@ -32,7 +32,7 @@ pub(crate) enum Sent {
     /// It has closed the connection.
     Close { link: u64 },
     /// A question to the metadata service.
-    ToMeta { id: u64, request: MetaRequest },
+    ToMeta { id: u64, request: Question },
 }
 
 /// The process's clock, as all of its threads would see it.
@@ -47,7 +47,7 @@ impl Clock for SimClock {
 
 /// See the module.
 pub(crate) struct Machine {
-    host: SimHost,
+    pub(super) host: Rc<SimHost>,
     clock: Arc<SimClock>,
     agenda: Rc<Agenda>,
     sent: Rc<RefCell<Vec<Sent>>>,
@@ -66,7 +66,7 @@ impl Machine {
     pub(super) fn new(number: usize, profile: &Profile) -> Machine {
         let agenda = Rc::new(Agenda::default());
         Machine {
-            host: SimHost::new(Rc::clone(&agenda)),
+            host: Rc::new(SimHost::new(Rc::clone(&agenda))),
             clock: Arc::default(),
             agenda,
             sent: Rc::default(),

@@ -7,6 +7,8 @@
 //! | `connection` | bytes on the driver's side, messages on the world's |
 //! | `directory` | the driver's seam to the metadata service |
 //! | `client` | the workload: mini-transactions and page reads |
+//! | `out` | what it tells |
+//! | `region` | in place of the workload: the log of a volume that this one follows |
 //! | `replica` | in place of all that: who follows a writer's log |
 //! | `sabotage` | mutants, between driver and network |
 
@@ -14,6 +16,8 @@ mod client;
 mod connection;
 mod directory;
 mod machine;
+mod out;
+mod region;
 mod replica;
 mod sabotage;
 
@@ -25,14 +29,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_meta::MetaError;
 use sextant_meta::promotion::TIER_DEFAULT;
-use sextant_redo::wire::{PageResult, Reply, Request, SegmentError};
-use sextant_redo::{ApplyError, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId, page};
+use sextant_redo::wire::{PageResult, Reply, Request};
+use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId, page};
 use sextant_volume::directory::Instance;
 use sextant_volume::follow::ToReplica;
-use sextant_volume::{Candidacy, Feed, LogStore, OpenResult, Opener, Tuning, Volume};
+use sextant_volume::{Candidacy, Feed, LogStore, OpenResult, Opened, Opener, Tuning, Volume};
 use tokio::sync::oneshot;
 
-use crate::meta::{MetaReply, MetaRequest};
+use crate::archive::SimArchive;
+use crate::meta::MetaReply;
 use crate::model::Model;
 use crate::mutant::Mutant;
 use crate::profile::Profile;
@@ -42,116 +47,25 @@ use client::Client;
 pub(crate) use client::ReadKind;
 use directory::SimDirectory;
 use machine::{Machine, Seam, Sent};
+pub(crate) use out::Out;
+use region::Follower;
 use replica::Replica;
 use sabotage::{Fate, Sabotage};
 
 /// An opening gives up.
 const OPENING_DEADLINE: Duration = Duration::from_secs(20);
 
-/// What a writer wants done, or tells.
-#[derive(Debug)]
-pub(crate) enum Out {
-    /// It wants a connection.
-    Dial {
-        link: u64,
-        node: usize,
-    },
-    /// A frame on a connection; `to` is the node that gets it, unless that is the connection's own.
-    Frame {
-        link: u64,
-        id: u64,
-        request: Request,
-        bytes: usize,
-        to: Option<usize>,
-    },
-    /// It has closed a connection.
-    Close {
-        link: u64,
-    },
-    ToMeta {
-        id: u64,
-        request: MetaRequest,
-    },
-    Timer {
-        after: Time,
-        timer: Timer,
-    },
-    /// An opening is through.
-    Opened {
-        vdl: Lsn,
-        base: Lsn,
-    },
-    /// A mini-transaction stands in the log.
-    Logged {
-        first: Lsn,
-        cpl: Lsn,
-        changes: Vec<(PageId, Lsn, u32)>,
-    },
-    /// The points moved.
-    Points {
-        vcl: Lsn,
-        vdl: Lsn,
-    },
-    /// The client was told that its commit is durable.
-    Acked {
-        cpl: Lsn,
-    },
-    /// A copy has served a page.
-    Served {
-        page: PageId,
-        read_point: Lsn,
-        image: Bytes,
-    },
-    /// A copy has refused to.
-    Refused {
-        read_point: Lsn,
-        floor: Lsn,
-        error: SegmentError,
-    },
-    /// The client was given a page that it asked for when the VDL was `since`, or as of `at`.
-    Read {
-        page: PageId,
-        since: Lsn,
-        at: Option<Lsn>,
-        image: Page,
-        kind: ReadKind,
-    },
-    /// A statement has come that reads the newest state, and waits until that is known to be this writer's.
-    Asked {
-        statement: u64,
-    },
-    /// It is: by the lease at once, or because storage has confirmed it for that statement.
-    Newest {
-        statement: Option<u64>,
-    },
-    /// A replica was told that log is durable up to there, and has applied it.
-    Heard {
-        vdl: Lsn,
-    },
-    /// A page in a replica's cache, which has the log up to `applied`.
-    Cached {
-        page: PageId,
-        applied: Lsn,
-        image: Page,
-    },
-    /// A record does not fit a page in a replica's cache.
-    Unfit {
-        page: PageId,
-        error: ApplyError,
-    },
-    /// The process ends.
-    Ended {
-        why: String,
-    },
-}
-
-/// What a restored volume begins from.
-#[derive(Debug)]
-pub(crate) struct Ground {
-    /// The point of the volume that it was.
-    pub(crate) point: Lsn,
-    /// The pages that this had then; others were never written.
-    pub(crate) pages: BTreeMap<PageId, Page>,
+/// What a writer is started for.
+#[derive(Debug, Clone)]
+pub(crate) struct Task {
+    /// It names itself after this.
+    pub(crate) instance: usize,
+    /// The volume's name.
+    pub(crate) name: String,
+    /// See [`Opener::reach`].
+    pub(crate) reach: Lsn,
+    /// The volume follows another one: only a mutant is told.
+    pub(crate) follows: bool,
 }
 
 /// Alarms of a writer.
@@ -166,6 +80,10 @@ pub(crate) enum Timer {
 /// See the module.
 pub(crate) struct Writer {
     pub(crate) instance: usize,
+    /// Of the volume that it asks for.
+    pub(crate) name: String,
+    /// Known once the volume is open.
+    pub(crate) volume: VolumeId,
     pub(crate) alive: bool,
     /// It stands still until then.
     pub(crate) resume_at: Time,
@@ -180,6 +98,8 @@ pub(crate) struct Writer {
     directory: Rc<SimDirectory>,
     opened: oneshot::Receiver<OpenResult>,
     client: Option<Client>,
+    /// The volume takes another one's log.
+    follower: Option<Follower>,
     /// It follows another process and writes nothing.
     replica: Option<Replica>,
     points: (Lsn, Lsn),
@@ -189,22 +109,24 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Starts the process: writer `number` of the run, which names itself after `instance`.
+    /// Starts the process: writer `number` of the run.
     pub(crate) fn start(
-        (number, instance): (usize, usize),
+        (number, task): (usize, Task),
         profile: &Profile,
         mutant: Option<Mutant>,
         rng: Rng,
-        ground: Option<Rc<Ground>>,
+        archive: Option<Rc<SimArchive>>,
     ) -> Writer {
         let machine = Rc::new(Machine::new(number, profile));
-        let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, ground));
+        let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, archive));
         let (tell, opened) = oneshot::channel();
         let seam = Rc::new(Seam(Rc::clone(&machine)));
-        let driver = opener(instance, profile, mutant).run(seam.clone(), directory.clone(), tell);
+        let driver = opener(&task, profile, mutant).run(seam.clone(), directory.clone(), tell);
         sextant_volume::host::Host::spawn(&*seam, Box::pin(driver));
         Writer {
-            instance,
+            instance: task.instance,
+            name: task.name,
+            volume: VolumeId(0),
             alive: true,
             resume_at: 0,
             epoch: VolumeEpoch(0),
@@ -216,6 +138,7 @@ impl Writer {
             directory,
             opened,
             client: None,
+            follower: None,
             replica: None,
             points: Default::default(),
             reads: BTreeMap::new(),
@@ -237,6 +160,8 @@ impl Writer {
         let replica = Replica::new(seam, Rc::clone(&directory), volume, profile, mutant, rng);
         Writer {
             instance: usize::MAX,
+            name: String::new(),
+            volume,
             alive: true,
             resume_at: 0,
             epoch: VolumeEpoch(0),
@@ -248,6 +173,7 @@ impl Writer {
             directory,
             opened: oneshot::channel().1,
             client: None,
+            follower: None,
             replica: Some(replica),
             points: Default::default(),
             reads: BTreeMap::new(),
@@ -396,7 +322,7 @@ impl Writer {
             && let Ok(result) = self.opened.try_recv()
         {
             match result {
-                Ok((volume, _)) => self.begin_service(volume, out),
+                Ok((volume, found)) => self.begin_service(volume, found, out),
                 Err(error) => return self.end(format!("the volume does not open: {error}"), out),
             }
             self.machine.run();
@@ -410,6 +336,9 @@ impl Writer {
             if let Some(error) = client.lost() {
                 return self.end(error.to_string(), out);
             }
+        }
+        if let Some(why) = self.follower.as_mut().and_then(|follower| follower.tell(out)) {
+            return self.end(why, out);
         }
         if let Some(replica) = &mut self.replica {
             replica.tell(out);
@@ -428,14 +357,24 @@ impl Writer {
         }
     }
 
-    fn begin_service(&mut self, volume: Arc<Volume>, out: &mut Vec<Out>) {
-        self.epoch = volume.epoch();
+    fn begin_service(&mut self, volume: Arc<Volume>, found: Opened, out: &mut Vec<Out>) {
+        (self.volume, self.epoch) = (volume.status().volume, volume.epoch());
         let vdl = volume.vdl();
         self.points = (vdl, vdl);
         out.push(Out::Opened { vdl, base: Lsn(volume.status().next_lsn.0 - 1) });
         out.push(Out::Timer { after: self.profile.commit_gap, timer: Timer::Client });
         let rng = self.rng.take().unwrap_or_else(|| Rng::new(0));
-        self.client = Some(Client::new(volume, Rc::clone(&self.machine), &self.profile, self.mutant, rng));
+        let client =
+            Client::new(Arc::clone(&volume), Rc::clone(&self.machine), &self.profile, self.mutant, rng);
+        match found.follows {
+            Some(upstream) => {
+                self.follower =
+                    Some(Follower::start(volume, upstream, &self.machine, &self.directory, &self.profile));
+            }
+            // Without groups the client does nothing but move the read floor.
+            None => client.grow(),
+        }
+        self.client = Some(client);
     }
 
     /// Hands on what the driver sent, unless a mutant has other plans.
@@ -509,7 +448,9 @@ fn image_of(result: &PageResult) -> Option<Bytes> {
     }
 }
 
-fn opener(instance: usize, profile: &Profile, mutant: Option<Mutant>) -> Opener {
+fn opener(task: &Task, profile: &Profile, mutant: Option<Mutant>) -> Opener {
+    let is_unlimited = mutant == Some(Mutant::NoAllocationLimit)
+        || (task.follows && mutant == Some(Mutant::FollowOverAJump));
     let tuning = Tuning {
         lal_max: if mutant == Some(Mutant::ShortRange) { 1 } else { profile.lal },
         call_timeout: Duration::from_millis(400),
@@ -523,18 +464,18 @@ fn opener(instance: usize, profile: &Profile, mutant: Option<Mutant>) -> Opener 
         ..Tuning::default()
     };
     Opener {
-        volume: "bank".to_owned(),
+        volume: task.name.clone(),
         geometry: Geometry { pages_per_pg: profile.pages_per_pg },
         segments: None,
         instance: Instance {
-            name: format!("engine-{instance}"),
+            name: format!("engine-{}", task.instance),
             advertise: "engine:5432".to_owned(),
             http: "engine:9000".to_owned(),
             standing: Candidacy::waiting(TIER_DEFAULT, 0),
         },
         granted: None,
-        reach: Lsn::ZERO,
-        lal_bytes: if mutant == Some(Mutant::NoAllocationLimit) { 1 << 40 } else { profile.lal },
+        reach: task.reach,
+        lal_bytes: if is_unlimited { 1 << 40 } else { profile.lal },
         deadline: OPENING_DEADLINE,
         tuning,
     }

@@ -16,7 +16,7 @@ use sextant_volume::{LogStore, Tuning, VolumeError};
 use super::directory::SimDirectory;
 use super::machine::Seam;
 use super::{Out, Timer};
-use crate::meta::CLUSTER;
+use crate::meta::{CLUSTER, NAME};
 use crate::mutant::Mutant;
 use crate::profile::Profile;
 use crate::rng::Rng;
@@ -71,7 +71,7 @@ impl Replica {
         let geometry = Geometry { pages_per_pg: profile.pages_per_pg };
         let host: Rc<dyn Host> = Rc::new(Seam(Rc::clone(&seam.0)));
         let tuning = Tuning { stalled_ticks: 1, ..Tuning::default() };
-        let volume = (volume, "bank".to_owned());
+        let volume = (volume, NAME.to_owned());
         let reader = PageReader::on(&host, directory, CLUSTER, volume, geometry, tuning);
         Replica {
             seam,

@@ -1,0 +1,42 @@
+//! I16, regions: a volume that follows another one logs nothing but that one's live records, and wherever it is opened it has the pages
+//! that the other one had at the same LSN. Source: decision 37.
+
+use sextant_redo::{Lsn, PageId, VolumeEpoch};
+
+use crate::model::{Model, NEWEST};
+use crate::{Checked, check};
+
+/// A follower has logged a record of page `id` at `lsn`.
+pub fn record_is_the_sources(source: &Model, id: PageId, lsn: Lsn) -> Checked {
+    check("I16", source.page(id, lsn, NEWEST).0 == lsn, || {
+        format!("a follower has logged {id:?} at {lsn}, where its source has no live record of it")
+    })
+}
+
+/// A follower of so many pages, which has copied them all, was opened under `epoch` and found `vdl`.
+pub fn copy_is_its_source(copy: &Model, source: &Model, pages: u64, epoch: VolumeEpoch, vdl: Lsn) -> Checked {
+    (0..pages).map(PageId).try_for_each(|id| {
+        let (here, there) = (copy.page(id, vdl, epoch), source.page(id, vdl, NEWEST));
+        check("I16", here == there, || format!("{id:?} at {vdl} is {here:?}, and {there:?} in the source"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Opening;
+
+    #[test]
+    fn a_record_counts_in_a_copy_once_it_is_logged_again() {
+        let (id, [one, two]) = (PageId(1), [1, 2].map(VolumeEpoch));
+        let (mut source, mut copy) = (Model::default(), Model::default());
+        source.logged(one, Lsn(10), 8, &[(id, Lsn(10), 7)]);
+        assert!(record_is_the_sources(&source, id, Lsn(10)).is_ok());
+        assert!(record_is_the_sources(&source, id, Lsn(11)).is_err());
+        copy.logged(one, Lsn(10), 8, &[(id, Lsn(10), 7)]);
+        copy.openings.push(Opening { epoch: two, vdl: Lsn::ZERO, base: Lsn(100) });
+        assert!(copy_is_its_source(&copy, &source, 2, two, Lsn(10)).is_err(), "it is void");
+        copy.logged(two, Lsn(10), 8, &[(id, Lsn(10), 7)]);
+        assert_eq!(copy_is_its_source(&copy, &source, 2, two, Lsn(10)), Ok(()));
+    }
+}

@@ -1,0 +1,253 @@
+//! The archive of a run: objects in memory that every process sees. Each operation takes its time, so that a node may die between any
+//! two; the archive may be away; and mutants spoil what is stored, as a keeper with a bug would.
+
+mod sabotage;
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::future::Future;
+use std::ops::Range;
+use std::pin::pin;
+use std::rc::Rc;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use bytes::Bytes;
+use sextant_history::archive::{Answer, Archive, ArchiveError, Listing, MemoryArchive, Upload};
+use sextant_history::name::ObjectName;
+use sextant_segment_store::host::Host;
+
+use crate::invariants::{Violation, i14_history};
+use crate::mutant::Mutant;
+use crate::node::agenda::SimHost;
+use sabotage::Sabotage;
+
+/// Unix time at which every run begins, in seconds.
+const BEGINS: u64 = 1_800_000_000;
+/// The least and the most that an operation takes, in milliseconds.
+const TIME: (u64, u64) = (2, 40);
+
+/// See the module.
+pub(crate) struct SimArchive {
+    pub(crate) objects: MemoryArchive,
+    pub(crate) is_away: Cell<bool>,
+    /// Seconds of the calendar for each that passes: what stays for a day can then be seen to go.
+    calendar: u64,
+    /// What origins call it.
+    pub(crate) name: String,
+    /// That of the cluster from which the volume was restored.
+    before: Option<Rc<SimArchive>>,
+    /// Nothing in this folder can be reached.
+    pub(crate) away_folder: RefCell<Option<String>>,
+    pub(crate) delay: Cell<Delay>,
+    /// What a keeper has done wrong, until the world looks.
+    pub(crate) violation: RefCell<Option<Violation>>,
+    pub(crate) sabotage: Sabotage,
+}
+
+/// A script keeps a list on its way to the archive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Delay {
+    None,
+    /// The next one.
+    Next,
+    /// That of this number, now.
+    List(u64),
+}
+
+/// Unix time in seconds, by a calendar that runs so many times as fast as clocks do.
+pub(crate) fn second(passed: Duration, calendar: u64) -> u64 {
+    BEGINS + passed.as_millis() as u64 * calendar / 1000
+}
+
+impl SimArchive {
+    pub(crate) fn new(
+        calendar: u64,
+        mutant: Option<Mutant>,
+        before: Option<Rc<SimArchive>>,
+    ) -> Rc<SimArchive> {
+        Rc::new(SimArchive {
+            objects: MemoryArchive::new(),
+            is_away: Cell::new(false),
+            calendar,
+            name: before
+                .as_ref()
+                .map_or_else(|| "archive".to_owned(), |before| format!("behind {}", before.name)),
+            before,
+            away_folder: RefCell::default(),
+            delay: Cell::new(Delay::None),
+            violation: RefCell::default(),
+            sabotage: Sabotage::new(mutant),
+        })
+    }
+
+    /// Unix time in seconds, when so much has passed since the run began.
+    pub(crate) fn second(&self, passed: Duration) -> u64 {
+        second(passed, self.calendar)
+    }
+
+    /// The archive of that name: this one, or one from which its volume was restored.
+    pub(crate) fn named(self: &Rc<Self>, name: &str) -> Rc<SimArchive> {
+        match &self.before {
+            Some(before) if self.name != name => before.named(name),
+            _ => Rc::clone(self),
+        }
+    }
+
+    /// The numbers of the lists in a group's folder.
+    pub(crate) fn lists(&self, folder: &str) -> Vec<u64> {
+        let listing = at_once(self.objects.list(folder)).expect("only processes find it away");
+        listing.objects.iter().filter_map(|object| list_number(&object.name)).collect()
+    }
+}
+
+fn list_number(name: &str) -> Option<u64> {
+    match ObjectName::parse(name)? {
+        ObjectName::List { number } => Some(number),
+        _ => None,
+    }
+}
+
+/// The answer of an archive in memory, which nothing holds up.
+pub(crate) fn at_once<T>(future: impl Future<Output = T>) -> T {
+    match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(answer) => answer,
+        Poll::Pending => panic!("an archive in memory answers at once"),
+    }
+}
+
+/// The archive as one process sees it.
+pub(crate) struct ProcessArchive {
+    shared: Rc<SimArchive>,
+    host: Rc<SimHost>,
+    /// Counts operations.
+    operations: Cell<u64>,
+    /// Folders in which its last list came too late: the newest one then.
+    beaten: RefCell<BTreeMap<String, u64>>,
+    /// The list that it has just made, until it next looks at a folder.
+    made: Cell<Option<u64>>,
+}
+
+impl ProcessArchive {
+    /// `phase` makes its operations take other times than those of other processes.
+    pub(crate) fn new(shared: Rc<SimArchive>, host: Rc<SimHost>, phase: u64) -> ProcessArchive {
+        ProcessArchive {
+            shared,
+            host,
+            operations: Cell::new(phase),
+            beaten: RefCell::default(),
+            made: Cell::default(),
+        }
+    }
+
+    /// Waits for an operation's turn. What is away does nothing.
+    async fn begin(&self, object: &str) -> Result<(), ArchiveError> {
+        let number = self.operations.replace(self.operations.get() + 1);
+        let time = TIME.0 + number * 7919 % (TIME.1 - TIME.0);
+        self.host.sleep(Duration::from_millis(time)).await;
+        self.shared.objects.set_now(self.shared.second(self.host.now()));
+        let is_in = |folder: &String| object.starts_with(folder);
+        if self.shared.is_away.get() || self.shared.away_folder.borrow().as_ref().is_some_and(is_in) {
+            let why = "it cannot be reached".to_owned();
+            return Err(ArchiveError::Unclear { object: object.to_owned(), why });
+        }
+        Ok(())
+    }
+
+    async fn store(&self, object: &str, bytes: Bytes, is_folded: bool) -> Result<(), ArchiveError> {
+        let list = object.rsplit_once('/').and_then(|(folder, name)| Some((folder, list_number(name)?)));
+        if let Some((_, number)) = list {
+            self.delay(number).await;
+        }
+        self.begin(object).await?;
+        if let Some((folder, number)) = list {
+            self.check_list(folder, number);
+        }
+        let bytes = self.shared.sabotage.spoilt(object, bytes, is_folded);
+        self.shared.objects.create(object, bytes).await?;
+        self.made.set(list.map(|(_, number)| number));
+        Ok(())
+    }
+
+    async fn delay(&self, number: u64) {
+        if self.shared.delay.get() == Delay::Next {
+            self.shared.delay.set(Delay::List(number));
+            while self.shared.delay.get() != Delay::None {
+                self.host.sleep(Duration::from_secs(1)).await;
+            }
+        }
+    }
+
+    /// This process makes list `number` of a folder now.
+    fn check_list(&self, folder: &str, number: u64) {
+        let mut beaten = self.beaten.borrow_mut();
+        if let Some(newest) = beaten.remove(folder)
+            && let Err(violation) = i14_history::keeper_goes_on_from_the_newest(number, newest)
+        {
+            self.shared.violation.replace(Some(violation));
+        }
+        if let Some(newest) = self.shared.lists(folder).into_iter().max().filter(|newest| *newest >= number) {
+            beaten.insert(folder.to_owned(), newest);
+        }
+    }
+}
+
+impl Archive for ProcessArchive {
+    fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()> {
+        Box::pin(self.store(object, bytes, false))
+    }
+
+    fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>> {
+        let upload: Box<dyn Upload + 'a> = Box::new(Parts { archive: self, object, bytes: Vec::new() });
+        Box::pin(std::future::ready(Ok(upload)))
+    }
+
+    fn read<'a>(&'a self, object: &'a str, range: Range<u64>) -> Answer<'a, Bytes> {
+        Box::pin(async move {
+            self.begin(object).await?;
+            self.shared.objects.read(object, range).await
+        })
+    }
+
+    fn list<'a>(&'a self, folder: &'a str) -> Answer<'a, Listing> {
+        Box::pin(async move {
+            self.begin(folder).await?;
+            let mut listing = self.shared.objects.list(folder).await?;
+            if let Some(own) = self.made.take() {
+                self.shared.sabotage.hide_lists_above(own, &mut listing);
+            }
+            Ok(listing)
+        })
+    }
+
+    fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()> {
+        Box::pin(async move {
+            self.begin(object).await?;
+            self.shared.objects.delete(object).await
+        })
+    }
+}
+
+/// A folded run on its way.
+struct Parts<'a> {
+    archive: &'a ProcessArchive,
+    object: &'a str,
+    bytes: Vec<u8>,
+}
+
+impl Upload for Parts<'_> {
+    fn part(&mut self, bytes: Bytes) -> Answer<'_, ()> {
+        self.bytes.extend_from_slice(&bytes);
+        Box::pin(std::future::ready(Ok(())))
+    }
+
+    fn finish(&mut self) -> Answer<'_, ()> {
+        let bytes = Bytes::from(std::mem::take(&mut self.bytes));
+        Box::pin(self.archive.store(self.object, bytes, true))
+    }
+
+    fn abandon(&mut self) -> Answer<'_, ()> {
+        self.bytes.clear();
+        Box::pin(std::future::ready(Ok(())))
+    }
+}

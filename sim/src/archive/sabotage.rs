@@ -1,0 +1,130 @@
+//! Bugs of a keeper that are put back from outside: into what it stores, and what it sees of a folder.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use sextant_history::archive::{Archive, Listing, MemoryArchive};
+use sextant_history::list::List;
+use sextant_history::name::ObjectName;
+use sextant_history::run::{Entry, EntryKind, Run, RunHeader, RunId, RunWriter};
+use sextant_redo::wire::Request;
+use sextant_redo::{Batch, Lsn, PageId, SegmentId};
+
+use super::{at_once, list_number};
+use crate::mutant::Mutant;
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Sabotage {
+    mutant: Option<Mutant>,
+    /// Lengths of spoilt runs, by the last part of their names.
+    lengths: RefCell<BTreeMap<String, u64>>,
+    /// An early image of each page.
+    images: RefCell<BTreeMap<PageId, Entry>>,
+    /// Records that storage nodes were sent, void ones too.
+    sent: RefCell<BTreeMap<(SegmentId, Lsn), Entry>>,
+}
+
+impl Sabotage {
+    pub(super) fn new(mutant: Option<Mutant>) -> Sabotage {
+        Sabotage { mutant, ..Sabotage::default() }
+    }
+
+    /// A storage node gets a request.
+    pub(crate) fn overhear(&self, request: &Request) {
+        let (Some(Mutant::PastFromUnclearedCopy), Request::Append(append)) = (self.mutant, request) else {
+            return;
+        };
+        let batch = Batch::decode(&append.batch).expect("a writer made it");
+        for at in batch.contents() {
+            let bytes = batch.bytes().slice(at.start as usize..(at.start + at.len) as usize);
+            let entry = Entry { page: at.page, lsn: at.lsn, kind: EntryKind::Record, bytes };
+            self.sent.borrow_mut().insert((append.segment, at.lsn), entry);
+        }
+    }
+
+    /// A keeper looks at a folder in which it has just made list `own`.
+    pub(super) fn hide_lists_above(&self, own: u64, listing: &mut Listing) {
+        if self.mutant == Some(Mutant::CountOldListNumber) {
+            listing.objects.retain(|object| list_number(&object.name).is_none_or(|number| number <= own));
+        }
+    }
+
+    /// An object as a keeper with a bug would have made it. `is_folded`: of others.
+    pub(super) fn spoilt(&self, object: &str, bytes: Bytes, is_folded: bool) -> Bytes {
+        let name = object.rsplit('/').next().unwrap_or_default();
+        match (self.mutant, ObjectName::parse(name)) {
+            (Some(Mutant::ImageOlderThanRun), Some(ObjectName::Run { from, .. })) if !is_folded => {
+                self.spoil_run(name, &bytes, |_, entries| self.exchange_images(entries, from))
+            }
+            (Some(Mutant::PastFromUnclearedCopy), Some(ObjectName::Run { .. })) if !is_folded => {
+                self.spoil_run(name, &bytes, |id, entries| self.add_void_records(id, entries))
+            }
+            (Some(Mutant::FoldDropsRecords), Some(ObjectName::Run { .. })) if is_folded => {
+                self.spoil_run(name, &bytes, |_, entries| {
+                    let last = entries.last().map(|entry| entry.page);
+                    entries.retain(|entry| Some(entry.page) != last);
+                })
+            }
+            (Some(_), Some(ObjectName::List { .. })) => self.right_lengths(bytes),
+            _ => bytes,
+        }
+    }
+
+    fn spoil_run(&self, name: &str, bytes: &Bytes, spoil: impl FnOnce(RunId, &mut Vec<Entry>)) -> Bytes {
+        let header = RunHeader::decode(bytes).expect("a keeper stores runs");
+        let store = MemoryArchive::new();
+        at_once(store.create(name, bytes.clone())).expect("the only object");
+        let run = at_once(Run::open(&store, name, header.id, bytes.len() as u64)).expect("a whole run");
+        let mut entries = at_once(run.entries(&store, 0..run.chunks())).expect("a whole run");
+        spoil(header.id, &mut entries);
+        let mut writer = RunWriter::new(&header).expect("it can be compressed");
+        entries.iter().for_each(|entry| writer.push(entry).expect("what a reader cannot see"));
+        writer.finish(run.seconds().to_vec()).expect("it was written before");
+        let bytes = writer.take(usize::MAX);
+        self.lengths.borrow_mut().insert(name.to_owned(), bytes.len() as u64);
+        bytes
+    }
+
+    /// Puts an early image of a page in the place of a newer one, where nothing in the run shows it.
+    fn exchange_images(&self, entries: &mut [Entry], from: Lsn) {
+        let mut images = self.images.borrow_mut();
+        for at in 0..entries.len() {
+            let is_alone = |other: Option<&Entry>| other.is_none_or(|other| other.page != entries[at].page);
+            let is_alone =
+                is_alone(at.checked_sub(1).map(|before| &entries[before])) && is_alone(entries.get(at + 1));
+            if entries[at].kind != EntryKind::Image {
+                continue;
+            }
+            let early = images.entry(entries[at].page).or_insert_with(|| entries[at].clone());
+            if is_alone && entries[at].lsn <= from {
+                entries[at] = early.clone();
+            }
+        }
+    }
+
+    /// Adds records that storage nodes were sent and the run lacks, where nothing later in the run shows it.
+    fn add_void_records(&self, RunId { group, from, to }: RunId, entries: &mut Vec<Entry>) {
+        let sent = self.sent.borrow();
+        let of_run = sent.range((group.segment, from)..=(group.segment, to));
+        for (_, entry) in of_run.filter(|(_, entry)| entry.lsn > from) {
+            let at = entries.partition_point(|other| other.page <= entry.page);
+            let before = entries[..at].last().filter(|other| other.page == entry.page);
+            let link = entry.record().expect("a writer made it").prev_page;
+            if before.map_or(link <= from, |before| before.lsn == link) {
+                entries.insert(at, entry.clone());
+            }
+        }
+    }
+
+    /// A list with the lengths that spoilt runs have.
+    fn right_lengths(&self, bytes: Bytes) -> Bytes {
+        let mut list = List::decode(&bytes).expect("a keeper makes lists");
+        let lengths = self.lengths.borrow();
+        for run in &mut list.runs {
+            run.bytes = lengths.get(&run.object).copied().unwrap_or(run.bytes);
+        }
+        Bytes::from(list.encode().expect("it was one before"))
+    }
+}

@@ -1,0 +1,54 @@
+//! A clone of now, a clone of that one's past, and a copied clone of the second. Each source is written on meanwhile, and dropped in the
+//! end: some pages of the last one come through all three archives.
+
+use sextant_redo::Copying;
+
+use super::{Scenario, Step};
+use crate::schedule::{MS, SECOND};
+use crate::world::{At, Wish};
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "clones",
+    shows: "clones of clones have the pages of their points, whatever becomes of their sources",
+    catches: &[],
+    profile: |profile| {
+        profile.archive = true;
+        profile.pages_per_pg = 6;
+        profile.commit_gap = 20 * MS;
+        profile.calendar = 10;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "the volume is cloned as it is",
+                |w| w.acked_count() > 40,
+                |w| w.wish(Wish::Clone(At::Now, Copying::OnWrite)),
+            ),
+            Step::new(
+                "the clone is cloned as it was",
+                |w| w.is_done() && w.acked_by_newest() > 60,
+                |w| w.wish(Wish::Clone(At::Past(50), Copying::OnWrite)),
+            ),
+            Step::new(
+                "the second clone is copied",
+                |w| w.is_done() && w.acked_by_newest() > 20,
+                |w| w.wish(Wish::Clone(At::Now, Copying::All)),
+            ),
+            Step::new(
+                "the writers of the sources end, and the copy's own",
+                |w| w.is_done() && w.is_serving(),
+                |w| {
+                    w.stop_other_writers();
+                    w.kill_writer();
+                    w.remember_now();
+                },
+            ),
+            Step::new("the sources are dropped", |w| w.since_remembered() > 1_100 * MS, |w| w.drop_others()),
+            Step::new(
+                "storage has nothing of them, and the copy goes on",
+                |w| w.since_remembered() > 2 * SECOND && w.others_are_gone() && w.acked_by_newest() > 40,
+                |_| (),
+            ),
+        ]
+    },
+};

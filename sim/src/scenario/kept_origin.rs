@@ -1,0 +1,43 @@
+//! The source of a clone is written on until its window has long passed the point at which the clone began. Pins the mutant
+//! `origin-not-kept`.
+
+use sextant_redo::Copying;
+
+use super::{Scenario, Step};
+use crate::mutant::Mutant;
+use crate::schedule::{MS, SECOND};
+use crate::world::{At, Wish};
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "kept-origin",
+    shows: "the point at which a clone began outlives the window",
+    catches: &[Mutant::OriginNotKept],
+    profile: |profile| {
+        profile.archive = true;
+        profile.groups = 1;
+        profile.commit_gap = 100 * MS;
+        // A day takes 9 seconds.
+        profile.calendar = 10_000;
+        profile.scrub_seldom();
+        profile.fault_time = 60 * SECOND;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "the volume is cloned",
+                |w| w.acked_count() > 20,
+                |w| w.wish(Wish::Clone(At::Now, Copying::OnWrite)),
+            ),
+            Step::new(
+                "the clone is so old that its own first runs are gone",
+                |w| w.is_done() && w.first_run() > sextant_redo::Lsn::ZERO,
+                |w| w.remember_now(),
+            ),
+            Step::new(
+                "the source has looked for old runs too",
+                |w| w.since_remembered() > 2 * SECOND,
+                |_| (),
+            ),
+        ]
+    },
+};

@@ -1,0 +1,42 @@
+//! Group 0 is archived while group 1, which is written as well, has no list yet. A clone that is wanted meanwhile must wait. It once began
+//! at a point of group 0's, with zero pages in group 1.
+
+use sextant_redo::{Copying, Lsn, PgId};
+
+use super::{Scenario, Step};
+use crate::schedule::{MS, SECOND};
+use crate::world::{At, Wish};
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "late-group",
+    shows: "no volume begins at a point behind records of a group that has no run yet",
+    catches: &[],
+    profile: |profile| {
+        profile.archive = true;
+        profile.commit_gap = 30 * MS;
+        profile.calendar = 10;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "nothing of group 1 comes into the archive",
+                |_| true,
+                |w| w.set_group_away(Some(PgId(1))),
+            ),
+            Step::new(
+                "group 0 has runs; a clone is wanted",
+                |w| w.acked_count() > 20 && w.archived() > Lsn::ZERO,
+                |w| {
+                    w.wish(Wish::Clone(At::Now, Copying::OnWrite));
+                    w.remember_now();
+                },
+            ),
+            Step::new(
+                "group 1 can be archived",
+                |w| w.since_remembered() > SECOND,
+                |w| w.set_group_away(None),
+            ),
+            Step::new("the clone is written", |w| w.is_done() && w.acked_by_newest() > 10, |_| ()),
+        ]
+    },
+};

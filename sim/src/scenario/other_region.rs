@@ -1,0 +1,53 @@
+//! A volume follows one that was opened three times, from a point before the leaps of its LSNs. Before the first leap one node alone gets
+//! the follower's log, and its writer dies: the next opening must void all of that, and the same LSNs are logged again. In the end it is
+//! promoted. Pins the mutant `follow-over-a-jump`.
+
+use sextant_redo::wire::Request;
+
+use super::{Scenario, Step};
+use crate::mutant::Mutant;
+use crate::schedule::{MS, SECOND};
+use crate::world::{At, Wish};
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "other-region",
+    shows: "a follower has its source's pages under the same LSNs, over leaps and its own openings",
+    catches: &[Mutant::FollowOverAJump],
+    profile: |profile| {
+        profile.archive = true;
+        profile.commit_gap = 20 * MS;
+        profile.calendar = 10;
+        // They would pass the log on.
+        profile.peers_silent = true;
+        profile.fault_time = 30 * SECOND;
+    },
+    steps: || {
+        vec![
+            Step::new("the writer dies", |w| w.acked_count() > 35, |w| w.kill_writer()),
+            Step::new("and the next", |w| w.openings() == 2 && w.acked_by_newest() > 15, |w| w.kill_writer()),
+            Step::new(
+                "another volume follows from early on",
+                |w| w.openings() == 3 && w.acked_by_newest() > 15,
+                |w| w.wish(Wish::Follow(At::Past(10))),
+            ),
+            Step::new(
+                "it has all pages; log reaches node 0 alone",
+                |w| w.leaps_followed() == Some(0),
+                |w| {
+                    w.lose_requests(Some(|node, request| node > 0 && matches!(request, Request::Append(_))));
+                    w.remember_now();
+                },
+            ),
+            Step::new(
+                "its writer dies",
+                |w| w.since_remembered() > 3 * SECOND,
+                |w| {
+                    w.kill_writer();
+                    w.lose_requests(None);
+                },
+            ),
+            Step::new("it has followed over both leaps", |w| w.leaps_followed() == Some(2), |w| w.promote()),
+            Step::new("it is written", |w| w.is_promoted() && w.acked_by_newest() > 20, |_| ()),
+        ]
+    },
+};

@@ -1,0 +1,43 @@
+//! A volume is rewound while its writer is cut off from the metadata service, and goes on. Nothing of that may show under the name. Then
+//! the rewind is undone while that writer still runs: the volume must have all that it acknowledged, and close the door to it.
+
+use super::{Scenario, Step};
+use crate::schedule::MS;
+use crate::world::{At, Wish};
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "rewound-zombie",
+    shows: "a writer that has not heard of a rewind changes nothing in the new volume, and loses nothing in the old one",
+    catches: &[],
+    profile: |profile| {
+        profile.archive = true;
+        profile.commit_gap = 15 * MS;
+        profile.calendar = 10;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "the writer is cut off from the metadata service, and the volume rewound",
+                |w| w.acked_count() > 80,
+                |w| {
+                    w.cut_writer_from_meta(true);
+                    w.wish(Wish::Rewind(At::Past(50)));
+                },
+            ),
+            Step::new(
+                "both volumes were written; forward again",
+                |w| w.is_done() && w.acked_by_newest() > 50 && w.has_zombie(),
+                |w| w.undo_rewind(),
+            ),
+            Step::new(
+                "the first one has a new writer; back once more",
+                |w| w.openings() == 3 && w.acked_by_newest() > 20,
+                |w| {
+                    w.cut_writer_from_meta(false);
+                    w.undo_rewind();
+                },
+            ),
+            Step::new("the second one goes on", |w| w.openings() == 4 && w.acked_by_newest() > 20, |_| ()),
+        ]
+    },
+};

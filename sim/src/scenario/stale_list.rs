@@ -1,0 +1,47 @@
+//! A keeper's list is on its way for minutes. Another copy takes over, makes a list of the same number, and deletes it an hour later. So
+//! the first one finds its number free, and must not go on from there. Pins the mutant `count-old-list-number`.
+
+use super::{Scenario, Step};
+use crate::mutant::Mutant;
+use crate::schedule::SECOND;
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "stale-list",
+    shows: "a list does not count because its number is free again",
+    catches: &[Mutant::CountOldListNumber],
+    profile: |profile| {
+        profile.archive = true;
+        profile.groups = 1;
+        profile.commit_gap = SECOND;
+        // An hour takes 12 seconds.
+        profile.calendar = 300;
+        profile.scrub_seldom();
+        profile.fault_time = 600 * SECOND;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "the next list is delayed",
+                |w| w.archived() > sextant_redo::Lsn::ZERO,
+                |w| w.delay_list(true),
+            ),
+            Step::new(
+                "another node starts again, and so knows at once which list is the newest",
+                |w| w.is_list_delayed(),
+                |w| {
+                    w.power_off(w.keeper().map(|keeper| (keeper + 1) % 6).as_slice());
+                    w.power_on();
+                },
+            ),
+            Step::new(
+                "its number is free again; it arrives",
+                |w| w.delayed_number_is_free(),
+                |w| {
+                    w.delay_list(false);
+                    w.remember_now();
+                },
+            ),
+            Step::new("its keeper was asked for more", |w| w.since_remembered() > 5 * SECOND, |_| ()),
+        ]
+    },
+};

@@ -1,0 +1,82 @@
+//! Log reaches the keeper alone, which is asked to archive. It loses power, and an opening voids that log. Back again the keeper hears the
+//! new writer, but for a while not its truncation list. The void log must never come into the archive. Pins the mutants
+//! `archive-above-vdl` and `past-from-uncleared-copy`.
+
+use sextant_redo::VolumeEpoch;
+use sextant_redo::wire::Request;
+
+use super::{Scenario, Step};
+use crate::mutant::Mutant;
+use crate::schedule::{MS, SECOND};
+
+fn reaches_only<const KEEPER: usize>(node: usize, request: &Request) -> bool {
+    node != KEEPER && matches!(request, Request::Append(_))
+}
+
+/// By the keeper's node.
+const LOG_FOR_ONE: [fn(usize, &Request) -> bool; 6] = [
+    reaches_only::<0>,
+    reaches_only::<1>,
+    reaches_only::<2>,
+    reaches_only::<3>,
+    reaches_only::<4>,
+    reaches_only::<5>,
+];
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "uncleared-keeper",
+    shows: "a keeper archives no log that is not durable, also while it lacks the newest truncation list",
+    catches: &[Mutant::ArchiveAboveVdl, Mutant::PastFromUnclearedCopy],
+    profile: |profile| {
+        profile.archive = true;
+        profile.groups = 1;
+        // Many of them stay as they are from one run to the next.
+        profile.pages_per_pg = 24;
+        profile.commit_gap = 50 * MS;
+        // They would pass the log on, and tell each other what is void.
+        profile.peers_silent = true;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "log reaches the keeper alone",
+                |w| w.acked_count() > 40 && w.keeper().is_some(),
+                |w| {
+                    w.lose_requests(w.keeper().map(|keeper| LOG_FOR_ONE[keeper]));
+                    w.remember_now();
+                },
+            ),
+            Step::new(
+                "it was asked to archive; it loses power, and the writer dies",
+                |w| w.since_remembered() > 2 * SECOND && w.are_ahead(w.keeper().as_slice()),
+                |w| {
+                    w.power_off(w.keeper().as_slice());
+                    w.kill_writer();
+                    w.lose_requests(None);
+                },
+            ),
+            Step::new(
+                "the next writer has committed; the keeper is back, and gets no list",
+                |w| w.openings() == 2 && w.acked_by_newest() > 0,
+                |w| {
+                    w.lose_requests(Some(|_, request| matches!(request, Request::Truncate { .. })));
+                    w.stop_work();
+                    w.power_on();
+                    w.remember_now();
+                },
+            ),
+            Step::new(
+                "it was asked to archive without one",
+                |w| {
+                    let lacks_list = |keeper| !w.knows_range_of(keeper, VolumeEpoch(2));
+                    w.since_remembered() > SECOND && w.keeper().is_some_and(lacks_list)
+                },
+                |w| {
+                    w.lose_requests(None);
+                    w.remember_now();
+                },
+            ),
+            Step::new("it has one, and archives", |w| w.since_remembered() > 2 * SECOND, |_| ()),
+        ]
+    },
+};

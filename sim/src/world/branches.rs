@@ -1,0 +1,267 @@
+//! An operator makes volumes out of the archive, by the steps of `sextant clone`, `rewind`, `region follow` and `restore`, and the run goes
+//! on with the new one. The writer of the old one goes on too, for as long as it can.
+
+use sextant_history::retention::keep;
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
+use sextant_meta::region::{RegionChange, Upstream};
+use sextant_redo::{Copying, Lsn, PgId, SegmentId, VolumeId};
+
+use super::line::{Ground, Line};
+use super::phases::Phase;
+use super::{Failure, Run, World};
+use crate::archive::at_once;
+use crate::invariants::{Checked, Violation};
+use crate::meta::{CLUSTER, MetaReply, MetaRequest, NAME};
+use crate::mutant::Mutant;
+use crate::rng::Rng;
+use crate::stats::Stats;
+
+/// Volumes of a seed at most.
+const VOLUMES_MAX: usize = 3;
+/// Looks at which the operator of a seed does something, in a hundred.
+const ACTS: u64 = 15;
+
+/// A point of the volume that is played.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum At {
+    /// All that is durable: the archive is waited for.
+    Now,
+    /// The end of a second, so many hundredths into the time that is archived.
+    Past(u32),
+}
+
+/// What an operator wants.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Wish {
+    Clone(At, Copying),
+    Rewind(At),
+    /// Another volume is to follow. It shares the storage nodes, which know nothing of regions.
+    Follow(At),
+}
+
+fn unreadable(error: &VolumeHistoryError) -> Violation {
+    Violation { invariant: "I14", what: error.to_string() }
+}
+
+impl World {
+    /// The operator does that as soon as the archive allows.
+    pub(crate) fn wish(&mut self, wish: Wish) {
+        self.wish = Some((wish, self.played().vdl));
+    }
+
+    /// True when it was done.
+    pub(crate) fn is_done(&self) -> bool {
+        self.wish.is_none()
+    }
+
+    /// The operator looks, several times a second.
+    pub(super) fn tend_branches(&mut self) -> Checked {
+        let Some(archive) = self.archive.clone() else { return Ok(()) };
+        if self.phase != Phase::Faults || self.meta_away || archive.is_away.get() {
+            return Ok(());
+        }
+        if self.profile.branches && self.archivist.percent(ACTS) {
+            self.draw_wish();
+        }
+        let Some((wish, goal)) = self.wish else { return Ok(()) };
+        let (at, copying) = match wish {
+            Wish::Clone(at, copying) => (at, copying),
+            Wish::Rewind(at) | Wish::Follow(at) => (at, Copying::All),
+        };
+        let history = match at_once(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume))) {
+            Err(VolumeHistoryError::Unknown { .. }) => return Ok(()),
+            history => history.map_err(|error| unreadable(&error))?,
+        };
+        let point = match (at, history.seconds()) {
+            (At::Now, _) => at_once(history.newest_point()).map(|point| (point >= goal).then_some(point)),
+            (At::Past(share), Some([first, last])) => {
+                at_once(history.point_at(first + (last - first) * share / 100)).map(Some)
+            }
+            (At::Past(_), None) => Ok(None),
+        };
+        let point = match point {
+            // A clock has leapt.
+            Err(VolumeHistoryError::NoSuchTime { .. }) => None,
+            point => point.map_err(|error| unreadable(&error))?,
+        };
+        let Some(point) = point.filter(|point| *point > Lsn::ZERO) else { return Ok(()) };
+        let Some(ground) = self.ground_at(&history, point, copying)? else { return Ok(()) };
+        if self.mutant != Some(Mutant::OriginNotKept) {
+            let mark =
+                keep(&archive.objects, (CLUSTER, self.meta.volume), point, self.archivist.bits(), "a branch");
+            at_once(mark).map_err(|error| unreadable(&error.into()))?;
+        }
+        self.make(wish, ground);
+        Ok(())
+    }
+
+    fn draw_wish(&mut self) {
+        let at =
+            if self.archivist.percent(40) { At::Now } else { At::Past(self.archivist.below(100) as u32) };
+        match self.archivist.below(10) {
+            _ if self.played().source.is_some() => {
+                if self.archivist.percent(30) {
+                    self.promote();
+                }
+            }
+            0..3 if self.left.is_some() => self.undo_rewind(),
+            3 | 4 if self.lines.len() > 1 => self.drop_others(),
+            _ if self.lines.len() == VOLUMES_MAX => {}
+            // Not for volumes that have pages of an origin.
+            0..3 if self.played().ground.is_none() => self.wish(Wish::Follow(at)),
+            0..5 => self.wish(Wish::Clone(at, Copying::OnWrite)),
+            5 => self.wish(Wish::Clone(at, Copying::All)),
+            _ => self.wish(Wish::Rewind(at)),
+        }
+    }
+
+    /// Makes the volume. With too few storage nodes that is refused, and tried again.
+    fn make(&mut self, wish: Wish, ground: Ground) {
+        let Some(from) = self.meta.info() else { return };
+        let (name, origin) = (format!("{NAME}-{}", self.lines.len()), ground.origin.clone());
+        let (request, line) = if let Wish::Follow(_) = wish {
+            let follows = Upstream {
+                cluster: CLUSTER,
+                volume: from.id,
+                name: from.name,
+                meta: from.pgs.iter().take(1).map(|pg| pg.members[0].addr).collect(),
+                archive: origin.archive,
+                begins: Some(origin.lsn),
+                ends: false,
+            };
+            let line = Line { source: Some((from.id, origin.lsn)), ..Line::default() };
+            (MetaRequest::CreateFollower { name, follows }, line)
+        } else {
+            (MetaRequest::CreateBranch { name, origin }, Line::on(ground))
+        };
+        let Some(MetaReply::Volume(made)) = self.command(from.id, request) else { return };
+        self.lines.insert(made.id, line);
+        self.left = None;
+        match wish {
+            Wish::Rewind(_) => return self.exchange(made.id),
+            Wish::Clone(..) => self.stats.cloned += 1,
+            Wish::Follow(_) => self.stats.followed += 1,
+        }
+        self.go_on_with(made.id);
+    }
+
+    /// That volume gets the name of the played one, and its place.
+    fn exchange(&mut self, with: VolumeId) {
+        if self.command(self.meta.volume, MetaRequest::ExchangeNames { with }).is_some() {
+            self.stats.rewound += 1;
+            self.left = Some(self.meta.volume);
+            self.go_on_with(with);
+        }
+    }
+
+    fn go_on_with(&mut self, volume: VolumeId) {
+        (self.meta.volume, self.wish, self.again) = (volume, None, None);
+        self.end_replicas();
+        self.start_other_writer();
+    }
+
+    /// Forward again: the volume that the last rewind left behind gets its name back.
+    pub(crate) fn undo_rewind(&mut self) {
+        if let Some(left) = self.left {
+            self.exchange(left);
+        }
+    }
+
+    /// The volume is to follow no longer, if it does.
+    pub(crate) fn promote(&mut self) {
+        if self.played().source.is_some() {
+            self.command(self.meta.volume, MetaRequest::Region(RegionChange::Promote));
+        }
+    }
+
+    /// Writers that were started for another name end.
+    pub(crate) fn stop_other_writers(&mut self) {
+        let Some(info) = self.meta.info() else { return };
+        self.writers.retain(|_, process| process.writer.name.is_empty() || process.writer.name == info.name);
+    }
+
+    /// Drops the volumes that are not played, but for those whose lease still runs.
+    pub(crate) fn drop_others(&mut self) {
+        self.stop_other_writers();
+        for volume in self.others() {
+            if !self.meta.dropped().contains(&volume)
+                && self.command(volume, MetaRequest::DropVolume).is_some()
+            {
+                self.stats.fault("origin dropped");
+                self.left = self.left.filter(|left| *left != volume);
+            }
+        }
+    }
+
+    fn others(&self) -> Vec<VolumeId> {
+        self.lines.keys().copied().filter(|volume| *volume != self.meta.volume).collect()
+    }
+
+    /// The time for faults is over: one volume is written from here on.
+    pub(super) fn end_branching(&mut self) {
+        self.stop_other_writers();
+        self.promote();
+    }
+
+    /// True when no storage node has a copy of another volume than the played one.
+    pub(crate) fn others_are_gone(&self) -> bool {
+        let groups = |volume| (0..self.profile.groups).map(move |pg| SegmentId { volume, pg: PgId(pg) });
+        let mut segments = self.others().into_iter().flat_map(groups);
+        segments.all(|segment| self.nodes.iter().all(|node| node.copy(segment).is_none()))
+    }
+
+    /// True while a writer serves another volume than the played one under that one's name.
+    pub(crate) fn has_zombie(&self) -> bool {
+        let mut others = self.writers.values().map(|process| &process.writer);
+        let is_named = |name: &str| self.meta.info().is_some_and(|info| info.name == name);
+        others
+            .any(|writer| writer.is_serving() && writer.volume != self.meta.volume && is_named(&writer.name))
+    }
+
+    /// Commits of the played volume that its newest writer has acknowledged.
+    pub(crate) fn acked_by_newest(&self) -> usize {
+        let model = &self.played().model;
+        let newest = model.openings.last().map(|opening| opening.epoch);
+        let own = model.commits.values().rev().take_while(|commit| Some(commit.epoch) == newest);
+        own.filter(|commit| commit.acked).count()
+    }
+
+    /// How many openings of its source a follower has durable log behind; `None` before it has all pages and some log.
+    pub(crate) fn leaps_followed(&self) -> Option<usize> {
+        let (line, (source, begins)) = (self.played(), self.played().source?);
+        let openings = self.lines[&source].model.openings.iter();
+        (line.vdl > begins)
+            .then(|| openings.filter(|opening| (begins..line.vdl).contains(&opening.base)).count())
+    }
+
+    /// True when the played volume has log of its own.
+    pub(crate) fn is_promoted(&self) -> bool {
+        self.played().source.is_none()
+    }
+
+    /// Goes on with the volume restored in another cluster, out of the archive alone.
+    pub(super) fn restored(self, found: Run) -> Run {
+        let (at, Some(archive)) = (self.schedule.now(), self.archive.clone()) else { return found };
+        let points = self.played().model.points();
+        let history = at_once(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)));
+        // Some were logged behind it.
+        let (Some(point), Ok(history)) = (points.get(points.len() * 2 / 3), history) else { return found };
+        let ground = match self.ground_at(&history, *point, Copying::All) {
+            Ok(Some(ground)) => ground,
+            Ok(None) => return found,
+            Err(violation) => return Run { failure: Some(Failure { violation, at }), ..found },
+        };
+        let mut profile = self.profile.clone();
+        (profile.restores, profile.branches, profile.replicas) = (false, false, 0);
+        profile.make_room_for_images();
+        let (rng, restored) = (Rng::new(found.hash), Some((ground, archive.clone())));
+        let mut next = World::new(found.hash, rng, profile, self.mutant, self.tracing, restored);
+        next.stage.steps = self.script.map(|script| script().into()).unwrap_or_default();
+        next.script = self.script;
+        let then = super::to_end(next).0;
+        let mut stats = found.stats;
+        stats.add(&Stats { seeds: 0, restored: 1, ..then.stats });
+        let trace = [found.trace, vec!["RESTORED".to_owned()], then.trace].concat();
+        Run { stats, hash: found.hash.rotate_left(7) ^ then.hash, failure: then.failure, trace }
+    }
+}

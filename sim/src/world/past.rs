@@ -1,0 +1,133 @@
+//! Pages as of points of the past, made of the archive alone, against the model: in the end, and where a volume is to begin.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use sextant_history::page::{Beginning, GroupHistory, PastError, PastPage};
+use sextant_history::volume::VolumeHistory;
+use sextant_redo::{Copying, Lsn, Origin, Page, PageId, PgId, VolumeId};
+
+use super::World;
+use super::history::{WINDOW_H, group, list_of};
+use super::line::{Ground, Line};
+use crate::archive::{SimArchive, at_once};
+use crate::invariants::{Checked, Violation, i14_history, i15_branches};
+use crate::meta::CLUSTER;
+use crate::model::NEWEST;
+
+/// Points of the past that are compared for each group, besides the first and the last: so many commits, and as many LSNs.
+const POINTS: usize = 6;
+
+impl World {
+    /// Pages of every volume as of random points that are kept; and the points at which branches began.
+    pub(super) fn past_is_true(&mut self) -> Checked {
+        let Some(archive) = self.archive.clone() else { return Ok(()) };
+        for volume in self.lines.keys().copied().collect::<Vec<_>>() {
+            (0..self.profile.groups).try_for_each(|pg| self.group_was_so(&archive, volume, PgId(pg)))?;
+            if let Some(Ground { origin, .. }) = &self.lines[&volume].ground {
+                let archive = archive.named(&origin.archive);
+                let history = at_once(VolumeHistory::open(&archive.objects, (origin.cluster, origin.volume)));
+                let kept = history.and_then(|history| history.check(origin.lsn));
+                i15_branches::origin_is_kept(origin.lsn, kept.err().map(|error| error.to_string()))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The lowest point that the archive has to have: where the window begins.
+    fn floor(&self, archive: &SimArchive, line: &Line) -> Lsn {
+        let now = archive.second(Duration::from_micros(self.schedule.now()));
+        let begin = now.saturating_sub(u64::from(WINDOW_H) * 3600);
+        let first = line.moments.iter().find(|(second, _)| *second >= begin);
+        first.filter(|_| line.moments.first() != first).map_or(line.begins(), |(_, vdl)| *vdl)
+    }
+
+    fn group_was_so(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> Checked {
+        let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
+        let line = &self.lines[&volume];
+        let floor = self.floor(archive, line);
+        // A volume that was left may have log that nobody has called durable to its keeper.
+        if volume != self.meta.volume && line.model.last_record(pg, floor, NEWEST) > list.archived {
+            return Ok(());
+        }
+        let archived = list.archived.max(floor);
+        let mut commits = line.model.points();
+        commits.retain(|point| (floor..=archived).contains(point));
+        let mut points = vec![floor, archived];
+        for _ in 0..POINTS {
+            points.push(Lsn(floor.0 + self.archivist.below(archived.since(floor) + 1)));
+            points.extend(commits.get(self.archivist.index(commits.len())));
+        }
+        let beginning =
+            if line.ground.is_some() { Beginning::Branch(line.begins()) } else { Beginning::Empty };
+        let history = GroupHistory::new(&archive.objects, group(volume, pg), list, beginning);
+        let first = u64::from(pg.0) * self.profile.pages_per_pg;
+        for point in points {
+            let last = line.model.last_record(pg, point, NEWEST);
+            for page in (first..first + self.profile.pages_per_pg).map(PageId) {
+                self.stats.past_pages += 1;
+                let found = at_once(history.page(page, point, last));
+                let is_gap = matches!(found, Err(PastError::Gap { .. } | PastError::BeforeHistory { .. }));
+                if is_gap && self.profile.may_have_gaps() {
+                    continue;
+                }
+                if matches!(&found, Ok(PastPage::OnOrigin(chain)) if chain.is_empty()) {
+                    let told = at_once(history.before_branch(page, point));
+                    let told =
+                        told.map_err(|error| Violation { invariant: "I15", what: error.to_string() })?;
+                    told.map_or(Ok(()), |told| {
+                        i15_branches::origin_is_told(page, &told, line.origin_page(page))
+                    })?;
+                }
+                page_was_so(line, page, point, found)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// What a volume begins from that is to be as the played one was at `point`. `None` where the archive has a gap there, and may.
+    pub(super) fn ground_at(
+        &self,
+        history: &VolumeHistory<'_>,
+        point: Lsn,
+        copying: Copying,
+    ) -> Result<Option<Ground>, Violation> {
+        let (line, Some(archive)) = (self.played(), &self.archive) else { return Ok(None) };
+        i15_branches::point_is_consistent(&line.model, point)?;
+        match history.check(point) {
+            Ok(()) => {}
+            Err(_) if self.profile.may_have_gaps() => return Ok(None),
+            Err(error) => i14_history::point_is_there(PageId(0), point, Some(&error))?,
+        }
+        let mut pages = BTreeMap::new();
+        for page in (0..self.profile.pages()).map(PageId) {
+            let found = page_was_so(line, page, point, at_once(history.page(page, point)))?;
+            if found.lsn() > Lsn::ZERO {
+                pages.insert(page, found);
+            }
+        }
+        let (archive, volume) = (archive.name.clone(), self.meta.volume);
+        Ok(Some(Ground { origin: Origin { archive, cluster: CLUSTER, volume, lsn: point, copying }, pages }))
+    }
+}
+
+/// The page that the archive gave, once it is compared with the model.
+fn page_was_so(
+    line: &Line,
+    page: PageId,
+    point: Lsn,
+    found: Result<PastPage, PastError>,
+) -> Result<Page, Violation> {
+    let origin = line.origin_page(page);
+    let ground = || origin.cloned().unwrap_or_else(Page::zero);
+    let made = match found {
+        Ok(PastPage::Whole(found)) => Ok(found),
+        Ok(PastPage::OnOrigin(chain)) if chain.is_empty() => Ok(ground()),
+        Ok(PastPage::OnOrigin(chain)) => chain.build(ground()).map_err(|error| error.to_string()),
+        Err(error) => Err(error.to_string()),
+    };
+    let made =
+        made.or_else(|why| i14_history::point_is_there(page, point, Some(&why)).map(|()| Page::zero()))?;
+    i14_history::page_was_so(&line.model, NEWEST, page, point, &made, origin)?;
+    Ok(made)
+}
