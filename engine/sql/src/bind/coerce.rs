@@ -1,11 +1,13 @@
 //! Conversions: of literals and parameters when their type becomes known, and of values to what a place wants.
 
+use sextant_values::types::ROW_OF;
 use sextant_values::{
-    Collation, Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids, sqlstate,
+    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
+    sqlstate,
 };
 
 use super::{Binder, Typed, names};
-use crate::catalog::Names;
+use crate::catalog::{Names, row_shape};
 use crate::expr::cast::{self, Context};
 use crate::expr::functions::common_type;
 use crate::expr::{Cast, Expr};
@@ -19,6 +21,9 @@ impl Binder<'_> {
             let settled = settled.map_err(|error| self.placed(error, at))?;
             self.note_literal(at, &settled);
             return Ok(settled);
+        }
+        if let Some(row) = self.as_ancestor(&typed, to) {
+            return Ok(row);
         }
         if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
             return self.row_as(&shape.clone(), fields.clone(), to, context);
@@ -35,6 +40,28 @@ impl Binder<'_> {
                 format!("cannot cast type {} to {}", self.shown(typed.ty), self.shown(to)),
             )),
         }
+    }
+
+    /// The row of a table as one of a table that it inherits, or is a partition of.
+    fn as_ancestor(&self, row: &Typed, to: SqlType) -> Option<Typed> {
+        let table = |ty: SqlType| self.view.table(ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?);
+        let (own, wanted) = (table(row.ty)?, table(to)?);
+        let mut above = self.view.parents_of(own);
+        loop {
+            match above.pop()? {
+                parent if parent.oid == wanted.oid => break,
+                parent => above.extend(self.view.parents_of(&parent)),
+            }
+        }
+        let (from, shape) = (row_shape(own), row_shape(wanted));
+        let field = |wanted: &RowField| {
+            let n = from.fields.iter().position(|field| field.name == wanted.name)?;
+            Some(Expr::Field(Box::new(row.expr.clone()), n))
+        };
+        let fields = shape.fields.iter().map(field).collect::<Option<_>>()?;
+        let null = || Expr::Const(Datum::Null);
+        let is_there = Expr::Distinct(false, row.ty, Box::new((row.expr.clone(), null())));
+        Some(Typed::new(Expr::Case(vec![(is_there, Expr::Row(shape.into(), fields))], Box::new(null())), to))
     }
 
     /// `ROW(a, b)` as a row of a type that has a name.

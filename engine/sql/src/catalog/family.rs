@@ -6,6 +6,7 @@ use sextant_values::PartitionMember;
 
 use super::index::IndexInfo;
 use super::model::{CatalogView, ForeignKeyInfo, Relation, TableInfo};
+use crate::kept::{Renaming, rename};
 
 /// Whether an index of a partition is what an index of its table asks for.
 pub(crate) fn is_index_like(
@@ -15,7 +16,17 @@ pub(crate) fn is_index_like(
     let names = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
         index.columns.iter().map(|part| part.shown(&of.columns)).collect()
     };
+    let moved = Renaming::Table { from: &parent.name, to: &table.name };
+    let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
     own.unique == index.unique
+        && own.nulls_equal == index.nulls_equal
+        && own.predicate.as_ref().map(|predicate| predicate.text().trim())
+            == predicate.as_deref().map(str::trim)
+        && own
+            .include
+            .iter()
+            .map(|n| &table.columns[*n].name)
+            .eq(index.include.iter().map(|n| &parent.columns[*n].name))
         && own.primary == index.primary
         && own.method == index.method
         && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
@@ -53,6 +64,20 @@ impl CatalogView {
             }
             _ => None,
         }
+    }
+
+    /// The index of its table's parent that would be without a part if this one went.
+    pub(crate) fn needs_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+        let table = self.table(own.table).filter(|_| own.valid)?;
+        let parent = self.table(table.partition_of.as_ref()?.parent)?;
+        let above: Vec<_> =
+            parent.indexes.iter().filter(|index| is_index_like((table, own), (parent, index))).collect();
+        let first = *above.first()?;
+        let like = table
+            .indexes
+            .iter()
+            .filter(|index| index.valid && is_index_like((table, index), (parent, first)));
+        (like.count() <= above.len()).then_some(first)
     }
 
     /// The parts of a partitioned table or of one of its indexes.

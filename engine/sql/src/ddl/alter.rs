@@ -10,10 +10,13 @@ use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::create_table::{no_key_column, several_primary_keys, table_key};
+use super::create_table::{
+    no_key_column, refuse_compression, refuse_storage, several_primary_keys, table_key,
+};
 use super::foreign_key::ForeignSpec;
 use super::object::{not_a, takes};
 use super::options::with_options;
+use super::partition::name_of;
 use super::{Ddl, refuse_pending};
 use crate::Notice;
 use crate::catalog::{Relation, TableInfo};
@@ -71,23 +74,7 @@ impl Ddl<'_> {
             return Ok(tag);
         }
         self.refuse_other_than(alter.kind, name)?;
-        for action in self.alter_types_first(name, &alter.actions).await? {
-            self.alter_one(name, action).await?;
-        }
-        Ok(tag)
-    }
-
-    /// One action, on the table that the statement names and on those below.
-    pub(super) async fn alter_one(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
-        self.refuse_alone_or_inherited(name, action)?;
-        self.alter_with_parts(name, action, false).await
-    }
-
-    pub(super) fn refuse_alone_or_inherited(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
-        if self.alone {
-            self.refuse_parent_alone(name, action)?;
-        }
-        self.refuse_on_inherited(name, action)
+        self.alter_in_order(name, &alter.actions).await.map(|()| tag)
     }
 
     /// Says that there is no such relation, where that is all right.
@@ -176,6 +163,11 @@ impl Ddl<'_> {
             Action::SetWithoutCluster => self.mark_clustered(name, None).await,
             // Everything is stored in one way, and is logged.
             Action::SetWithoutOids | Action::SetLogged | Action::SetUnlogged => Ok(()),
+            Action::SetTablespace(space) => refuse_storage(None, Some(space)),
+            Action::SetAccessMethod(method) => refuse_storage(Some(method), None),
+            Action::SetCompression { column, method } => {
+                self.lock_column(name, column).await.and_then(|_| refuse_compression(method))
+            }
             Action::SetStatistics { column, .. }
             | Action::SetStorage { column, .. }
             | Action::SetColumnOptions { column, .. }
@@ -206,6 +198,13 @@ impl Ddl<'_> {
                         return Err(several_primary_keys(&table.name));
                     }
                     table = self.forbid_nulls(table, key.columns.iter().map(|c| c.name.as_str())).await?;
+                    let below = if self.alone { Vec::new() } else { self.view().followers_of(table.oid) };
+                    for follower in below {
+                        for column in &key.columns {
+                            let action = Action::SetNotNull { column: column.name.clone() };
+                            self.alter_with_parts(&name_of(&follower), &action, true).await?;
+                        }
+                    }
                 }
                 self.add_index(&table, key).await?;
             }
@@ -277,6 +276,7 @@ impl Ddl<'_> {
 fn alter_index(index: &str, action: &Action) -> SqlResult<()> {
     match action {
         Action::SetOptions(options) => with_options(Vec::new(), options, true).map(|_| ()),
+        Action::SetTablespace(space) => refuse_storage(None, Some(space)),
         Action::ResetOptions(_) | Action::SetStatisticsByNumber { .. } => Ok(()),
         other => Err(refused(other, index, "indexes")),
     }
@@ -300,6 +300,9 @@ fn refuse_for_materialized(name: &str, actions: &[Action]) -> SqlResult<()> {
                 | Action::SetOptions(_)
                 | Action::ResetOptions(_)
                 | Action::SetOwner(_)
+                | Action::SetTablespace(_)
+                | Action::SetAccessMethod(_)
+                | Action::SetCompression { .. }
                 | Action::ClusterOn(_)
                 | Action::SetWithoutCluster
         )

@@ -78,7 +78,9 @@ impl Ddl<'_> {
                 let above = self.parents_of(&table);
                 match table.checks.iter().any(|check| check.name == *name) && above.iter().any(has)
                     || above.iter().any(gives)
-                {
+                    || table.indexes.iter().any(|index| {
+                        index.constraint && index.name == *name && self.view().needs_index(index).is_some()
+                    }) {
                     true => {
                         let on = &table.name;
                         let message =
@@ -120,11 +122,13 @@ impl Ddl<'_> {
                     self.view().parts_of(table.oid)
                 }
                 Action::DropConstraint { name, .. }
+                | Action::ValidateConstraint { name }
+                | Action::AlterConstraint { name, .. }
                     if table.foreign_keys.iter().any(|key| key.name == *name) =>
                 {
                     self.view().parts_of(table.oid)
                 }
-                Action::DropConstraint { name, .. }
+                Action::DropConstraint { name, .. } | Action::ValidateConstraint { name }
                     if !table.checks.iter().any(|check| check.name == *name) =>
                 {
                     Vec::new()
@@ -134,7 +138,7 @@ impl Ddl<'_> {
                 {
                     Vec::new()
                 }
-                Action::DropConstraint { name, .. }
+                Action::DropConstraint { name, .. } | Action::ValidateConstraint { name }
                     if table.checks.iter().any(|check| check.name == *name && check.alone) =>
                 {
                     Vec::new()
@@ -150,8 +154,8 @@ impl Ddl<'_> {
             for follower in followers {
                 // A foreign key gets another name where a constraint of the partition has that.
                 let named = named.as_ref().filter(|named| !is_key_named_as_another(named, &follower));
-                let dropped = drop_of_key(&table, action, &follower);
-                let action = dropped.as_ref().or(named).unwrap_or(action);
+                let on_key = on_key_of(&table, action, &follower);
+                let action = on_key.as_ref().or(named).unwrap_or(action);
                 self.alter_with_parts(&name_of(&follower), action, true).await?;
             }
             Ok(())
@@ -179,7 +183,12 @@ impl Ddl<'_> {
             Action::DropColumn { name, .. } => {
                 Ok(table.column(name).is_none() || self.view().is_inherited(table, name))
             }
-            Action::DropConstraint { name, .. } => Ok(!table.has_constraint(name)),
+            Action::DropConstraint { name, .. }
+            | Action::ValidateConstraint { name }
+            | Action::AlterConstraint { name, .. } => Ok(!table.has_constraint(name)),
+            Action::DropExpression { column, .. } => {
+                Ok(table.column(column).is_none_or(|n| !table.columns[n].generated))
+            }
             Action::AddConstraint(constraint) => match &constraint.name {
                 Some(name) if table.checks.iter().any(|check| check.name == *name) => {
                     let message = format!("merging constraint \"{name}\" with inherited definition");
@@ -209,12 +218,18 @@ impl Ddl<'_> {
     }
 }
 
-/// DROP CONSTRAINT of a foreign key as a partition has it.
-fn drop_of_key(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Action> {
-    let Action::DropConstraint { if_exists, name, cascade } = action else { return None };
+/// An action on a foreign key, by the name that a partition has for it.
+fn on_key_of(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Action> {
+    let mut own = action.clone();
+    let (Action::DropConstraint { name, .. }
+    | Action::ValidateConstraint { name }
+    | Action::AlterConstraint { name, .. }) = &mut own
+    else {
+        return None;
+    };
     let key = table.foreign_keys.iter().find(|key| key.name == *name)?;
-    let name = part.key_from(table, key)?.name.clone();
-    Some(Action::DropConstraint { if_exists: *if_exists, name, cascade: *cascade })
+    name.clone_from(&part.key_from(table, key)?.name);
+    Some(own)
 }
 
 fn is_key_named_as_another(action: &Action, table: &TableInfo) -> bool {
@@ -233,6 +248,8 @@ fn is_inherited(action: &Action) -> bool {
         | Action::DropDefault { .. }
         | Action::SetNotNull { .. }
         | Action::DropConstraint { .. }
+        | Action::ValidateConstraint { .. }
+        | Action::DropExpression { .. }
         | Action::DropNotNull { .. } => true,
         // The indexes of keys are made with the table's.
         Action::AddConstraint(constraint) => matches!(

@@ -82,7 +82,7 @@ impl Ddl<'_> {
             self.release_referrers(table.oid, Some(index.oid), &[], (&what, &on), cascade).await?;
             // One of its own foreign keys may be gone.
             table = self.view().table(table.oid).cloned().unwrap_or(table);
-            self.db.catalog.drop_index(self.txn, &table, &index).await?;
+            self.drop_index_with_parts(&table, &index, cascade).await?;
         } else {
             let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);
             if !if_exists {

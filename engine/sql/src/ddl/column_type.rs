@@ -1,16 +1,14 @@
 //! ALTER COLUMN TYPE.
 
-use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, AlterTableAction as Action, ObjectName};
-use sextant_parser::{Node, walk_expression};
 use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::foreign_key::refuse_types;
-use super::partition::{name_of, refuse_of_partition_key};
+use super::partition::refuse_of_partition_key;
 use super::sequence::{Options, ask_identity};
 use crate::bind::Declared;
 use crate::catalog::{ColumnInfo, TableInfo};
@@ -21,19 +19,6 @@ use crate::kept;
 fn is_ordered_anew(old: &TableInfo, new: &TableInfo, n: usize) -> bool {
     old.columns[n].ty.text_order() != new.columns[n].ty.text_order()
         && old.indexes.iter().any(|index| index.inputs.contains(&n))
-}
-
-/// All that may be columns in an expression.
-fn names_in(expr: &ast::Expr) -> Vec<String> {
-    let mut all = Vec::new();
-    walk_expression(&mut expr.clone(), &mut |node| {
-        if let Node::Expr(expr) = node
-            && let ast::ExprKind::Column(names) = &expr.kind
-        {
-            all.extend(names.iter().cloned());
-        }
-    });
-    all
 }
 
 /// What is said about a column's next type.
@@ -47,59 +32,7 @@ pub(super) struct NewType<'t> {
 }
 
 impl Ddl<'_> {
-    /// ALTER TABLE with changes of types. As in PostgreSQL what is dropped goes first, then all types change at once, so that each
-    /// USING sees the old row. Returns the actions that are left, in their order.
-    pub(super) async fn alter_types_first<'t>(
-        &mut self,
-        name: &ObjectName,
-        actions: &'t [Action],
-    ) -> SqlResult<Vec<&'t Action>> {
-        if !actions.iter().any(|action| matches!(action, Action::SetType { .. })) {
-            return Ok(actions.iter().collect());
-        }
-        let table = self.lock(name, TableLock::AccessExclusive).await?;
-        let is_there = |column: &str| table.column(column).is_some();
-        let (mut types, mut read) = (Vec::new(), Vec::new());
-        for action in actions {
-            if let Action::SetType { using: Some(using), .. } = action {
-                read.extend(names_in(using));
-            }
-        }
-        let mut rest = Vec::new();
-        for action in actions {
-            match action {
-                Action::SetType { column, .. } if is_there(column) => types.push(action),
-                Action::DropColumn { name: column, .. } if is_there(column) && !read.contains(column) => {
-                    self.alter_one(name, action).await?;
-                }
-                Action::DropDefault { column }
-                | Action::DropNotNull { column }
-                | Action::DropIdentity { column, .. }
-                | Action::DropExpression { column, .. }
-                    if is_there(column) =>
-                {
-                    self.alter_one(name, action).await?;
-                }
-                Action::DropConstraint { name: constraint, .. } if table.has_constraint(constraint) => {
-                    self.alter_one(name, action).await?;
-                }
-                other => rest.push(other),
-            }
-        }
-        for action in &types {
-            self.refuse_alone_or_inherited(name, action)?;
-        }
-        // A table that inherits by two ways is converted once.
-        let (mut todo, mut seen) = (VecDeque::from([name.clone()]), BTreeSet::from([table.oid]));
-        while let Some(name) = todo.pop_front().filter(|_| !types.is_empty()) {
-            let table = self.set_types(&name, &types).await?;
-            let followers = self.view().followers_of(table);
-            todo.extend(followers.iter().filter(|one| seen.insert(one.oid)).map(|one| name_of(one)));
-        }
-        Ok(rest)
-    }
-
-    /// Runs such actions on one table; its OID.
+    /// Runs actions that change types on one table; its OID.
     pub(super) async fn set_types(&mut self, name: &ObjectName, actions: &[&Action]) -> SqlResult<u32> {
         let mut all = Vec::new();
         for action in actions {

@@ -40,6 +40,8 @@ pub(super) struct Pieces<'a> {
     pub(super) columns: Vec<NewColumn>,
     /// The names of those that it inherits and has not defined itself.
     pub(super) inherited: Vec<String>,
+    /// The names of those that inherit several defaults, and have none of their own.
+    pub(super) disputed: Vec<String>,
     /// The sequences that columns (from 0) draw from.
     pub(super) sequences: Vec<(usize, Arc<SequenceInfo>)>,
     pub(super) keys: Vec<KeySpec>,
@@ -97,6 +99,11 @@ impl Ddl<'_> {
                 TableElement::Like(like) => self.add_like(like, (namespace, &name), &mut pieces).await?,
                 TableElement::Constraint(constraint) => add_constraint(constraint, &mut pieces)?,
             }
+        }
+        if let Some(column) = pieces.disputed.first() {
+            let message = format!("column \"{column}\" inherits conflicting default values");
+            return Err(SqlError::new("42611", message)
+                .hint("To resolve the conflict, specify a default explicitly."));
         }
         self.merge_checks(&name, &mut pieces)?;
         if let Some(((parent, _), _)) = &parent {
@@ -262,6 +269,8 @@ impl Ddl<'_> {
                 if definition.column.default.is_none() {
                     definition.column.default = known.default.take();
                     definition.column.generated = known.generated;
+                } else {
+                    pieces.disputed.retain(|name| *name != known.name);
                 }
                 *known = definition.column;
             }
@@ -291,7 +300,7 @@ impl Ddl<'_> {
         // For the errors in what is generated.
         self.binder()?.rules(&table)?;
         pieces.keys.sort_by_key(|k| !k.primary);
-        for key in pieces.keys {
+        for key in KeySpec::distinct(pieces.keys) {
             table = self.add_index(&table, key).await?;
         }
         // Those with names first, so that no name is made up that is given below.
@@ -326,8 +335,9 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
         }
         let ty = column.ty.as_ref().ok_or_else(|| SqlError::unsupported("a column without a type"))?;
-        if column.compression.is_some() || !column.foreign_options.is_empty() {
-            return Err(SqlError::unsupported("COMPRESSION or OPTIONS of a column"));
+        column.compression.as_deref().map_or(Ok(()), refuse_compression)?;
+        if !column.foreign_options.is_empty() {
+            return Err(SqlError::unsupported("OPTIONS of a column"));
         }
         let serial = serial(ty);
         let declared = match serial {
@@ -516,6 +526,14 @@ pub(super) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
 fn refuse_parameters(parameters: &IndexParameters) -> SqlResult<()> {
     with_options(Vec::new(), &parameters.options, true)?;
     refuse_tablespace(parameters.tablespace.as_ref())
+}
+
+/// PostgreSQL's methods are taken, and change nothing.
+pub(super) fn refuse_compression(method: &str) -> SqlResult<()> {
+    if ["default", "pglz", "lz4"].iter().any(|known| method.eq_ignore_ascii_case(known)) {
+        return Ok(());
+    }
+    Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("invalid compression method \"{method}\"")))
 }
 
 pub(super) fn refuse_tablespace(name: Option<&String>) -> SqlResult<()> {

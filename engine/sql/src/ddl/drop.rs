@@ -117,6 +117,11 @@ impl Ddl<'_> {
             // As it is now that the lock is had.
             match self.find(name)? {
                 Some(Relation::Index(again)) if again.oid == index.oid => {
+                    if self.view().is_divided(again.oid) {
+                        let message =
+                            format!("cannot drop partitioned index \"{}\" concurrently", again.name);
+                        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+                    }
                     self.check_index_goes(&again, &[], false).await?;
                     let table = self.view().table(again.table).cloned();
                     return Ok(table.map(|table| (table, again)));
@@ -128,6 +133,12 @@ impl Ddl<'_> {
 
     /// Nothing needs the index; with `cascade` the foreign keys that do go.
     async fn check_index_goes(&mut self, index: &IndexInfo, along: &[u32], cascade: bool) -> SqlResult<()> {
+        if let Some(above) = self.view().needs_index(index) {
+            let message =
+                format!("cannot drop index {} because index {} requires it", index.name, above.name);
+            let hint = format!("You can drop index {} instead.", above.name);
+            return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message).hint(hint));
+        }
         if index.constraint {
             return Err(needed_by_constraint(&index.name, &self.table_name(index.table)));
         }
@@ -181,7 +192,7 @@ impl Ddl<'_> {
                 Some(Relation::Index(index)) if index.oid == found.oid() => {
                     self.check_index_goes(&index, along, cascade).await?;
                     let Some(table) = self.view().table(index.table).cloned() else { return Ok(false) };
-                    self.db.catalog.drop_index(self.txn, &table, &index).await?;
+                    self.drop_index_with_parts(&table, &index, cascade).await?;
                 }
                 Some(Relation::Sequence(sequence)) if sequence.oid == found.oid() => {
                     let what = format!("sequence {}", sequence.name);

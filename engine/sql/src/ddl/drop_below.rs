@@ -1,4 +1,4 @@
-//! What DROP TABLE does to the tables below one.
+//! What dropping a table or an index does to those below it.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use sextant_volume::BoxFuture;
 
 use super::cascade::others_depend;
 use super::{Ddl, refuse_pending};
-use crate::catalog::TableInfo;
+use crate::catalog::{IndexInfo, TableInfo, is_index_like};
 
 impl Ddl<'_> {
     /// Partitions go with their table.
@@ -28,6 +28,33 @@ impl Ddl<'_> {
                 self.release_views(part.oid, None, &what, along, cascade).await?;
                 self.drop_parts(part.oid, along, cascade).await?;
                 self.db.catalog.drop_table(self.txn, &part).await?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Drops an index, and the one that each partition has for it.
+    pub(super) fn drop_index_with_parts<'s>(
+        &'s mut self,
+        table: &'s TableInfo,
+        index: &'s IndexInfo,
+        cascade: bool,
+    ) -> BoxFuture<'s, SqlResult<()>> {
+        Box::pin(async move {
+            self.db.catalog.drop_index(self.txn, table, index).await?;
+            for part in self.view().parts_of(table.oid) {
+                self.txn.lock_table(part.oid, TableLock::AccessExclusive, LockWait::Block).await?;
+                self.txn.begin_statement();
+                let view = self.view();
+                let Some(part) = view.table(part.oid) else { continue };
+                let like = part.indexes.iter().filter(|own| is_index_like((part, own), (table, index)));
+                // Of several the oldest became a part of it; one that is no constraint where it is none.
+                let own = like.min_by_key(|own| (own.constraint != index.constraint, own.oid));
+                let Some(own) = own.filter(|own| view.needs_index(own).is_none()) else { continue };
+                let what = format!("index {}", own.name);
+                self.release_referrers(part.oid, Some(own.oid), &[], (&what, &what), cascade).await?;
+                let part = self.view().table(part.oid).unwrap_or(part).clone();
+                self.drop_index_with_parts(&part, own, cascade).await?;
             }
             Ok(())
         })

@@ -71,6 +71,25 @@ pub(super) struct KeySpec {
 }
 
 impl KeySpec {
+    /// Of constraints of a new table that say the same the first one, with the first name that any of them has.
+    pub(super) fn distinct(all: Vec<KeySpec>) -> Vec<KeySpec> {
+        let is_plain = |key: &KeySpec| key.constraint && key.operators.is_empty();
+        let is_same = |a: &KeySpec, b: &KeySpec| {
+            is_plain(a)
+                && is_plain(b)
+                && a.columns.iter().map(|column| &column.name).eq(b.columns.iter().map(|column| &column.name))
+                && (&a.include, a.nulls_equal, a.timing) == (&b.include, b.nulls_equal, b.timing)
+        };
+        let mut kept: Vec<KeySpec> = Vec::with_capacity(all.len());
+        for key in all {
+            match kept.iter_mut().find(|known| is_same(known, &key)) {
+                Some(known) => known.name = known.name.take().or(key.name),
+                None => kept.push(key),
+            }
+        }
+        kept
+    }
+
     /// A constraint of some columns.
     pub(super) fn constraint(
         name: Option<String>,

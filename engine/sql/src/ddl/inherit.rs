@@ -86,11 +86,7 @@ impl Ddl<'_> {
         }
         known.not_null |= new.not_null;
         match (&known.default, new.default) {
-            (Some(one), Some(other)) if *one != other => {
-                let message = format!("column \"{name}\" inherits conflicting default values");
-                return Err(SqlError::new("42611", message)
-                    .hint("To resolve the conflict, specify a default explicitly."));
-            }
+            (Some(one), Some(other)) if *one != other => pieces.disputed.push(name.clone()),
             (None, other) => known.default = other,
             _ => {}
         }

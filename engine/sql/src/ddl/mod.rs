@@ -31,6 +31,7 @@ mod aggregate;
 mod allowed;
 mod alter;
 mod alter_below;
+mod alter_order;
 mod cascade;
 mod cast;
 mod check;

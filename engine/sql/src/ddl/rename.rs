@@ -182,7 +182,29 @@ impl Ddl<'_> {
             let message = format!("constraint \"{from}\" for table \"{}\" does not exist", table.name);
             return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
         }
-        let mut changed = (*table).clone();
+        let gives = |table: &TableInfo| table.checks.iter().any(|check| check.name == from && !check.alone);
+        let view = self.view();
+        let mut above = table.partition_of.iter().map(|of| of.parent).chain(table.inherits.iter().copied());
+        if gives(&table) && above.any(|oid| view.table(oid).is_some_and(|parent| gives(parent))) {
+            let message = format!("cannot rename inherited constraint \"{from}\"");
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        // A condition has one name in all tables that have it.
+        let mut below = if gives(&table) { view.followers_of(table.oid) } else { Vec::new() };
+        self.rename_own_constraint(&table, from, to).await?;
+        while let Some(follower) = below.pop() {
+            let follower =
+                self.lock(&super::partition::name_of(&follower), TableLock::AccessExclusive).await?;
+            if gives(&follower) {
+                self.rename_own_constraint(&follower, from, to).await?;
+                below.extend(self.view().followers_of(follower.oid));
+            }
+        }
+        Ok(())
+    }
+
+    async fn rename_own_constraint(&mut self, table: &TableInfo, from: &str, to: &str) -> SqlResult<()> {
+        let mut changed = table.clone();
         if let Some(index) = changed.indexes.iter_mut().find(|i| i.constraint && i.name == from) {
             self.is_taken(table.namespace, to, false)?;
             *index = Arc::new(IndexInfo { name: to.to_owned(), ..(**index).clone() });
@@ -196,7 +218,7 @@ impl Ddl<'_> {
         for key in changed.foreign_keys.iter_mut().filter(|key| key.name == from) {
             to.clone_into(&mut Arc::make_mut(key).name);
         }
-        self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        self.db.catalog.alter_table(self.txn, table, changed).await?;
         Ok(())
     }
 

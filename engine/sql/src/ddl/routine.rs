@@ -409,7 +409,8 @@ impl Ddl<'_> {
         let outputs = |of: &RoutineInfo| -> Vec<(Option<String>, u32)> {
             of.outputs().map(|one| (one.name.clone(), one.of.oid)).collect()
         };
-        if outputs(old) != outputs(new) {
+        // One OUT parameter is the result itself, whatever it is called.
+        if outputs(old) != outputs(new) && outputs(old).len().max(outputs(new).len()) > 1 {
             return Err(invalid("cannot change return type of existing function")
                 .detail("Row type defined by OUT parameters is different.")
                 .hint(hint));
