@@ -233,9 +233,14 @@ impl Driver {
             }
             Err(error) => return Err(error),
         };
-        let mut reached = after;
+        // All are sent before the first is waited for, so that the node makes them durable in few writes.
+        let mut replies = Vec::new();
         while !batches.is_empty() {
-            match self.call_append(to, next_batch(&mut batches)?).await? {
+            replies.push(self.start_append(to, next_batch(&mut batches)?)?);
+        }
+        let mut reached = after;
+        for reply in replies {
+            match self.await_reply(reply).await? {
                 Reply::Appended { scl, .. } => reached = reached.max(scl),
                 other => return Err(unexpected(&other)),
             }

@@ -289,15 +289,25 @@ impl Driver {
 
     /// Appends a batch outside of the stream of new ones.
     pub(crate) async fn call_append(&self, at: Place, batch: Bytes) -> Result<Reply, CallError> {
+        self.await_reply(self.start_append(at, batch)?).await
+    }
+
+    /// Sends such a batch and returns where its reply arrives.
+    pub(crate) fn start_append(
+        &self,
+        at: Place,
+        batch: Bytes,
+    ) -> Result<oneshot::Receiver<Reply>, CallError> {
         let (node, prefix) = {
             let core = self.core.borrow();
             let epochs = core.epochs(at.group, self.epoch.get());
             (core.node_of(at), Append::prefix(core.groups[at.group].segment, epochs))
         };
-        self.await_reply(self.send_frame(node, Request::APPEND, &prefix, batch, 0, None)?).await
+        self.send_frame(node, Request::APPEND, &prefix, batch, 0, None)
     }
 
-    async fn await_reply(&self, reply: oneshot::Receiver<Reply>) -> Result<Reply, CallError> {
+    /// Waits for the reply to a request that was sent; error replies are errors.
+    pub(crate) async fn await_reply(&self, reply: oneshot::Receiver<Reply>) -> Result<Reply, CallError> {
         match timeout(&*self.host, self.setup.tuning.call_timeout, reply).await {
             Some(Ok(Reply::Error(error))) => Err(CallError::Refused(error)),
             Some(Ok(reply)) => Ok(reply),
