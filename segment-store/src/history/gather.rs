@@ -7,9 +7,8 @@ use bytes::Bytes;
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId, SegmentId};
 
-use crate::core::{BLOCK_PAGES, PendingRecord, StoredBatch};
+use crate::core::{BLOCK_PAGES, StoredBatch};
 use crate::log::NodeLog;
-use crate::log::runs::{Limits, runs_within};
 
 use super::desk::{HistoryError, RunLog, Swept};
 use super::duty::{Known, RUN_BYTES};
@@ -17,8 +16,6 @@ use super::{Keeper, archivable, safe};
 
 /// Log that is looked up and read at once: for so long no freed space is used again.
 const PART_BYTES: u64 = 1 << 20;
-/// One transfer.
-const STRETCH: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
 /// Images made between two pauses.
 const IMAGES_AT_ONCE: usize = 32;
 /// Images that a run has of the sweep, at least and at most: 512 KiB to 32 MiB.
@@ -160,26 +157,10 @@ impl Keeper {
 /// Reads batches from memory, or a stretch of the log at a time from the disk. They are copies: the buffers that they come in belong
 /// to this thread. Whoever takes them checks them.
 async fn read_batches(log: &NodeLog, batches: &[StoredBatch]) -> Result<Vec<Bytes>, HistoryError> {
-    let place = |batch: &StoredBatch| {
-        let StoredBatch { last: lsn, at: batch, len, .. } = *batch;
-        PendingRecord { lsn, batch, batch_len: len, offset: 0, len, crc: 0 }
+    let read = log.read_batches(batches, async |run| log.read_stretch(run.first()?, run.last()?).await).await;
+    let copy = |(bytes, batch): (Option<Bytes>, &StoredBatch)| {
+        let unreadable = || SegmentError::Damaged { what: format!("hot log at {:?}", batch.at) };
+        Ok(Bytes::copy_from_slice(&bytes.ok_or_else(unreadable)?))
     };
-    let mut read: Vec<Option<Bytes>> = {
-        let cache = log.cache.borrow();
-        let cached = batches.iter().map(|batch| cache.get(batch.at, batch.len));
-        cached.map(|found| found.map(|bytes| Bytes::copy_from_slice(&bytes))).collect()
-    };
-    let missing: Vec<usize> = (0..batches.len()).filter(|n| read[*n].is_none()).collect();
-    let places: Vec<PendingRecord> = missing.iter().map(|n| place(&batches[*n])).collect();
-    for run in runs_within(&places, STRETCH) {
-        let (first, last) = (&places[run.start], &places[run.end - 1]);
-        let unreadable = || SegmentError::Damaged { what: format!("hot log at {:?}", first.batch) };
-        let bytes = log.read_stretch(first, last).await.ok_or_else(unreadable)?;
-        for n in run {
-            let from = (places[n].batch.0 - first.batch.0) as usize;
-            let batch = bytes.get(from..from + places[n].len as usize).ok_or_else(unreadable)?;
-            read[missing[n]] = Some(Bytes::copy_from_slice(batch));
-        }
-    }
-    Ok(read.into_iter().flatten().collect())
+    read.into_iter().zip(batches).map(copy).collect()
 }

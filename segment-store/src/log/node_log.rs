@@ -9,11 +9,15 @@ use bytes::Bytes;
 use sextant_redo::Batch;
 use sextant_redo::wire::SegmentError;
 
+use super::runs::{Limits, runs_within};
 use super::{HotLog, LogCache, file_name};
-use crate::core::{LogAddress, PendingRecord};
+use crate::core::{LogAddress, PendingRecord, StoredBatch};
 use crate::disk::{ALIGN, AlignedBuf, Disk, FileId, align_down, align_up};
 use crate::history::ArchiveHold;
 use crate::metrics::METRICS;
+
+/// One transfer of batches that lie one behind the other.
+const OF_BATCHES: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
 
 /// See the module.
 pub(crate) struct NodeLog {
@@ -95,6 +99,32 @@ impl NodeLog {
             Ok(_) => Err(damaged(at, "another batch lies there")),
             Err(error) => Err(damaged(at, error)),
         }
+    }
+
+    /// Takes batches from memory, and from the disk in few transfers, each of which `read` makes of the places that lie close together.
+    /// Unchecked; `None` for those of a transfer that failed.
+    pub(crate) async fn read_batches(
+        &self,
+        batches: &[StoredBatch],
+        read: impl AsyncFn(&[PendingRecord]) -> Option<Bytes>,
+    ) -> Vec<Option<Bytes>> {
+        let cached = |batch: &StoredBatch| self.cache.borrow().get(batch.at, batch.len);
+        let mut found: Vec<Option<Bytes>> = batches.iter().map(cached).collect();
+        let missing: Vec<usize> = (0..batches.len()).filter(|n| found[*n].is_none()).collect();
+        let place = |n: &usize| {
+            let StoredBatch { last: lsn, at: batch, len, .. } = batches[*n];
+            PendingRecord { lsn, batch, batch_len: len, offset: 0, len, crc: 0 }
+        };
+        let places: Vec<PendingRecord> = missing.iter().map(place).collect();
+        for run in runs_within(&places, OF_BATCHES) {
+            let Some(bytes) = read(&places[run.clone()]).await else { continue };
+            let first = places[run.start].batch;
+            for n in run {
+                let from = (places[n].batch.0 - first.0) as usize;
+                found[missing[n]] = Some(bytes.slice(from..from + places[n].len as usize));
+            }
+        }
+        found
     }
 
     fn cached_record(&self, record: &PendingRecord) -> Option<Bytes> {

@@ -33,11 +33,29 @@ impl ReadServer {
     }
 }
 
-/// Reads a batch back and cuts off what is void, or above `up_to`.
-async fn live_batch(log: &NodeLog, stored: &StoredBatch, up_to: Lsn) -> Result<Option<Batch>, SegmentError> {
-    let bytes = log.read_batch(stored.at, stored.len).await?;
+/// The batches of a plan, each with its bytes as far as a few large transfers bring them.
+async fn read_ahead<'a>(
+    log: &NodeLog,
+    plan: &'a LogPlan,
+) -> impl Iterator<Item = (&'a StoredBatch, Option<Bytes>)> + use<'a> {
+    plan.batches.iter().zip(log.read_batches(&plan.batches, async |run| log.read_run(run).await).await)
+}
+
+/// Checks a batch and cuts off what is void, or above `up_to`. One that did not come whole is read by itself, which names the damage.
+async fn live_batch(
+    log: &NodeLog,
+    (stored, read): (&StoredBatch, Option<Bytes>),
+    up_to: Lsn,
+) -> Result<Option<Batch>, SegmentError> {
     let damaged = |what: String| SegmentError::Damaged { what };
-    let batch = Batch::decode(&bytes).map_err(|error| damaged(error.to_string()))?;
+    let read = read.and_then(|bytes| Batch::decode(&bytes).ok());
+    let batch = match read.filter(|batch| batch.bytes().len() == stored.len as usize) {
+        Some(batch) => batch,
+        None => {
+            let bytes = log.read_batch(stored.at, stored.len).await?;
+            Batch::decode(&bytes).map_err(|error| damaged(error.to_string()))?
+        }
+    };
     let last = stored.last.min(up_to);
     if last >= batch.header().last {
         return Ok(Some(batch));
@@ -51,7 +69,7 @@ async fn live_batch(log: &NodeLog, stored: &StoredBatch, up_to: Lsn) -> Result<O
 async fn links(log: &NodeLog, plan: &LogPlan, max: usize) -> Result<Reply, SegmentError> {
     let mut links: Vec<RecordLinks> = Vec::new();
     let mut after = plan.after;
-    for stored in &plan.batches {
+    for stored in read_ahead(log, plan).await {
         let Some(batch) = live_batch(log, stored, plan.up_to).await? else {
             continue;
         };
@@ -69,7 +87,7 @@ async fn links(log: &NodeLog, plan: &LogPlan, max: usize) -> Result<Reply, Segme
 async fn batches(log: &NodeLog, plan: &LogPlan) -> Result<Reply, SegmentError> {
     let mut parts: Vec<Bytes> = Vec::new();
     let mut last = plan.after;
-    for stored in &plan.batches {
+    for stored in read_ahead(log, plan).await {
         if let Some(batch) = live_batch(log, stored, plan.up_to).await? {
             last = last.max(batch.header().last);
             parts.push(batch.bytes().clone());

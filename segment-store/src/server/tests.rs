@@ -322,6 +322,34 @@ fn chain_and_log_are_told_to_who_opens_and_who_lacks() {
 }
 
 #[test]
+fn log_of_many_small_batches_is_read_in_few_transfers() {
+    block_on(async {
+        let disk = Rc::new(MemoryDisk::default());
+        let served = Served::on(disk.clone(), Flush::DsyncWrite).await;
+        let mut peer = served.connect().await;
+        peer.ask(&create(1)).await;
+        let mut writer = Writer::new(1);
+        let batches: Vec<Bytes> = (0..100).map(|n| writer.batch(&[(1, n)])).collect();
+        for batch in &batches {
+            peer.ask(&append(1, batch.clone())).await;
+        }
+        let (after, up_to, max_bytes) = (Lsn::ZERO, Lsn::MAX, 1 << 20);
+        let all = Request::ReadLog { segment: SEGMENT, epochs: epochs(1), after, up_to, max_bytes };
+        let whole = Reply::Log { batches: batches.concat().into(), last: writer.last };
+        let reads = || disk.asked().into_iter().filter(|operation| *operation == "read").count();
+        let before = reads();
+        assert_eq!(peer.ask(&all).await, whole);
+        assert!((1..=3).contains(&(reads() - before)), "{} reads", reads() - before);
+
+        // What a transfer spoils is read once more by itself.
+        disk.misread_once(&crate::log::file_name(served.node.log.hot.borrow().first_file()));
+        assert_eq!(peer.ask(&all).await, whole);
+        assert!(disk.has_misread());
+        served.kill().await;
+    });
+}
+
+#[test]
 fn who_looks_for_another_node_or_speaks_garbage_is_sent_away() {
     let dir = tempfile::tempdir().expect("folder");
     block_on(async {
