@@ -118,6 +118,7 @@ async fn sync_step(
         let mut gossip = health.gossip.borrow_mut();
         gossip.entry(segment).or_default().on_state(&mine, &theirs, health.kind(segment, peer), peers)
     };
+    let began = health.context.host.now();
     let bytes = match decided {
         Step::Rest => return Ok(None),
         Step::Record(newer) => {
@@ -135,7 +136,8 @@ async fn sync_step(
         },
         Step::Copy { at, from } => super::copy::copy_part(health, segment, epochs, peer, (at, from)).await?,
     };
-    Ok(Some(Health::pace(bytes, health.options.copy_rate())))
+    let took = health.context.host.now().saturating_sub(began);
+    Ok(Some(Health::pace(bytes, health.options.copy_rate()).saturating_sub(took)))
 }
 
 /// A peer's state, as far as it can be compared with the one here.
