@@ -1,6 +1,6 @@
 //! A volume follows one that was opened three times, from a point before the leaps of its LSNs. Before the first leap one node alone gets
-//! the follower's log, and its writer dies: the next opening must void all of that, and the same LSNs are logged again. In the end it is
-//! promoted. Pins the mutant `follow-over-a-jump`.
+//! the follower's log, and its writer dies: the next opening must void all of that, and the same LSNs are logged again. It catches up,
+//! takes log as it is written, and is promoted. Pins the mutant `follow-over-a-jump`.
 
 use sextant_redo::wire::Request;
 
@@ -46,7 +46,19 @@ pub(super) const SCENARIO: Scenario = Scenario {
                     w.lose_requests(None);
                 },
             ),
-            Step::new("it has followed over both leaps", |w| w.leaps_followed() == Some(2), |w| w.promote()),
+            Step::new(
+                "it has followed over both leaps, and caught up; the archive goes away",
+                |w| w.leaps_followed() == Some(2) && w.follows_closely(),
+                |w| {
+                    w.set_archive_away(true);
+                    w.remember_now();
+                },
+            ),
+            Step::new(
+                "it has log from the other writer; it is promoted",
+                |w| w.since_remembered() > SECOND && w.follows_closely(),
+                |w| w.promote(),
+            ),
             Step::new("it is written", |w| w.is_promoted() && w.acked_by_newest() > 20, |_| ()),
         ]
     },

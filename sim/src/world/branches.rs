@@ -234,6 +234,13 @@ impl World {
             .then(|| openings.filter(|opening| (begins..line.vdl).contains(&opening.base)).count())
     }
 
+    /// True when a follower has all that its source had three looks ago.
+    pub(crate) fn follows_closely(&self) -> bool {
+        let before =
+            self.played().source.and_then(|(source, _)| self.lines[&source].moments.iter().nth_back(2));
+        before.is_some_and(|(_, vdl)| self.played().vdl >= *vdl)
+    }
+
     /// True when the played volume has log of its own.
     pub(crate) fn is_promoted(&self) -> bool {
         self.played().source.is_none()

@@ -130,6 +130,9 @@ impl World {
     fn opened(&mut self, number: usize, (volume, epoch): Writing, vdl: Lsn, base: Lsn) -> Checked {
         self.note(|_| format!("writer {number} has opened under {epoch:?}: VDL {vdl}, range to {base}"));
         self.stats.openings += 1;
+        if self.writers.get(&number).is_some_and(|process| process.writer.source().is_some()) {
+            self.listen(number);
+        }
         i01_durability::opening_keeps_commits(&self.lines[&volume].model, epoch, vdl)?;
         i03_fencing::range_covers_all(&self.lines[&volume].model, epoch, base)?;
         self.line_mut(volume).model.openings.push(Opening { epoch, vdl, base });

@@ -369,9 +369,10 @@ impl World {
             Event::ToNode { node, .. } | Event::Node { node, .. } | Event::ToAsker { asker: node, .. } => {
                 Some(self.nodes[*node].resume_at)
             }
-            Event::Dialed { writer, .. } | Event::FromMeta { writer, .. } | Event::Alarm { writer, .. } => {
-                writer_resumes(writer)
-            }
+            Event::Dialed { writer, .. }
+            | Event::FromMeta { writer, .. }
+            | Event::Alarm { writer, .. }
+            | Event::News { replica: writer, .. } => writer_resumes(writer),
             Event::Arrive { link, direction } => match (self.links.get(link), direction) {
                 (Some(link), Direction::ToNode) => Some(self.nodes[link.node].resume_at),
                 (Some(link), Direction::ToWriter) => writer_resumes(&link.writer),

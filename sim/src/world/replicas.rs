@@ -1,7 +1,7 @@
 //! Read replicas: each finds the writer, hears its log in order until the connection breaks, and looks for the writer again, which
-//! may be another one by then.
+//! may be another one by then. The writer of a volume that follows another one hears that one's writer in the same way.
 
-use sextant_redo::{Batch, Lsn};
+use sextant_redo::{Batch, Lsn, VolumeId};
 use sextant_volume::Follower;
 use sextant_volume::follow::{Durable, ToReplica};
 
@@ -40,10 +40,15 @@ impl World {
         let writer = Writer::follow(replica, self.meta.volume, &self.profile, self.mutant, rng);
         let clock = Clock::ahead(self.followers.below(SECOND));
         self.writers.insert(replica, Process::new(writer, clock));
-        self.following.push(Following { replica, writer: None, life: 0, last: 0, sent: Lsn::ZERO });
         self.note(|_| format!("replica {replica} starts"));
-        self.schedule.after(MS, Event::Follow { replica });
+        self.listen(replica);
         self.schedule.after(MS, Event::Alarm { writer: replica, timer: crate::writer::Timer::Client });
+    }
+
+    /// That process looks for a writer to follow from now on.
+    pub(super) fn listen(&mut self, replica: usize) {
+        self.following.push(Following { replica, writer: None, life: 0, last: 0, sent: Lsn::ZERO });
+        self.schedule.after(MS, Event::Follow { replica });
     }
 
     /// A look at what the writer has for a replica.
@@ -52,7 +57,9 @@ impl World {
             self.following.retain(|following| following.replica != replica);
             return Ok(());
         }
-        if self.phase == Phase::Faults && self.followers.below(DIES) == 0 && self.profile.replicas_die {
+        let source = self.writers[&replica].writer.source();
+        let may_die = self.profile.replicas_die && source.is_none();
+        if self.phase == Phase::Faults && self.followers.below(DIES) == 0 && may_die {
             self.writers.remove(&replica);
             self.following.retain(|following| following.replica != replica);
             self.stats.fault("replica kill");
@@ -65,11 +72,15 @@ impl World {
             return Ok(());
         };
         let has = self.writers.get(&replica).and_then(|process| process.writer.newest());
+        if source.is_some() && has.is_none() {
+            self.following[at].writer = None;
+            return Ok(());
+        }
         let breaks = self.phase == Phase::Faults && self.followers.below(BREAKS) == 0;
         let followed = self.following[at].writer.as_ref().map(|(writer, _)| *writer);
         let Some(writer) = followed.filter(|writer| !breaks && self.writers.contains_key(writer)) else {
             self.following[at].writer = None;
-            return self.find_writer(at, has);
+            return self.find_writer(at, has, source);
         };
         // Log that did not fit: the replica begins anew.
         if has.is_none() && self.following[at].last < self.schedule.now() {
@@ -81,12 +92,16 @@ impl World {
         Ok(())
     }
 
-    /// The replica connects to the writer that the metadata service names.
-    fn find_writer(&mut self, at: usize, has: Option<Lsn>) -> Checked {
+    /// The replica connects to the writer that the metadata service names: of `source`, if it is a follower.
+    fn find_writer(&mut self, at: usize, has: Option<Lsn>, source: Option<VolumeId>) -> Checked {
         let now = self.schedule.now();
-        let serving = self.writers.iter().filter(|(_, process)| process.writer.is_serving());
+        let volume = source.unwrap_or(self.meta.volume);
+        let serves = |writer: &Writer| writer.is_serving() && writer.volume == volume;
+        let serving = self.writers.iter().filter(|(_, process)| serves(&process.writer));
         let newest = serving.max_by_key(|(_, process)| process.writer.epoch);
         let heard = self.writers.get(&self.following[at].replica).map(|process| process.writer.epoch);
+        // Epochs of another volume say nothing.
+        let heard = heard.filter(|_| source.is_none());
         // An engine that was replaced, and does not know it yet, is refused.
         let may_follow =
             |process: &Process| process.writer.resume_at <= now && Some(process.writer.epoch) >= heard;

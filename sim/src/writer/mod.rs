@@ -205,9 +205,14 @@ impl Writer {
         self.replica.as_ref().map_or(0, Replica::caches)
     }
 
-    /// All log up to there has come to this replica; `None` while it has nothing.
+    /// All log up to there has come to this replica or follower; `None` while it has nothing, or does not listen.
     pub(crate) fn newest(&self) -> Option<Lsn> {
-        self.replica.as_ref().and_then(Replica::newest)
+        self.replica.as_ref().and_then(Replica::newest).or_else(|| self.follower.as_ref()?.has())
+    }
+
+    /// The volume whose log its own takes, if it does.
+    pub(crate) fn source(&self) -> Option<VolumeId> {
+        self.follower.as_ref().map(Follower::source)
     }
 
     /// The last mini-transaction in this replica's cached pages.
@@ -220,6 +225,8 @@ impl Writer {
         if let Some(replica) = &mut self.replica {
             replica.hear(news, out);
             self.epoch = replica.epoch();
+        } else if let Some(follower) = &self.follower {
+            follower.hear(news);
         }
     }
 

@@ -1,11 +1,11 @@
-//! The writer of a volume that follows another one: pages and then log out of that one's archive, until it is promoted. The archive is read
-//! by the driver's crate and the log appended by the engine's own file; the order of the steps is that of `engine/src/region/life.rs`,
-//! which needs sockets.
+//! The writer of a volume that follows another one: pages out of that one's archive, then log from its writer or else from the archive, until
+//! it is promoted. Log is read and ordered by the driver's crate, and appended by the engine's own file. The order of the steps is that of
+//! `engine/src/region/life.rs`, which needs sockets.
 
 #[path = "../../../engine/src/region/append.rs"]
 mod append;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::rc::Rc;
@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use sextant_history::archive::Archive;
 use sextant_meta::region::{RegionChange, Upstream};
-use sextant_redo::{Lsn, PageId};
+use sextant_redo::{Lsn, PageId, VolumeId};
 use sextant_volume::directory::Directory;
-use sextant_volume::follow::Located;
-use sextant_volume::host::Host;
+use sextant_volume::follow::{Located, Order, ToReplica};
+use sextant_volume::host::{Host, timeout};
 use sextant_volume::{LogStore, Volume, VolumeError, past};
 use tokio::sync::mpsc;
 
@@ -30,6 +30,9 @@ use append::Append;
 
 /// Before something is tried again.
 const PAUSE: Duration = Duration::from_millis(200);
+
+/// What the other volume's writer says.
+type News = mpsc::UnboundedReceiver<ToReplica>;
 
 /// Why a volume takes no more log.
 enum Stop {
@@ -55,6 +58,11 @@ struct Told {
 pub(super) struct Follower {
     volume: Arc<Volume>,
     told: Rc<RefCell<Told>>,
+    /// The volume that it follows.
+    source: VolumeId,
+    /// It wants a connection to that one's writer.
+    listens: Rc<Cell<bool>>,
+    heard: mpsc::UnboundedSender<ToReplica>,
     /// Consistency points that are not durable yet.
     waiting: VecDeque<Lsn>,
 }
@@ -68,6 +76,8 @@ impl Follower {
         profile: &Profile,
     ) -> Follower {
         let told = Rc::<RefCell<Told>>::default();
+        let (source, listens) = (upstream.volume, Rc::<Cell<bool>>::default());
+        let (heard, mut news) = mpsc::unbounded_channel();
         let life = Life {
             volume: Arc::clone(&volume),
             archive: directory.archives().expect("it follows out of an archive")(&upstream.archive),
@@ -76,18 +86,34 @@ impl Follower {
             seam: Seam(Rc::clone(machine)),
             directory: Rc::clone(directory),
             pages: profile.pages() as usize,
-            gap: Duration::from_micros(profile.commit_gap / 2),
+            gap: Duration::from_micros(profile.commit_gap / 4),
+            listens: Rc::clone(&listens),
             told: Rc::clone(&told),
         };
         Seam(Rc::clone(machine)).spawn(Box::pin(async move {
             let stop = tokio::select! {
                 biased;
                 () = life.promoted() => life.leave().await,
-                Err(stop) = life.take_all() => stop,
+                Err(stop) = life.take_all(&mut news) => stop,
             };
             life.told.borrow_mut().stop = Some(stop);
         }));
-        Follower { volume, told, waiting: VecDeque::new() }
+        Follower { volume, told, source, listens, heard, waiting: VecDeque::new() }
+    }
+
+    pub(super) fn source(&self) -> VolumeId {
+        self.source
+    }
+
+    /// Its last record, while it wants a connection.
+    pub(super) fn has(&self) -> Option<Lsn> {
+        self.listens.get().then(|| self.volume.last())
+    }
+
+    /// The other volume's writer says something.
+    pub(super) fn hear(&self, news: ToReplica) {
+        // The task may have ended.
+        let _ = self.heard.send(news);
     }
 
     /// Tells what was logged and what is durable; says why the process ends, if it does.
@@ -121,11 +147,12 @@ struct Life {
     pages: usize,
     /// Between two mini-transactions, so that faults find it at work.
     gap: Duration,
+    listens: Rc<Cell<bool>>,
     told: Rc<RefCell<Told>>,
 }
 
 impl Life {
-    async fn take_all(&self) -> Result<Infallible, Stop> {
+    async fn take_all(&self, news: &mut News) -> Result<Infallible, Stop> {
         let (mut append, of) = (Append::new(&self.volume), (self.upstream.cluster, self.upstream.volume));
         while self.volume.last() < self.begins {
             if self.begins > self.volume.reach() {
@@ -143,18 +170,53 @@ impl Life {
         }
         append.settle().await?;
         self.volume.tell_seconds(true);
-        let is_cpl = |located: &Located| located.record().is_ok_and(|record| record.links.is_cpl);
         loop {
-            let log = past::read_log(&*self.archive, of, self.volume.last()).await.unwrap_or_default();
-            for mtr in log.split_inclusive(is_cpl) {
-                append.log(mtr).await?;
-                let records = mtr.iter().flat_map(Located::record);
-                self.logged(records.map(|record| (record.page, record.links.lsn)).collect()).await;
+            self.listens.set(true);
+            let streamed = self.stream(&mut append, news).await;
+            self.listens.set(false);
+            streamed?;
+            // Also gives the world time to see that the connection is closed.
+            while let Ok(log) = past::read_log(&*self.archive, of, self.volume.last()).await
+                && !log.is_empty()
+            {
+                self.append(&mut append, &log).await?;
             }
-            if log.is_empty() {
-                self.seam.sleep(PAUSE).await;
+            while news.try_recv().is_ok() {}
+        }
+    }
+
+    /// Takes log as it is written, until the other writer is silent, does not keep what is next, or sends what does not fit.
+    async fn stream(&self, append: &mut Append, news: &mut News) -> Result<(), Stop> {
+        let (mut order, mut mtr) = (None, Vec::new());
+        while let Some(Some(message)) = timeout(&self.seam, PAUSE, news.recv()).await {
+            match (message, &mut order) {
+                (ToReplica::Welcome(welcome), _) if welcome.goes_on => {
+                    order = Some(Order::new(self.volume.last()))
+                }
+                (ToReplica::Welcome(_), _) | (_, None) => break,
+                (ToReplica::Batch(batch), Some(order)) => {
+                    let Ok(()) = order.push(&batch) else { break };
+                }
+                (ToReplica::Durable(said), Some(order)) => {
+                    while order.next(said.vdl, &mut mtr).is_ok_and(|is_next| is_next) {
+                        self.append(append, &mtr).await?;
+                    }
+                }
+                _ => {}
             }
         }
+        Ok(())
+    }
+
+    /// Whole mini-transactions, one by one.
+    async fn append(&self, append: &mut Append, log: &[Located]) -> Result<(), Stop> {
+        let is_cpl = |located: &Located| located.record().is_ok_and(|record| record.links.is_cpl);
+        for mtr in log.split_inclusive(is_cpl) {
+            append.log(mtr).await?;
+            let records = mtr.iter().flat_map(Located::record);
+            self.logged(records.map(|record| (record.page, record.links.lsn)).collect()).await;
+        }
+        Ok(())
     }
 
     async fn logged(&self, changes: Vec<(PageId, Lsn)>) {
