@@ -98,7 +98,9 @@ impl Binder<'_> {
         let Some(calls) = &mut self.aggregates else {
             return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
         };
-        let n = calls.iter().position(|known| *known == call).unwrap_or_else(|| {
+        // Of what is another each time, each call has values of its own.
+        let is_shared = !call.exprs().any(Expr::is_volatile);
+        let n = calls.iter().position(|known| is_shared && *known == call).unwrap_or_else(|| {
             calls.push(call);
             calls.len() - 1
         });

@@ -13,7 +13,7 @@ use crate::aggregates::{self, WindowFunction};
 use crate::catalog::Relation;
 use crate::expr::cast::{self, Context};
 use crate::expr::functions::Run;
-use crate::expr::{Call, Expr, functions};
+use crate::expr::{Arm, Call, Expr, Switch, functions};
 
 impl Binder<'_> {
     pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Typed> {
@@ -206,10 +206,15 @@ impl Binder<'_> {
         let collated = self.together([&a, &b])?;
         // The value is the comparison's left side, in the type that it is compared in.
         let (a, b, ty) = self.comparable("=", a, b)?;
-        let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((a.clone(), b)));
-        let whens = vec![(equal, Expr::Const(Datum::Null))];
-        let typed = Typed::new(Expr::Case(whens, Box::new(a)), if integers { own } else { ty });
-        Ok(typed.collated(collated))
+        let null = Expr::Const(Datum::Null);
+        let expr = if a.is_volatile() {
+            let arms = vec![Arm { converted: Expr::Column(0), ty, when: b, then: null }];
+            Expr::Switch(Box::new(Switch { operand: a, arms, otherwise: None }))
+        } else {
+            let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((a.clone(), b)));
+            Expr::Case(vec![(equal, null)], Box::new(a))
+        };
+        Ok(Typed::new(expr, if integers { own } else { ty }).collated(collated))
     }
 
     fn pg_typeof(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {

@@ -5,7 +5,7 @@ use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstat
 
 use super::{Binder, Scope, Subquery, SubqueryKind, Typed};
 use crate::expr::cast::Context;
-use crate::expr::{Comparison, Expr};
+use crate::expr::{Arm, Comparison, Expr, Switch};
 use crate::limits::PARAMETERS_MAX;
 
 impl Binder<'_> {
@@ -225,16 +225,20 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<Typed> {
         let operand = operand.map(|e| self.expr(e, scope)).transpose()?;
-        let mut whens = Vec::with_capacity(conditions.len());
+        let (mut whens, mut arms) = (Vec::with_capacity(conditions.len()), Vec::new());
         let mut results = Vec::with_capacity(conditions.len() + 1);
         // ELSE counts first for the type, as in PostgreSQL.
         results.push(constant(Datum::Null, SqlType::UNKNOWN));
         for (condition, result) in conditions {
             let when = self.expr(condition, scope)?;
-            whens.push(match &operand {
-                Some(operand) => self.compare(Comparison::Eq, operand.clone(), when)?.expr,
-                None => self.condition(when, "CASE/WHEN")?,
-            });
+            match &operand {
+                Some(operand) if operand.expr.is_volatile() && operand.ty.is_comparable() => {
+                    let value = Typed { expr: Expr::Column(0), ..operand.clone() };
+                    arms.push(self.comparable("=", value, when)?);
+                }
+                Some(operand) => whens.push(self.compare(Comparison::Eq, operand.clone(), when)?.expr),
+                None => whens.push(self.condition(when, "CASE/WHEN")?),
+            }
             results.push(self.expr(result, scope)?);
         }
         if let Some(otherwise) = otherwise {
@@ -243,6 +247,16 @@ impl Binder<'_> {
         let collated = self.together(&results)?;
         let (mut results, ty) = self.unify(results, "CASE")?;
         let otherwise = results.remove(0);
+        if let Some(operand) = operand.filter(|_| !arms.is_empty()) {
+            let arms = arms.into_iter().zip(results).map(|((converted, when, ty), then)| Arm {
+                converted,
+                ty,
+                when,
+                then,
+            });
+            let switch = Switch { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
+            return Ok(Typed::new(Expr::Switch(Box::new(switch)), ty).collated(collated));
+        }
         let whens = whens.into_iter().zip(results).collect();
         Ok(Typed::new(Expr::Case(whens, Box::new(otherwise)), ty).collated(collated))
     }

@@ -110,7 +110,7 @@ impl Binder<'_> {
         let all_types: Vec<SqlType> = std::iter::once(&needle).chain(&items).map(|typed| typed.ty).collect();
         if !simple
             && items.len() > 1
-            && items.iter().all(|item| item.expr.is_stable())
+            && (needle.expr.is_volatile() || items.iter().all(|item| item.expr.is_stable()))
             && let Some(ty) = common_type(&all_types).map(SqlType::plain)
             && ty.is_comparable()
         {

@@ -149,6 +149,10 @@ impl Binder<'_> {
         });
         let typed = bound.map(|(windowed, window, result)| {
             let window = place(&mut windows.used, window);
+            if windowed.exprs().into_iter().any(Expr::is_volatile) {
+                windows.calls.push((windowed, window));
+                return Typed::new(Expr::Window(windows.calls.len() - 1), result);
+            }
             Typed::new(Expr::Window(place(&mut windows.calls, (windowed, window))), result)
         });
         self.windows = Some(windows);

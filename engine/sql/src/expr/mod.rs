@@ -9,6 +9,7 @@ mod members;
 mod routine;
 mod rows;
 mod show;
+mod switch;
 mod walk;
 
 use std::borrow::Cow;
@@ -33,6 +34,7 @@ pub(crate) use members::{ListId, Members, ValueSets};
 pub(crate) use routine::{Callee, RoutineCall};
 pub(crate) use rows::{RowsCall, RowsForm, RowsItem, RowsSource};
 pub(crate) use sextant_values::{Comparison, cast, operators as arith};
+pub(crate) use switch::{Arm, Switch};
 
 use super::exec::Remembered;
 use super::subquery::{OuterSubquery, SubPlan};
@@ -79,6 +81,8 @@ pub(crate) enum Expr {
     /// Needle IN the rows of a subquery that was run before.
     InSubquery(Box<Expr>, usize, SqlType, bool),
     Case(Vec<(Expr, Expr)>, Box<Expr>),
+    /// CASE with an operand that may be computed only once.
+    Switch(Box<Switch>),
     Coalesce(Vec<Expr>),
     /// GREATEST (true) and LEAST.
     Extreme(bool, SqlType, Vec<Expr>),
@@ -346,6 +350,7 @@ impl Expr {
                 }
                 otherwise.eval(row, cx)
             }
+            Expr::Switch(switch) => switch.eval(row, cx),
             Expr::Coalesce(args) => {
                 for arg in args {
                     let value = arg.eval(row, cx)?;

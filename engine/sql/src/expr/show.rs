@@ -56,6 +56,14 @@ impl Expr {
                 }
                 format!("{text} ELSE {} END", otherwise.show(names))
             }
+            Expr::Switch(switch) => {
+                let arm = |arm: &super::Arm| {
+                    format!(" WHEN {} THEN {}", arm.when.show(names), arm.then.show(names))
+                };
+                let arms: String = switch.arms.iter().map(arm).collect();
+                let otherwise = switch.otherwise.as_ref().unwrap_or(&switch.operand);
+                format!("CASE {}{arms} ELSE {} END", switch.operand.show(names), otherwise.show(names))
+            }
             Expr::Coalesce(args) => format!("COALESCE({})", list(args, ", ")),
             Expr::Extreme(greatest, _, args) => {
                 format!("{}({})", if *greatest { "GREATEST" } else { "LEAST" }, list(args, ", "))

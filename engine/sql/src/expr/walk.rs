@@ -76,6 +76,7 @@ impl Expr {
                 }
                 f(otherwise);
             }
+            Expr::Switch(switch) => switch.parts().for_each(f),
             Expr::Cast(cast) => f(&cast.expr),
         }
     }
@@ -119,6 +120,7 @@ impl Expr {
                 }
                 f(otherwise);
             }
+            Expr::Switch(switch) => switch.parts_mut().for_each(f),
             Expr::Cast(cast) => f(&mut cast.expr),
         }
     }
@@ -282,6 +284,8 @@ impl PartialEq for Expr {
             (E::IsBool(v, n, a), E::IsBool(w, m, b)) => v == w && n == m && a == b,
             (E::In(a, l, t, n), E::In(b, k, u, m)) => a == b && l == k && t == u && n == m,
             (E::Case(w, o), E::Case(v, p)) => w == v && o == p,
+            (E::Switch(a), E::Switch(b)) => a == b,
+            (E::NextVal(a), E::NextVal(b)) => a.oid == b.oid,
             (E::Extreme(g, t, a), E::Extreme(h, u, b)) => g == h && t == u && a == b,
             (E::Cast(a), E::Cast(b)) => {
                 a.to == b.to && a.from == b.from && a.explicit == b.explicit && a.expr == b.expr

@@ -526,11 +526,11 @@ fn aggregate(input: Rel, mut of: Aggregation, request: Request) -> Plan {
     filtered(Plan::Aggregate(Box::new(input.plan), Arc::new(of)), request.filters)
 }
 
-/// Computes those of the expressions below that have sub-queries in them: they are columns then.
+/// Computes those of the expressions below that may have to wait, for a sub-query or a sequence: they are columns then.
 fn computed_before<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
-    for expr in exprs.filter(|expr| expr.has_subplan()) {
+    for expr in exprs.filter(|expr| expr.has_subplan() || expr.is_volatile()) {
         let n = columns.len();
         columns.push(std::mem::replace(expr, Expr::Column(n)));
     }
