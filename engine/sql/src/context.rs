@@ -19,7 +19,7 @@ use crate::audit::AuditTrail;
 use crate::catalog::{CatalogEvent, CatalogView, Names, SUPERUSER};
 use crate::chance::Chance;
 use crate::limits;
-use crate::routines::{CALL_DEPTH_MAX, Plans};
+use crate::routines::{CALL_DEPTH_MAX, ChangedSettings, Plans, UndoneSettings};
 use crate::statement::CursorOptions;
 use crate::system::HostRule;
 
@@ -238,6 +238,11 @@ pub struct SessionContext {
     triggers: u32,
     /// What the event trigger is called for that runs.
     event: Option<Arc<CatalogEvent>>,
+    /// How many changes of settings the routine that runs has taken over; and its own `search_path`, with that number as it was then.
+    pub(crate) changes_seen: u64,
+    pub(crate) own_path: Option<(u64, Arc<str>)>,
+    /// Of the innermost block with EXCEPTION.
+    pub(crate) undone_settings: Option<Arc<UndoneSettings>>,
     /// `now()`: when the transaction started, microseconds since 2000-01-01 UTC.
     pub transaction_start: i64,
     /// `statement_timestamp()`: when the statement came.
@@ -268,6 +273,7 @@ struct Own {
     told: Mutex<Vec<Notice>>,
     /// Plans of the statements in routines.
     plans: Plans,
+    changed_settings: ChangedSettings,
     prepared: Arc<PreparedStatements>,
     /// How many cursors got a name that nobody chose.
     unnamed_cursors: AtomicU32,
@@ -369,6 +375,7 @@ impl SessionContext {
                 locks: OnceLock::new(),
                 told: Mutex::default(),
                 plans: Plans::default(),
+                changed_settings: ChangedSettings::default(),
                 prepared: Arc::default(),
                 unnamed_cursors: AtomicU32::default(),
             }),
@@ -378,6 +385,9 @@ impl SessionContext {
             calls: 0,
             triggers: 0,
             event: None,
+            changes_seen: 0,
+            own_path: None,
+            undone_settings: None,
             transaction_start: now,
             statement_start: now,
         }
@@ -528,7 +538,7 @@ impl SessionContext {
     pub(crate) fn deeper(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
         limits::check(calls as usize, CALL_DEPTH_MAX as usize, "too many functions within functions")?;
-        Ok(SessionContext { calls, ..self.clone() })
+        Ok(SessionContext { calls, changes_seen: self.own.changed_settings.count(), ..self.clone() })
     }
 
     /// The same within one more trigger.
@@ -569,6 +579,10 @@ impl SessionContext {
     #[must_use]
     pub fn take_told(&self) -> Vec<Notice> {
         std::mem::take(&mut *self.own.told.lock())
+    }
+
+    pub(crate) fn changed_settings(&self) -> &ChangedSettings {
+        &self.own.changed_settings
     }
 
     pub(crate) fn plans(&self) -> &Plans {

@@ -178,12 +178,27 @@ impl SessionContext {
         own.is_some_and(|(_, given)| given == value)
     }
 
-    /// Whether `session_replication_role` is `replica`. Asked of the settings themselves, for a routine may have changed it just now.
-    pub(crate) fn is_replica(&self) -> bool {
+    /// A setting as it is now: a routine may have changed it within the statement.
+    pub(crate) fn setting(&self, name: &str) -> Option<String> {
         match self.settings() {
-            Some(settings) => settings.show(REPLICATION_ROLE).is_ok_and(|role| role == "replica"),
-            None => self.session().settings.get(REPLICATION_ROLE).is_some_and(|role| role == "replica"),
+            Some(settings) => settings.show(name).ok(),
+            None => self.session().settings.get(name).cloned(),
         }
+    }
+
+    /// Whether `session_replication_role` is `replica`.
+    pub(crate) fn is_replica(&self) -> bool {
+        self.setting(REPLICATION_ROLE).is_some_and(|role| role == "replica")
+    }
+
+    /// The setting `role` has got a value within the statement.
+    pub(crate) fn take_role(&mut self, view: &CatalogView, name: &str) -> SqlResult<()> {
+        if self.session().lends_rights {
+            return Ok(());
+        }
+        let identity = if name.is_empty() { None } else { self.identity(view, "role", name)? };
+        self.change(|session| session.role = identity.map_or(session.session_role, |identity| identity.role));
+        Ok(())
     }
 
     /// SET within a statement: the new value. Who the session is changes at once. `None` is the setting's default.
@@ -208,7 +223,7 @@ impl SessionContext {
         Ok(new)
     }
 
-    /// The same of what counts from the session's next statement on.
+    /// The same of what counts from the next statement on.
     pub(crate) fn set_for_later(
         &self,
         view: &CatalogView,
@@ -232,13 +247,18 @@ impl SessionContext {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         let identity = value.map(|value| self.identity(view, name, value)).transpose()?.flatten();
-        let Some(settings) = self.settings() else {
-            return Ok((value.unwrap_or_default().to_owned(), identity));
-        };
-        if let (Some(value), Some(identity)) = (value, identity) {
+        if let (Some(settings), Some(value), Some(identity)) = (self.settings(), value, identity) {
             settings.know_role(value, identity);
         }
-        Ok((settings.set(name, value, local)?, identity))
+        if let Some(undone) = &self.undone_settings {
+            undone.note(self, name, local);
+        }
+        let new = match self.settings() {
+            Some(settings) => settings.set(name, value, local)?,
+            None => value.unwrap_or_default().to_owned(),
+        };
+        self.changed_settings().note(name, &new);
+        Ok((new, identity))
     }
 
     /// `row_security`: policies may choose the rows of tables; else a statement of which they would is an error.

@@ -78,6 +78,53 @@ impl Default for Styles {
     }
 }
 
+impl Styles {
+    /// The settings that say them, in lower case.
+    pub const SETTINGS: [&str; 6] = [
+        "timezone",
+        "datestyle",
+        "intervalstyle",
+        "extra_float_digits",
+        "bytea_output",
+        "default_text_search_config",
+    ];
+
+    /// Takes over one of these, by a value that SET has accepted.
+    pub fn set(&mut self, name: &str, value: &str) {
+        match name {
+            "timezone" => self.timezone = TimeZone::parse(value).unwrap_or_default(),
+            "datestyle" => {
+                for word in value.split(", ") {
+                    match word {
+                        "ISO" => self.date_style = DateStyle::Iso,
+                        "SQL" => self.date_style = DateStyle::Sql,
+                        "Postgres" => self.date_style = DateStyle::Postgres,
+                        "German" => self.date_style = DateStyle::German,
+                        "DMY" => self.date_order = DateOrder::Dmy,
+                        "YMD" => self.date_order = DateOrder::Ymd,
+                        _ => self.date_order = DateOrder::Mdy,
+                    }
+                }
+            }
+            "intervalstyle" => {
+                self.interval_style = match value {
+                    "postgres_verbose" => IntervalStyle::PostgresVerbose,
+                    "sql_standard" => IntervalStyle::SqlStandard,
+                    "iso_8601" => IntervalStyle::Iso8601,
+                    _ => IntervalStyle::Postgres,
+                };
+            }
+            "extra_float_digits" => self.float_digits = value.parse().unwrap_or(1),
+            "bytea_output" => self.bytea_escape = value == "escape",
+            "default_text_search_config" => {
+                let named = Configuration::named(value.strip_prefix("pg_catalog.").unwrap_or(value));
+                self.search_configuration = named.map_or(0, |configuration| configuration.oid);
+            }
+            _ => {}
+        }
+    }
+}
+
 /// A relation in a tree of partitions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PartitionMember {

@@ -16,6 +16,7 @@
 //! | [`cast`] | conversions between types |
 //! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | what SQL can do with values |
 //! | [`password`], [`crypt`] | passwords as roles keep them, and as applications do |
+//! | `cipher`, `pgp` | AES, and OpenPGP messages under a password |
 //! | `trigrams` | how alike strings are |
 //! | `error`, [`sqlstate`] | what a client is told when it cannot |
 //!
@@ -26,6 +27,7 @@ mod array;
 mod binary;
 mod bits;
 pub mod cast;
+mod cipher;
 pub mod collation;
 mod compare;
 pub mod crypt;
@@ -52,6 +54,7 @@ pub mod operators;
 pub mod order_key;
 pub mod password;
 mod patterns;
+pub mod pgp;
 mod range;
 mod record;
 mod regular;
@@ -60,7 +63,7 @@ pub mod sqlstate;
 mod text;
 pub mod textsearch;
 mod tid;
-mod trigrams;
+pub mod trigrams;
 pub mod types;
 mod uuid;
 pub mod xid;

@@ -25,7 +25,8 @@ pub(crate) fn of(text: &str) -> Vec<String> {
 }
 
 /// How alike two texts are, from 0 to 1.
-pub(crate) fn similarity(a: &str, b: &str) -> f32 {
+#[must_use]
+pub fn similarity(a: &str, b: &str) -> f32 {
     let (a, b) = (of(a), of(b));
     let common = a.iter().filter(|one| b.binary_search(one).is_ok()).count();
     ratio(common, a.len(), b.len())
@@ -39,7 +40,8 @@ fn ratio(common: usize, a: usize, b: usize) -> f32 {
 }
 
 /// How alike a text is to the part of another one that is most like it: any part, or one of whole words.
-pub(crate) fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
+#[must_use]
+pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
     let wanted = of(a);
     let all = ordered(b);
     // A word's first trigram begins with two blanks.

@@ -250,17 +250,20 @@ impl Binder<'_> {
         Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message))
     }
 
-    /// `row.f` for `f(row)`, where users have such a function.
+    /// `row.f` for `f(row)`, where there is such a function.
     pub(super) fn called_on(&mut self, row: &Typed, name: &str) -> SqlResult<Option<Typed>> {
         let call = call_with(ast::ObjectName { parts: vec![name.to_owned()], at: ast::At(0) }, 1);
         let mut routines = self.routines_called(&call.name);
         routines.retain(|routine| routine.aggregate().is_none());
-        if routines.is_empty() || !row.ty.is_row() {
+        if !row.ty.is_row() {
             return Ok(None);
         }
         match self.routine_for(&call, &routines, vec![row.clone()], false)? {
             Called::Routine(callee, args) => self.routine_called(callee, args).map(Some),
-            Called::Other(_) => Ok(None),
+            Called::Other(args) => match functions::find(name, &[row.ty]) {
+                Ok(found) => self.called(found, args, false).map(Some),
+                Err(_) => Ok(None),
+            },
         }
     }
 

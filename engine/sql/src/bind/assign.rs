@@ -181,7 +181,7 @@ impl Binder<'_> {
             return self.with_element(base, (&subscripts, &path[subscripts.len()..]), value, name, seen);
         }
         match path.first() {
-            None => self.part_value(value, base.ty, name),
+            None => self.part_value(value, base.ty, name, seen),
             Some(PathStep::Field(field)) => self.with_field(base, (field, &path[1..]), value, name, seen),
             Some(_) => Err(SqlError::syntax("row expansion via \"*\" is not supported here")),
         }
@@ -207,7 +207,7 @@ impl Binder<'_> {
                 }
                 None => self.hstore_step(subscripts, &Scope::default())?,
             };
-            let value = Typed::new(self.part_value(value, SqlType::TEXT, name)?, SqlType::TEXT);
+            let value = Typed::new(self.part_value(value, SqlType::TEXT, name, seen)?, SqlType::TEXT);
             return Ok(self.call("_hstore_assign", vec![base, key, value])?.expr);
         }
         let Some(element) = array.element() else {
@@ -256,7 +256,7 @@ impl Binder<'_> {
         }
         let wanted = if is_slice { array } else { element };
         let value = match rest {
-            [] => self.part_value(value, wanted, name)?,
+            [] => self.part_value(value, wanted, name, seen)?,
             _ => {
                 let args = [vec![base.expr.clone()], at.clone()].concat();
                 let of = [vec![array], types.clone()].concat();
@@ -278,7 +278,7 @@ impl Binder<'_> {
         name: &str,
         seen: Seen<'_>,
     ) -> SqlResult<Expr> {
-        let value = self.part_value(value, base.ty, name)?;
+        let value = self.part_value(value, base.ty, name, seen)?;
         let (mut args, mut types) = (vec![base.expr, value], vec![base.ty, base.ty]);
         for subscript in subscripts {
             let step = match seen {
@@ -327,8 +327,11 @@ impl Binder<'_> {
         Ok(Expr::Row(shape, fields))
     }
 
-    /// A value as an element or a field.
-    fn part_value(&mut self, value: Typed, ty: SqlType, name: &str) -> SqlResult<Expr> {
+    /// A value as an element or a field. Those of a variable take what variables take.
+    fn part_value(&mut self, value: Typed, ty: SqlType, name: &str, seen: Seen<'_>) -> SqlResult<Expr> {
+        if seen.is_none() {
+            return self.as_variable(value, ty);
+        }
         let (given, at) = (value.ty, value.at);
         match self.coerce(value, ty, Context::Assignment) {
             Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && given.oid != oids::UNKNOWN => {

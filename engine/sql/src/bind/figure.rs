@@ -23,6 +23,9 @@ fn figure(expr: &Expr) -> Option<(String, bool)> {
         ExprKind::Field { field, .. } => good(field),
         ExprKind::Subscript { arg, .. } | ExprKind::Collate { arg, .. } => figure(arg),
         ExprKind::Call(call) => good(call.name.name()),
+        ExprKind::Cast { arg, .. } if let ExprKind::Star(names) = &arg.kind => {
+            names.last().and_then(|name| good(name))
+        }
         ExprKind::Cast { arg, ty } => match figure(arg) {
             Some((name, true)) => Some((name, true)),
             _ => weak(ty.name.name()),

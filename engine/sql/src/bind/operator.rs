@@ -265,6 +265,9 @@ impl Binder<'_> {
             return self.concatenation(left, right);
         }
         if left.ty.oid == oids::UNKNOWN && right.ty.oid == oids::UNKNOWN {
+            if symbol == "%" && self.view.has_extension("pg_trgm") {
+                return self.operator(symbol, vec![left, right]);
+            }
             return Err(not_unique(&format!("unknown {symbol} unknown")));
         }
         let is_number = |ty: SqlType| ty.oid == oids::UNKNOWN || cast::number_rank(ty.oid).is_some();

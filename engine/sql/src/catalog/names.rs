@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sextant_values::collation::known;
+use sextant_values::functions::UNACCENT_DICTIONARY;
 use sextant_values::textsearch::Configuration;
 use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{
@@ -396,6 +397,10 @@ impl TypeCatalog for Names<'_> {
             oids::REGTYPE => self.type_named(view, name),
             oids::REGCONFIG | oids::REGDICTIONARY => {
                 let parts = split(name).unwrap_or_default();
+                // It is wherever its extension was made.
+                if ty.oid == oids::REGDICTIONARY && parts.last().is_some_and(|bare| bare == "unaccent") {
+                    return Ok(UNACCENT_DICTIONARY);
+                }
                 let bare = match &parts[..] {
                     [bare] => Some(bare),
                     [schema, bare] if schema == "pg_catalog" => Some(bare),
@@ -446,6 +451,9 @@ impl TypeCatalog for Names<'_> {
 
 /// Of the dictionary that takes endings away, or leaves words as they are.
 fn dictionary_name(oid: u32) -> Option<String> {
+    if oid == UNACCENT_DICTIONARY {
+        return Some("unaccent".to_owned());
+    }
     let of = Configuration::all().find(|of| of.dictionary() == oid)?;
     Some(if of.has_language() { format!("{}_stem", of.name) } else { of.name.to_owned() })
 }

@@ -38,7 +38,10 @@ impl Runner<'_> {
         }
         let here = (self.frame.scopes.len(), self.frame.slots.len());
         let savepoint = self.txn.set_savepoint();
-        let error = match self.statements(&block.body).await {
+        let around = self.mark_settings();
+        let result = self.statements(&block.body).await;
+        self.release_settings(around, result.is_err());
+        let error = match result {
             Ok(flow) => {
                 self.txn.release_savepoint(savepoint);
                 return Ok(flow);

@@ -110,6 +110,7 @@ pub(super) fn check(function: &Function, routine: Option<&RoutineInfo>) -> SqlRe
     outer.names.push(("found".to_owned(), false));
     if let Some(routine) = routine {
         outer.names.extend(routine.parameters.iter().filter_map(|one| Some((one.name.clone()?, false))));
+        outer.names.extend((1..=routine.parameters.len()).map(|n| (format!("${n}"), false)));
         if routine.is_of_triggers() {
             outer.names.extend(OF_TRIGGERS.map(|name| (name.to_owned(), false)));
         }

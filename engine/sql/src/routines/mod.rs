@@ -17,6 +17,7 @@
 //! | `frame` | variables |
 //! | `evaluate` | expressions and queries over variables |
 //! | `block`, `statement`, `loops`, `queries`, `cursor` | PL/pgSQL |
+//! | `settings` | SET of a routine, and within one |
 //! | `ending` | COMMIT and ROLLBACK |
 //! | `raise`, `conditions` | errors that are raised and caught |
 //! | `trigger` | calls of trigger functions |
@@ -35,6 +36,7 @@ mod program;
 mod queries;
 mod raise;
 mod runner;
+mod settings;
 mod sql;
 mod statement;
 mod trigger;
@@ -51,6 +53,7 @@ use crate::{Database, SessionContext};
 
 pub(crate) use plans::Plans;
 pub(crate) use program::{Program, check_body};
+pub(crate) use settings::{ChangedSettings, UndoneSettings, own_path};
 pub(crate) use sql::check_result;
 pub(crate) use trigger::{Fired, fire, fire_event};
 

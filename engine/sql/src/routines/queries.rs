@@ -7,7 +7,7 @@ use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
 use super::plans::{Planned, What};
 use super::refused;
-use super::runner::{Runner, set_path};
+use super::runner::Runner;
 use crate::bind::Use;
 use crate::exec::set_constraints;
 use crate::parse::parse;
@@ -246,6 +246,7 @@ impl Runner<'_> {
         let (statements, found) = (parse(text)?, self.frame.find("found"));
         let before = found.map(|place| self.frame.slots[place].value.clone());
         for mut statement in statements {
+            self.follow_settings()?;
             if let Some(error) = not_here(&statement.kind) {
                 return Err(error);
             }
@@ -265,15 +266,10 @@ impl Runner<'_> {
     }
 
     /// A statement that steers the session, as far as a function may.
-    async fn steer(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
+    pub(super) async fn steer(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
         match &statement.kind {
             StatementKind::Empty => Ok(()),
             StatementKind::Set { name, value, local } => {
-                if name == "search_path"
-                    && let Some(value) = value
-                {
-                    set_path(&mut self.ctx, value);
-                }
                 let view = self.db.catalog.view(Some(self.txn));
                 self.ctx.set(&view, name, value.as_deref(), *local).map(|_| ())
             }

@@ -11,6 +11,7 @@ use super::cursor::Cursors;
 use super::evaluate::fit;
 use super::frame::{Frame, Holds, Slot};
 use super::program::{Code, Kind, Program};
+use super::settings::{Before, configure};
 use super::statement::Flow;
 use crate::bind::signature;
 use crate::catalog::{Commented, Names, RoutineInfo};
@@ -91,11 +92,10 @@ pub(super) async fn run(
     loading::settle(cx.txn).await?;
     let code = routine.program.of(routine)?;
     let mut ctx = cx.ctx.deeper()?;
-    become_owner(&mut ctx, routine, cx);
     if !routine.is_procedure || routine.definer || !routine.settings.is_empty() {
         ctx.let_end(false);
     }
-    let restored = configure(&mut ctx, routine)?;
+    let before = configured(&mut ctx, routine, cx)?;
     let seen = (routine.volatility != Volatility::Volatile).then(|| cx.snapshot.clone());
     let suspended = cx.txn.suspend();
     let wanted = Wanted::of(callee, rows.flatten(), &cx.ctx.names());
@@ -121,7 +121,7 @@ pub(super) async fn run(
         }
     };
     cx.txn.resume(suspended);
-    restore(cx.ctx, restored);
+    before.restore(cx.ctx);
     outcome.map_err(SqlError::unplaced)
 }
 
@@ -193,6 +193,9 @@ impl<'a> Runner<'a> {
             let holds = self.holding(ty);
             let name = parameter.name.clone().unwrap_or_else(|| format!("${}", n + 1));
             let place = self.frame.declare(Slot::new(&name, holds, value));
+            if parameter.name.is_some() {
+                self.frame.name(&format!("${}", n + 1), place);
+            }
             self.frame.arguments.push(place);
             if parameter.way.is_output() {
                 self.wanted.outputs.push(place);
@@ -321,8 +324,21 @@ impl<'a> Runner<'a> {
     }
 }
 
+/// Gives a routine the rights and the settings that it runs with.
+pub(super) fn configured(
+    ctx: &mut SessionContext,
+    routine: &RoutineInfo,
+    cx: &mut Cx<'_>,
+) -> SqlResult<Before> {
+    become_owner(ctx, routine, cx);
+    if routine.settings.is_empty() {
+        return Ok(Before::default());
+    }
+    configure(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))
+}
+
 /// SECURITY DEFINER: it is its owner whose rights count.
-pub(super) fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut Cx<'_>) {
+fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut Cx<'_>) {
     if !routine.definer {
         return;
     }
@@ -331,43 +347,4 @@ pub(super) fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: 
         session.role = owner;
         session.lends_rights = true;
     });
-}
-
-/// A setting, and what it was.
-type Restored = Vec<(String, String)>;
-
-/// SET of a function: what was set before.
-fn configure(ctx: &mut SessionContext, routine: &RoutineInfo) -> SqlResult<Restored> {
-    let mut before = Vec::new();
-    for setting in &routine.settings {
-        let Some((name, value)) = setting.split_once('=') else { continue };
-        if name == "search_path" {
-            set_path(ctx, value);
-            continue;
-        }
-        if let Some(settings) = ctx.settings() {
-            before.push((name.to_owned(), settings.show(name)?));
-        }
-        if let Some(view) = ctx.view().cloned() {
-            ctx.set(&view, name, Some(value), false)?;
-        }
-    }
-    Ok(before)
-}
-
-/// Gives a routine another search path than its session's.
-pub(super) fn set_path(ctx: &mut SessionContext, value: &str) {
-    let names = value.split(',').filter_map(|name| crate::names::split(name)?.pop());
-    let user = ctx.session().user.clone();
-    let names = names.map(|name| if name == "$user" { user.clone() } else { name });
-    let path: Vec<String> = names.filter(|name| name != "pg_catalog").collect();
-    ctx.change(|session| session.search_path = path);
-}
-
-fn restore(ctx: &SessionContext, before: Restored) {
-    let Some(settings) = ctx.settings() else { return };
-    for (name, value) in before {
-        // It had this value a moment ago.
-        let _ = settings.set(&name, Some(&value), false);
-    }
 }

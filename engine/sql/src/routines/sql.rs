@@ -51,6 +51,17 @@ impl Runner<'_> {
         variables: &Arc<Variables>,
         is_last: bool,
     ) -> SqlResult<()> {
+        self.follow_settings()?;
+        if matches!(
+            statement.kind,
+            StatementKind::Set { .. } | StatementKind::Reset(Some(_)) | StatementKind::SetConstraints(_)
+        ) {
+            if self.seen.is_some() {
+                let message = "SET is not allowed in a non-volatile function";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            return self.steer(statement).await;
+        }
         if !statement.kind.is_executed() || matches!(statement.kind, StatementKind::CopyTo(_)) {
             let word = statement.text.split_whitespace().next().unwrap_or_default().to_ascii_uppercase();
             let message = format!("{word} is not allowed in an SQL function");

@@ -29,6 +29,7 @@ pub(super) enum Flow {
 impl Runner<'_> {
     pub(super) async fn statement(&mut self, statement: &Statement) -> SqlResult<Flow> {
         turn::give_way_often().await;
+        self.follow_settings()?;
         match &statement.kind {
             K::Assign { target, value } => self.assign(target, value).await?,
             K::Sql { text, into } => Box::pin(self.sql(text, into.as_ref())).await?,
@@ -89,7 +90,11 @@ impl Runner<'_> {
             }
             K::Raise(raise) => self.raise(raise).await?,
             K::Assert { condition, message } => {
-                if !self.condition(condition).await? {
+                let is_off =
+                    |value: String| ["off", "false", "no", "0"].contains(&value.to_lowercase().as_str());
+                if !self.ctx.setting("plpgsql.check_asserts").is_some_and(is_off)
+                    && !self.condition(condition).await?
+                {
                     let message = match message {
                         Some(message) => self.text(message).await?,
                         None => None,

@@ -7,7 +7,7 @@ use sextant_volume::BoxFuture;
 
 use super::frame::{Holds, Slot};
 use super::program::Kind;
-use super::runner::{Runner, Wanted, become_owner};
+use super::runner::{Runner, Wanted, configured};
 use crate::bind::{GivenTable, signature};
 use crate::catalog::{CatalogEvent, Events, Firing, RoutineInfo, TriggerInfo};
 use crate::exec::{Cx, loading};
@@ -40,7 +40,7 @@ async fn run(fired: Fired<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>>
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
     };
     let mut ctx = cx.ctx.in_trigger()?;
-    become_owner(&mut ctx, fired.routine, cx);
+    let before = configured(&mut ctx, fired.routine, cx)?;
     let suspended = cx.txn.suspend();
     let wanted = Wanted {
         ty: SqlType::TRIGGER,
@@ -66,6 +66,7 @@ async fn run(fired: Fired<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>>
         }
     };
     cx.txn.resume(suspended);
+    before.restore(cx.ctx);
     result.map_err(SqlError::unplaced)
 }
 
@@ -84,7 +85,7 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
     };
     let mut ctx = cx.ctx.in_event(event.clone())?;
-    become_owner(&mut ctx, routine, cx);
+    let before = configured(&mut ctx, routine, cx)?;
     let suspended = cx.txn.suspend();
     let wanted =
         Wanted { ty: SqlType::VOID, columns: None, gives_rows: false, outputs: Vec::new(), is_trigger: true };
@@ -101,6 +102,7 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
         Box::pin(runner.run_function(function)).await
     };
     cx.txn.resume(suspended);
+    before.restore(cx.ctx);
     result.map_err(SqlError::unplaced)
 }
 

@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::args::{bytes, text};
-use super::ciphers::failed;
 use super::{Body, Function, RowsFunction, one_column};
+use crate::cipher::failed;
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 /// Bytes that make a line of 76 characters.

@@ -1,20 +1,9 @@
-//! pgcrypto's `encrypt` and `decrypt`, with AES.
-
-use aes::cipher::consts::U16;
-use aes::cipher::{BlockCipherDecrypt, BlockCipherEncrypt, BlockSizeUser, KeyInit};
-use aes::{Aes128, Aes192, Aes256};
+//! pgcrypto's `encrypt` and `decrypt`, with AES; and what of `pgp_sym_...` needs no chance.
 
 use super::args::{bytes, text};
 use super::{Body, Function};
-use crate::{Datum, SqlError, SqlResult, function, sqlstate};
-
-const BLOCK_BYTES: usize = 16;
-type Block = [u8; BLOCK_BYTES];
-
-/// What pgcrypto says when it fails.
-pub(super) fn failed(message: impl Into<String>) -> SqlError {
-    SqlError::new("39000", message)
-}
+use crate::cipher::{Aes, BLOCK_BYTES, Block, failed, fitted, mix};
+use crate::{Datum, SqlError, SqlResult, function, pgp, sqlstate};
 
 /// What `aes-cbc/pad:pkcs` says.
 struct Method {
@@ -51,27 +40,15 @@ impl Method {
     }
 }
 
-/// So many bytes: cut, or filled with zeros.
-fn fitted<const N: usize>(given: &[u8]) -> [u8; N] {
-    std::array::from_fn(|n| given.get(n).copied().unwrap_or(0))
-}
-
-fn mix(block: &mut Block, with: &Block) {
-    block.iter_mut().zip(with).for_each(|(byte, other)| *byte ^= other);
-}
-
 /// Encrypts or decrypts whole blocks in place; they are chained where there is a vector to begin with.
-fn run<C>(cipher: &C, blocks: &mut [Block], mut chain: Option<Block>, encrypts: bool)
-where
-    C: BlockCipherEncrypt + BlockCipherDecrypt + BlockSizeUser<BlockSize = U16>,
-{
+fn run(cipher: &Aes, blocks: &mut [Block], mut chain: Option<Block>, encrypts: bool) {
     for block in blocks {
         let given = *block;
         if encrypts {
             chain.iter().for_each(|before| mix(block, before));
-            cipher.encrypt_block(block.into());
+            cipher.encrypt(block);
         } else {
-            cipher.decrypt_block(block.into());
+            cipher.decrypt(block);
             chain.iter().for_each(|before| mix(block, before));
         }
         chain = chain.map(|_| if encrypts { *block } else { given });
@@ -90,11 +67,7 @@ fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
     }
     let (blocks, []) = data.as_chunks_mut() else { return Err(wrong()) };
     let chain = method.is_chained.then(|| fitted(if a.len() > 3 { bytes(&a[2]) } else { &[] }));
-    match key.len() {
-        ..=16 => run(&Aes128::new(&fitted::<16>(key).into()), blocks, chain, encrypts),
-        17..=24 => run(&Aes192::new(&fitted::<24>(key).into()), blocks, chain, encrypts),
-        _ => run(&Aes256::new(&fitted::<32>(key).into()), blocks, chain, encrypts),
-    }
+    run(&Aes::new(key), blocks, chain, encrypts);
     if !encrypts && method.is_padded {
         let count =
             data.last().copied().filter(|count| (1..=BLOCK_BYTES as u8).contains(count)).ok_or_else(wrong)?;
@@ -105,9 +78,18 @@ fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
     Ok(Datum::Bytea(data.into()))
 }
 
+/// The arguments are a message, its password, and perhaps options.
+fn opened(a: &[Datum], as_text: bool) -> SqlResult<Datum> {
+    pgp::decrypt(bytes(&a[0]), text(&a[1]), a.get(2).map_or("", text), as_text)
+}
+
 pub(super) static ALL: &[Function<Body>] = &[
     function!("encrypt", [BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("encrypt", a, true)),
     function!("decrypt", [BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("decrypt", a, false)),
     function!("encrypt_iv", [BYTEA, BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("encrypt_iv", a, true)),
     function!("decrypt_iv", [BYTEA, BYTEA, BYTEA, TEXT] -> BYTEA, |_, a| crypt("decrypt_iv", a, false)),
+    function!("pgp_sym_decrypt", [BYTEA, TEXT] -> TEXT, |_, a| opened(a, true)),
+    function!("pgp_sym_decrypt", [BYTEA, TEXT, TEXT] -> TEXT, |_, a| opened(a, true)),
+    function!("pgp_sym_decrypt_bytea", [BYTEA, TEXT] -> BYTEA, |_, a| opened(a, false)),
+    function!("pgp_sym_decrypt_bytea", [BYTEA, TEXT, TEXT] -> BYTEA, |_, a| opened(a, false)),
 ];

@@ -13,10 +13,8 @@ use super::{Body, Function, armor, ciphers, citext, hstore};
 use crate::trigrams::{self, similarity, similarity_to_part};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
-/// From which likeness on `%` and its kin are true: pg_trgm's defaults.
-const ALIKE: f32 = 0.3;
-const PART_ALIKE: f32 = 0.6;
-const WORDS_ALIKE: f32 = 0.5;
+/// The OID of the dictionary `unaccent`, the only one that the function of that name takes.
+pub const UNACCENT_DICTIONARY: u32 = 6195;
 
 /// Characters of an argument of levenshtein.
 const DISTANCE_MAX: usize = 255;
@@ -192,15 +190,15 @@ fn likeness(n: f32) -> SqlResult<Datum> {
     Ok(Datum::Float4(n))
 }
 
-fn is_like(n: f32, least: f32) -> SqlResult<Datum> {
-    Ok(Datum::Bool(n >= least))
-}
-
 /// Whether a function is of an extension, and so may be named with any schema.
 #[must_use]
 pub fn is_of_extension(name: &str) -> bool {
-    // Those that need chance or time are declared above.
-    const OTHERS: [&str; 7] = [
+    // Those that need chance, time or a setting are declared above.
+    const OTHERS: [&str; 11] = [
+        "pgp_sym_encrypt",
+        "pgp_sym_encrypt_bytea",
+        "set_limit",
+        "show_limit",
         "crypt",
         "gen_random_bytes",
         "gen_random_uuid",
@@ -228,6 +226,10 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("uuid_ns_oid", [] -> UUID, |_, _| Ok(space(0x12))),
     function!("uuid_ns_x500", [] -> UUID, |_, _| Ok(space(0x14))),
     function!("unaccent", [TEXT] -> TEXT, |_, a| Ok(Datum::text(unaccented(text(&a[0]))))),
+    function!("unaccent", [REGDICTIONARY, TEXT] -> TEXT, |_, a| match a[0] {
+        Datum::Oid(UNACCENT_DICTIONARY) => Ok(Datum::text(unaccented(text(&a[1])))),
+        _ => Err(SqlError::unsupported("unaccent() with another dictionary than \"unaccent\"")),
+    }),
     function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(distance(a)? as i32))),
     function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(distance(a)? as i32))),
     function!("levenshtein_less_equal", [TEXT, TEXT, INT4] -> INT4, |_, a| {
@@ -243,26 +245,12 @@ pub(super) static ALL: &[Function<Body>] = &[
         let all = trigrams::of(text(&a[0])).into_iter().map(Datum::text).collect();
         Ok(Datum::array(Array::of(SqlType::TEXT, all)))
     }),
-    function!("show_limit", [] -> FLOAT4, |_, _| likeness(ALIKE)),
     function!("similarity", [TEXT, TEXT] -> FLOAT4, |_, a| likeness(similarity(text(&a[0]), text(&a[1])))),
     function!("word_similarity", [TEXT, TEXT] -> FLOAT4, |_, a| {
         likeness(similarity_to_part(text(&a[0]), text(&a[1]), false))
     }),
     function!("strict_word_similarity", [TEXT, TEXT] -> FLOAT4, |_, a| {
         likeness(similarity_to_part(text(&a[0]), text(&a[1]), true))
-    }),
-    function!("%", [TEXT, TEXT] -> BOOL, |_, a| is_like(similarity(text(&a[0]), text(&a[1])), ALIKE)),
-    function!("<%", [TEXT, TEXT] -> BOOL, |_, a| {
-        is_like(similarity_to_part(text(&a[0]), text(&a[1]), false), PART_ALIKE)
-    }),
-    function!("%>", [TEXT, TEXT] -> BOOL, |_, a| {
-        is_like(similarity_to_part(text(&a[1]), text(&a[0]), false), PART_ALIKE)
-    }),
-    function!("<<%", [TEXT, TEXT] -> BOOL, |_, a| {
-        is_like(similarity_to_part(text(&a[0]), text(&a[1]), true), WORDS_ALIKE)
-    }),
-    function!("%>>", [TEXT, TEXT] -> BOOL, |_, a| {
-        is_like(similarity_to_part(text(&a[1]), text(&a[0]), true), WORDS_ALIKE)
     }),
     function!("<->", [TEXT, TEXT] -> FLOAT4, |_, a| likeness(1.0 - similarity(text(&a[0]), text(&a[1])))),
     function!("<<->", [TEXT, TEXT] -> FLOAT4, |_, a| {

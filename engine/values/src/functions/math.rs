@@ -36,7 +36,7 @@ fn ln(x: f64) -> SqlResult<f64> {
 }
 
 fn sign(f: f64) -> f64 {
-    if f == 0.0 || f.is_nan() { f } else { f.signum() }
+    if f == 0.0 || f.is_nan() { 0.0 } else { f.signum() }
 }
 
 fn sqrt(d: &Datum) -> SqlResult<Datum> {
@@ -244,8 +244,4 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     of_float!("atanh", sine f64::atanh),
     function!("width_bucket", [FLOAT8, FLOAT8, FLOAT8, INT4] -> INT4, |_, a| width_bucket(a)),
-    function!("float4send", [FLOAT4] -> BYTEA, |_, a| {
-        Ok(Datum::Bytea((float(&a[0]) as f32).to_be_bytes().as_slice().into()))
-    }),
-    function!("float8send", [FLOAT8] -> BYTEA, |_, a| Ok(Datum::Bytea(float(&a[0]).to_be_bytes().as_slice().into()))),
 ];

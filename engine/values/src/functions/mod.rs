@@ -33,6 +33,7 @@ mod patterns;
 mod ranges;
 mod regexp;
 pub mod resolve;
+mod send;
 mod series;
 mod snapshots;
 mod strings;
@@ -44,7 +45,7 @@ use std::sync::Arc;
 use crate::{Datum, Formatting, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
-pub use extensions::is_of_extension;
+pub use extensions::{UNACCENT_DICTIONARY, is_of_extension};
 
 /// How far the result depends on the arguments alone (`pg_proc.provolatile`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -180,6 +181,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
         ranges::QUESTIONS,
         ranges::TESTS,
         regexp::ALL,
+        send::ALL,
         snapshots::ALL,
         strings::ALL,
         textsearch::ALL,

@@ -235,6 +235,12 @@ pub(super) static ALL: &[Function<Body>] = &[
         })
     }),
     function!("starts_with", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]).starts_with(text(&a[1]))))),
+    function!("^@", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]).starts_with(text(&a[1]))))),
+    // By bytes, whatever the collation is.
+    function!("~<~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) < text(&a[1])))),
+    function!("~<=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) <= text(&a[1])))),
+    function!("~>=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) >= text(&a[1])))),
+    function!("~>~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) > text(&a[1])))),
     function!("split_part", [TEXT, TEXT, INT4] -> TEXT, |_, a| split_part(text(&a[0]), text(&a[1]), int(&a[2]))),
     function!("translate", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
         Ok(Datum::text(translate(text(&a[0]), text(&a[1]), text(&a[2]))))

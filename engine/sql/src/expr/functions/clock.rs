@@ -2,7 +2,7 @@
 
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, TimeTz, TimeZone, USECS_PER_DAY, age, crypt, function, now_micros,
-    sqlstate,
+    pgp, sqlstate,
 };
 
 use super::SessionFunction;
@@ -27,6 +27,16 @@ fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
     getrandom::fill(bytes)
         .map_err(|error| SqlError::internal(format!("could not generate random values: {error}")))?;
     Ok(bytes)
+}
+
+/// The arguments are a text or bytes, a password, and perhaps options.
+fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    drawn::once(cx, "pgp_sym_encrypt", || {
+        let mut chance = [0; pgp::CHANCE_BYTES];
+        random(&mut chance)?;
+        let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
+        pgp::encrypt(&a[0], text(1), text(2), &chance)
+    })
 }
 
 /// What a password is salted with.
@@ -104,6 +114,10 @@ pub(super) static ALL: &[SessionFunction] = &[
         }),
         _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "Length not in range")),
     }),
+    function!(volatile "pgp_sym_encrypt", [TEXT, TEXT] -> BYTEA, encrypted),
+    function!(volatile "pgp_sym_encrypt", [TEXT, TEXT, TEXT] -> BYTEA, encrypted),
+    function!(volatile "pgp_sym_encrypt_bytea", [BYTEA, TEXT] -> BYTEA, encrypted),
+    function!(volatile "pgp_sym_encrypt_bytea", [BYTEA, TEXT, TEXT] -> BYTEA, encrypted),
     function!(volatile "gen_salt", [TEXT] -> TEXT, |cx, a| drawn::once(cx, "gen_salt", || salt(&a[0], None))),
     function!(volatile "gen_salt", [TEXT, INT4] -> TEXT, |cx, a| {
         drawn::once(cx, "gen_salt", || salt(&a[0], a[1].as_i64()))

@@ -17,6 +17,7 @@ mod server;
 mod session;
 mod system;
 mod transactions;
+mod trigrams;
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -78,6 +79,7 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
         .chain(server::ALL)
         .chain(large_objects::ALL)
         .chain(transactions::ALL)
+        .chain(trigrams::ALL)
         .chain(routines::ALL);
     let session =
         session.chain(session::ALL).chain(advisory::ALL.iter().flatten()).chain(advisory::UNLOCK_ALL);

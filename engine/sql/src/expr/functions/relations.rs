@@ -4,7 +4,7 @@ use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
 use super::SessionFunction;
 use super::partition_condition::of_partition;
-use crate::catalog::Relation;
+use crate::catalog::{AccessMethod, IndexInfo, Relation};
 use crate::deparse::{self, Style};
 use crate::expr::EvalCx;
 use crate::quoted;
@@ -38,6 +38,25 @@ fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
     Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
 }
 
+/// What an index can do with one of its columns, from 1; `None` for what cannot be said of it.
+fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<bool> {
+    let n = usize::try_from(column - 1).ok().filter(|n| *n < index.columns.len() + index.include.len())?;
+    let (method, order) = (index.shown_method(), index.columns.get(n).map(|part| part.order));
+    let is_btree = method == AccessMethod::Btree;
+    match property.to_ascii_lowercase().as_str() {
+        "asc" => order.map(|order| is_btree && !order.descending),
+        "desc" => order.map(|order| is_btree && order.descending),
+        "nulls_first" => order.map(|order| is_btree && order.nulls_first),
+        "nulls_last" => order.map(|order| is_btree && !order.nulls_first),
+        "orderable" => Some(is_btree && order.is_some()),
+        "distance_orderable" => Some(false),
+        "returnable" => Some(is_btree),
+        "search_array" => order.map(|_| is_btree),
+        "search_nulls" => order.map(|_| !matches!(method, AccessMethod::Hash | AccessMethod::Gin)),
+        _ => None,
+    }
+}
+
 /// An encoding's number, of those that a server can have; -1 for a name that none has.
 fn encoding(name: &str) -> i32 {
     let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
@@ -59,6 +78,12 @@ pub(super) static ALL: &[SessionFunction] = &[
         let view = cx.view()?;
         let Some(table) = view.table(oid(&a[0])) else { return Ok(Datum::Null) };
         Ok(of_partition(cx, &view, table)?.map_or(Datum::Null, Datum::text))
+    }),
+    function!(stable "pg_index_column_has_property", [REGCLASS, INT4, TEXT] -> BOOL, |cx, a| {
+        let view = cx.view()?;
+        let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
+        let has = column_property(index, a[1].as_i64().unwrap_or_default(), a[2].as_str().unwrap_or_default());
+        Ok(has.map_or(Datum::Null, Datum::Bool))
     }),
     function!(stable "pg_char_to_encoding", [NAME] -> INT4, |_, a| {
         Ok(Datum::Int4(encoding(a[0].as_str().unwrap_or_default())))

@@ -29,6 +29,9 @@ fn view(cx: &EvalCx<'_>) -> SqlResult<Arc<CatalogView>> {
 }
 
 fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
+    if let Some(path) = crate::routines::own_path(cx.ctx, name) {
+        return Ok(Datum::text(path));
+    }
     let settings = cx.ctx.settings().ok_or_else(|| SqlError::internal("a setting outside of a session"))?;
     match settings.show(name) {
         Ok(value) => Ok(Datum::text(value)),

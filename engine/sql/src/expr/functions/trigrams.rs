@@ -1,0 +1,59 @@
+//! The operators of `pg_trgm` that say yes from a likeness on, which the session sets.
+
+use sextant_values::trigrams::{similarity, similarity_to_part};
+use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
+
+use super::SessionFunction;
+use crate::expr::EvalCx;
+
+/// A setting, and its default.
+type Threshold = (&'static str, f64);
+
+const WHOLE: Threshold = ("pg_trgm.similarity_threshold", 0.3);
+const PART: Threshold = ("pg_trgm.word_similarity_threshold", 0.6);
+const WORDS: Threshold = ("pg_trgm.strict_word_similarity_threshold", 0.5);
+
+fn text(datum: &Datum) -> &str {
+    datum.as_str().unwrap_or_default()
+}
+
+fn read(name: &str, value: &str) -> SqlResult<f64> {
+    let message = match value.trim().parse::<f64>() {
+        Ok(least) if (0.0..=1.0).contains(&least) => return Ok(least),
+        Ok(_) => format!("{value} is outside the valid range for parameter \"{name}\" (0 .. 1)"),
+        Err(_) => format!("invalid value for parameter \"{name}\": \"{value}\""),
+    };
+    Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message))
+}
+
+fn threshold(cx: &EvalCx<'_>, (name, default): Threshold) -> SqlResult<f64> {
+    // One that was reset is empty.
+    cx.ctx.setting(name).filter(|value| !value.is_empty()).map_or(Ok(default), |value| read(name, &value))
+}
+
+fn reaches(cx: &EvalCx<'_>, likeness: f32, least: Threshold) -> SqlResult<Datum> {
+    Ok(Datum::Bool(f64::from(likeness) >= threshold(cx, least)?))
+}
+
+fn is_in(cx: &EvalCx<'_>, part: &Datum, whole: &Datum, by_words: bool) -> SqlResult<Datum> {
+    reaches(cx, similarity_to_part(text(part), text(whole), by_words), if by_words { WORDS } else { PART })
+}
+
+fn set_limit(cx: &EvalCx<'_>, least: &Datum) -> SqlResult<Datum> {
+    if let Datum::Float4(least) = least {
+        let value = least.to_string();
+        read(WHOLE.0, &value)?;
+        cx.ctx.set_for_later(&*cx.view()?, WHOLE.0, Some(&value), false)?;
+    }
+    Ok(least.clone())
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "%", [TEXT, TEXT] -> BOOL, |cx, a| reaches(cx, similarity(text(&a[0]), text(&a[1])), WHOLE)),
+    function!(stable "<%", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[0], &a[1], false)),
+    function!(stable "%>", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[1], &a[0], false)),
+    function!(stable "<<%", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[0], &a[1], true)),
+    function!(stable "%>>", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[1], &a[0], true)),
+    function!(stable "show_limit", [] -> FLOAT4, |cx, _| Ok(Datum::Float4(threshold(cx, WHOLE)? as f32))),
+    function!(volatile "set_limit", [FLOAT4] -> FLOAT4, |cx, a| set_limit(cx, &a[0])),
+];

@@ -1,0 +1,225 @@
+//! OpenPGP messages under a password, as pgcrypto's `pgp_sym_encrypt` writes them (RFC 4880): with AES, and protected against changes.
+//!
+//! | module | idea |
+//! | --- | --- |
+//! | `packet` | a message is packets, some within others |
+//! | `key` | a password becomes a key |
+
+mod key;
+mod packet;
+
+use miniz_oxide::{deflate, inflate};
+use sha1::{Digest, Sha1};
+use subtle::ConstantTimeEq;
+
+use crate::cipher::{Aes, BLOCK_BYTES, failed};
+use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, sqlstate};
+
+/// The bytes by chance that a message needs: a salt, and a first block.
+pub const CHANCE_BYTES: usize = key::SALT_BYTES + BLOCK_BYTES;
+
+/// The most that a value has.
+const BYTES_MAX: usize = (1 << 30) - 1;
+/// The number of AES with 128 bits; those with 192 and 256 follow.
+const AES128: u8 = 7;
+/// The head of the packet that ends what is encrypted, and has a hash of it.
+const CODE_HEAD: [u8; 2] = [0xd3, CODE_BYTES as u8];
+const CODE_BYTES: usize = 20;
+
+/// What `cipher-algo=aes256, compress-algo=1` says.
+struct Options {
+    cipher: u8,
+    /// 0 for none, 1 for ZIP, 2 for ZLIB.
+    compression: u8,
+    level: u8,
+    /// How the password becomes the key.
+    mode: u8,
+    hash: u8,
+    count: u8,
+    is_unicode: bool,
+    has_crlf: bool,
+}
+
+impl Options {
+    fn read(text: &str, password: &str) -> SqlResult<Options> {
+        let mut all = Options {
+            cipher: AES128,
+            compression: 0,
+            level: 6,
+            mode: 3,
+            hash: key::SHA1,
+            count: 120,
+            is_unicode: false,
+            has_crlf: false,
+        };
+        let illegal = || failed("Illegal argument to function");
+        if password.is_empty() {
+            return Err(illegal());
+        }
+        for option in text.to_ascii_lowercase().split(',').filter(|option| !option.trim().is_empty()) {
+            let (name, value) = option.split_once('=').ok_or_else(illegal)?;
+            let (name, value) = (name.trim(), value.trim());
+            match (name, value, value.parse::<usize>()) {
+                ("cipher-algo", "aes" | "aes128", _) => all.cipher = AES128,
+                ("cipher-algo", "aes192", _) => all.cipher = AES128 + 1,
+                ("cipher-algo", "aes256", _) => all.cipher = AES128 + 2,
+                ("cipher-algo", "bf" | "blowfish" | "3des" | "cast5", _)
+                | ("sess-key" | "disable-mdc", _, Ok(1..))
+                | ("s2k-cipher-algo", ..) => {
+                    return Err(
+                        SqlError::unsupported(format!("the option {name}={value}")).hint("Leave it out.")
+                    );
+                }
+                ("cipher-algo", ..) => return Err(failed("Unsupported cipher algorithm")),
+                ("compress-algo", _, Ok(n @ ..=2)) => all.compression = n as u8,
+                ("compress-level", _, Ok(n @ ..=9)) => all.level = n as u8,
+                ("s2k-mode", _, Ok(n @ (0 | 1 | 3))) => all.mode = n as u8,
+                ("s2k-digest-algo", "md5", _) => all.hash = key::MD5,
+                ("s2k-digest-algo", "sha1", _) => all.hash = key::SHA1,
+                ("s2k-count", _, Ok(n @ 1024..)) => {
+                    all.count =
+                        (0..=u8::MAX).find(|count| key::bytes_hashed(*count) >= n).ok_or_else(illegal)?;
+                }
+                ("unicode-mode", _, Ok(n)) => all.is_unicode = n != 0,
+                ("convert-crlf", _, Ok(n)) => all.has_crlf = n != 0,
+                ("sess-key" | "disable-mdc", _, Ok(0)) => {}
+                _ => return Err(illegal()),
+            }
+        }
+        Ok(all)
+    }
+}
+
+fn corrupt() -> SqlError {
+    failed("Wrong key or corrupt data")
+}
+
+/// The length of a cipher's keys.
+fn key_bytes(cipher: u8) -> Option<usize> {
+    cipher.checked_sub(AES128).filter(|n| *n < 3).map(|n| 16 + 8 * usize::from(n))
+}
+
+/// The message that has a text, or bytes.
+///
+/// # Errors
+/// 39000 and 0A000 for options.
+pub fn encrypt(
+    value: &Datum,
+    password: &str,
+    options: &str,
+    chance: &[u8; CHANCE_BYTES],
+) -> SqlResult<Datum> {
+    let options = Options::read(options, password)?;
+    let (salt, first) = chance.split_at(key::SALT_BYTES);
+    let mut way = vec![options.mode, options.hash];
+    way.extend(salt.iter().filter(|_| options.mode > 0).chain((options.mode == 3).then_some(&options.count)));
+    let key = key_bytes(options.cipher)
+        .and_then(|bytes| key::derive(&mut &way[..], password, bytes))
+        .ok_or_else(corrupt)?;
+
+    let converted = value.as_str().filter(|_| options.has_crlf).map(|text| text.replace('\n', "\r\n"));
+    let (kind, data) = match value {
+        Datum::Bytea(bytes) => (b'b', &bytes[..]),
+        text => {
+            let text = converted.as_deref().or(text.as_str()).unwrap_or_default();
+            (if options.is_unicode { b'u' } else { b't' }, text.as_bytes())
+        }
+    };
+    let mut literal = Vec::new();
+    // No name, and no time.
+    packet::put(packet::LITERAL, &[&[kind, 0, 0, 0, 0, 0], data], &mut literal);
+    let mut plain = [first, &first[BLOCK_BYTES - 2..]].concat();
+    match options.compression {
+        0 => plain.append(&mut literal),
+        how => {
+            let compress = if how == 1 { deflate::compress_to_vec } else { deflate::compress_to_vec_zlib };
+            packet::put(packet::COMPRESSED, &[&[how], &compress(&literal, options.level)], &mut plain);
+        }
+    }
+    plain.extend(CODE_HEAD);
+    plain.extend(Sha1::digest(&plain));
+    Aes::new(&key).feed_back(&mut plain, true);
+
+    let mut out = Vec::new();
+    packet::put(packet::PASSWORD, &[&[4, options.cipher], &way], &mut out);
+    packet::put(packet::PROTECTED, &[&[1], &plain], &mut out);
+    if out.len() > BYTES_MAX {
+        return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, "requested length too large"));
+    }
+    Ok(Datum::Bytea(out.into()))
+}
+
+/// The cipher that the first packet of a message gives with a password.
+fn cipher_of(body: &[u8], password: &str) -> SqlResult<Aes> {
+    let [4, cipher, rest @ ..] = body else { return Err(corrupt()) };
+    let other = || {
+        SqlError::unsupported("a message with another cipher than AES")
+            .hint("Encrypt it anew with cipher-algo=aes256.")
+    };
+    let mut rest = rest;
+    let key = key::derive(&mut rest, password, key_bytes(*cipher).ok_or_else(other)?).ok_or_else(corrupt)?;
+    // What follows is a key of the message's own.
+    let mut own = rest.to_vec();
+    Aes::new(&key).feed_back(&mut own, false);
+    match own.split_first() {
+        None => Ok(Aes::new(&key)),
+        Some((cipher, own)) if key_bytes(*cipher) == Some(own.len()) => Ok(Aes::new(own)),
+        Some(_) => Err(corrupt()),
+    }
+}
+
+/// The packet within a message, once it is known to be unchanged.
+fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
+    let mut cipher = None;
+    loop {
+        match (packet::take(&mut message).ok_or_else(corrupt)?, &cipher) {
+            ((packet::MARKER, _), _) => {}
+            ((packet::PASSWORD, body), None) => cipher = Some(cipher_of(&body, password)?),
+            ((packet::PUBLIC_KEY, _), _) => return Err(SqlError::unsupported("a message for a public key")),
+            ((packet::UNPROTECTED, _), Some(_)) => {
+                return Err(SqlError::unsupported("a message with disable-mdc=1"));
+            }
+            ((packet::PROTECTED, mut body), Some(cipher)) if message.is_empty() => {
+                let [1, data @ ..] = &mut body[..] else { return Err(corrupt()) };
+                cipher.feed_back(data, false);
+                let (hashed, code) = data.split_last_chunk::<CODE_BYTES>().ok_or_else(corrupt)?;
+                let is_whole = bool::from(Sha1::digest(hashed)[..].ct_eq(code));
+                let within = hashed.strip_suffix(&CODE_HEAD).and_then(|all| all.get(BLOCK_BYTES + 2..));
+                return within
+                    .filter(|_| is_whole)
+                    .and_then(|mut within| packet::take(&mut within))
+                    .ok_or_else(corrupt);
+            }
+            _ => return Err(corrupt()),
+        }
+    }
+}
+
+/// What a message has, as text or as bytea.
+pub(crate) fn decrypt(message: &[u8], password: &str, options: &str, as_text: bool) -> SqlResult<Datum> {
+    let options = Options::read(options, password)?;
+    let (mut tag, mut body) = opened(message, password)?;
+    if tag == packet::COMPRESSED {
+        let plain = match body.split_first() {
+            Some((0, plain)) => Ok(plain.to_vec()),
+            Some((1, packed)) => inflate::decompress_to_vec_with_limit(packed, BYTES_MAX),
+            Some((2, packed)) => inflate::decompress_to_vec_zlib_with_limit(packed, BYTES_MAX),
+            _ => return Err(failed("Unsupported compression algorithm")),
+        };
+        (tag, body) = plain.ok().and_then(|plain| packet::take(&mut &plain[..])).ok_or_else(corrupt)?;
+    }
+    let (packet::LITERAL, [kind, name_bytes, rest @ ..]) = (tag, &body[..]) else { return Err(corrupt()) };
+    let data = rest.get(usize::from(*name_bytes) + 4..).ok_or_else(corrupt)?;
+    if !as_text {
+        return Ok(Datum::Bytea(data.into()));
+    }
+    if !matches!(kind, b't' | b'u') {
+        return Err(failed("Not text data"));
+    }
+    let text = decode_binary(data, SqlType::TEXT, &Formatting::default())?;
+    Ok(text
+        .as_str()
+        .filter(|_| options.has_crlf)
+        .map(|text| Datum::text(text.replace("\r\n", "\n")))
+        .unwrap_or(text))
+}
