@@ -6,8 +6,8 @@ use sextant_values::SqlResult;
 
 use super::model::{CatalogView, Change, Relation};
 use super::view::{ViewDefinition, ViewInfo};
-use crate::system::privilege_views;
 use crate::system::views::{ALL, INFORMATION_SCHEMA};
+use crate::system::{privilege_views, usage_views};
 use crate::{kept, view_columns};
 
 /// Adds them to a state that has the system's tables. A schema of the user's that is called information_schema stays as it is.
@@ -18,7 +18,7 @@ pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
     if view.namespace(standard).is_none() {
         Arc::make_mut(&mut view).apply(&Change::PutNamespace(standard.to_owned(), oid));
     }
-    for (oid, schema, name, text) in ALL.iter().chain(privilege_views::ALL) {
+    for (oid, schema, name, text) in ALL.iter().chain(privilege_views::ALL).chain(usage_views::ALL) {
         let Some(namespace) = view.namespace(schema).filter(|n| view.find(*n, name).is_none()) else {
             continue;
         };

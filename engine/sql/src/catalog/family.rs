@@ -66,6 +66,15 @@ impl CatalogView {
         }
     }
 
+    /// The foreign key of a partition's table that one of the partition's own comes from.
+    pub(crate) fn key_above(&self, table: u32, key: u32) -> Option<u32> {
+        let table = self.table(table)?;
+        let parent = self.table(table.partition_of.as_ref()?.parent)?;
+        let gives =
+            |above: &&Arc<ForeignKeyInfo>| table.key_from(parent, above).is_some_and(|own| own.oid == key);
+        parent.foreign_keys.iter().find(gives).map(|above| above.oid)
+    }
+
     /// The index of its table's parent that would be without a part if this one went.
     pub(crate) fn needs_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
         let table = self.table(own.table).filter(|_| own.valid)?;

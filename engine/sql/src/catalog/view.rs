@@ -110,10 +110,16 @@ impl ViewDefinition {
         let (stored, meant): (String, Vec<Stored>) = serde_json::from_str(stored)
             .map_err(|error| SqlError::corrupt(format!("a view's definition cannot be read: {error}")))?;
         // Which names are in quotes depends on the keywords of the time. They once were as long as they were written.
-        let requoted = |written: String| match names::split(&written) {
-            Some(parts) => {
+        // A routine has no columns, and `()` behind its name, which earlier versions took into the quotes.
+        let requoted = |written: String, has_columns: bool| match names::split(&written) {
+            Some(mut parts) => {
+                let routine = parts.last().and_then(|name| name.strip_suffix("()")).filter(|_| !has_columns);
+                let mark = if routine.is_some() { "()" } else { "" };
+                if let Some(name) = parts.last_mut() {
+                    name.truncate(name.len() - mark.len());
+                }
                 let parts = parts.iter().map(|part| quoted(truncate_identifier(part)));
-                parts.collect::<Vec<_>>().join(".")
+                parts.collect::<Vec<_>>().join(".") + mark
             }
             None => written,
         };
@@ -121,7 +127,7 @@ impl ViewDefinition {
             for name in &mut columns {
                 name.truncate(truncate_identifier(name).len());
             }
-            Meant { written: requoted(written), oid, columns, used }
+            Meant { written: requoted(written, !columns.is_empty()), oid, columns, used }
         };
         let query = kept::query_from_stored(&stored);
         let text = query.as_ref().map_or(stored, ToString::to_string);

@@ -121,6 +121,11 @@ impl Ddl<'_> {
     fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let name = &table.columns[n].name;
         self.refuse_viewed(table.oid, n, name)?;
+        if let Some((_, trigger)) = self.triggers_naming(table, &[n])?.first() {
+            let message = "cannot alter type of a column used in a trigger definition";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                .detail(format!("{trigger} depends on column \"{name}\"")));
+        }
         let rules = self.binder()?.rules(table)?;
         for (generated, value) in &rules.generated {
             let mut columns = Vec::new();

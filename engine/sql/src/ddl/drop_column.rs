@@ -3,8 +3,7 @@
 
 use std::sync::Arc;
 
-use sextant_parser::ast::{Expr, ExprKind, ObjectName};
-use sextant_parser::{Node, walk_expression};
+use sextant_parser::ast::ObjectName;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -13,7 +12,6 @@ use super::cascade::others_depend;
 use super::partition::refuse_of_partition_key;
 use crate::Notice;
 use crate::catalog::{Relation, TableInfo};
-use crate::kept;
 
 impl Ddl<'_> {
     pub(super) async fn drop_column(
@@ -60,21 +58,7 @@ impl Ddl<'_> {
         what: &str,
         cascade: bool,
     ) -> SqlResult<()> {
-        let view = self.view();
-        let mut needed = Vec::new();
-        for trigger in view.triggers_on(table.oid) {
-            let mut is_named = trigger.columns.iter().any(|n| gone.contains(n));
-            if let Some(condition) = &trigger.condition {
-                walk_expression(&mut kept::expression(condition)?, &mut |node| {
-                    if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
-                        is_named |= gone.iter().any(|n| names.last() == Some(&table.columns[*n].name));
-                    }
-                });
-            }
-            if is_named {
-                needed.push((trigger.oid, format!("trigger {} on table {}", trigger.name, table.name)));
-            }
-        }
+        let needed = self.triggers_naming(table, gone)?;
         if !needed.is_empty() && !cascade {
             let lines = needed.iter().map(|(_, trigger)| format!("{trigger} depends on {what}"));
             return Err(others_depend(what, lines));

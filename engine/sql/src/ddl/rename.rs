@@ -60,6 +60,7 @@ impl Ddl<'_> {
         to.clone_into(&mut changed.columns[n].name);
         self.write_names(table, &mut changed, Renaming::Column { from, to })?;
         self.db.catalog.alter_table(self.txn, table, changed).await?;
+        self.follow_triggers(table.oid, from, to).await?;
         self.follow_rules(table.oid, from, to).await
     }
 

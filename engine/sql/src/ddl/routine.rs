@@ -659,7 +659,11 @@ impl Ddl<'_> {
     async fn drop_one_routine(&mut self, routine: &RoutineInfo, cascade: bool) -> SqlResult<()> {
         let view = self.view();
         let what = self.routine_shown(routine)?;
-        let triggers: Vec<_> = view.triggers().filter(|one| one.routine == routine.oid).cloned().collect();
+        let asks = |condition: &str| crate::kept::names_routine(condition, routine.oid);
+        let triggers = view
+            .triggers()
+            .filter(|one| one.routine == routine.oid || one.condition.as_deref().is_some_and(asks));
+        let triggers: Vec<_> = triggers.cloned().collect();
         let events = view.event_triggers().into_iter().filter(|one| one.function == routine.oid);
         let events: Vec<_> = events.collect();
         let others: Vec<_> = view

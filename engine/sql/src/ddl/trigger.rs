@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{
-    CreateTrigger, Drop, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
+    CreateTrigger, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
 };
+use sextant_parser::{Node, walk_expression};
 use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -12,6 +13,7 @@ use super::Ddl;
 use super::create_table::twice;
 use crate::bind::{SystemTrigger, undefined_table};
 use crate::catalog::{ColumnInfo, Commented, Events, Firing, Relation, Rights, TableInfo, TriggerInfo};
+use crate::kept::{self, Renaming};
 
 fn invalid(message: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
@@ -148,6 +150,41 @@ impl Ddl<'_> {
             }
         }
         Ok("DROP TRIGGER")
+    }
+
+    /// Writes a column's new name into the conditions of its table's triggers.
+    pub(super) async fn follow_triggers(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
+        let view = self.view();
+        for old in view.triggers_on(table) {
+            let Some(text) = &old.condition else { continue };
+            let condition = Some(kept::rename(text, Renaming::Column { from, to })?);
+            let new = TriggerInfo { condition, ..TriggerInfo::clone(old) };
+            self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
+        }
+        Ok(())
+    }
+
+    /// The triggers of a table that name one of some columns, by UPDATE OF or in WHEN; each with what messages call it.
+    pub(super) fn triggers_naming(
+        &mut self,
+        table: &TableInfo,
+        columns: &[usize],
+    ) -> SqlResult<Vec<(u32, String)>> {
+        let (view, mut found) = (self.view(), Vec::new());
+        for trigger in view.triggers_on(table.oid) {
+            let mut is_named = trigger.columns.iter().any(|n| columns.contains(n));
+            if let Some(condition) = &trigger.condition {
+                walk_expression(&mut kept::expression(condition)?, &mut |node| {
+                    if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
+                        is_named |= columns.iter().any(|n| names.last() == Some(&table.columns[*n].name));
+                    }
+                });
+            }
+            if is_named {
+                found.push((trigger.oid, format!("trigger {} on table {}", trigger.name, table.name)));
+            }
+        }
+        Ok(found)
     }
 
     pub(super) async fn rename_trigger(&mut self, name: &str, on: &ObjectName, to: &str) -> SqlResult<()> {

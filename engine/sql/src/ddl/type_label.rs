@@ -10,12 +10,18 @@ use super::Ddl;
 use super::type_enum::{enum_of, no_label, refuse_label, with_labels};
 use crate::Formula;
 use crate::bind::Binder;
-use crate::catalog::{CatalogView, ColumnInfo, Relation, TableInfo, TypeInfo};
+use crate::catalog::{CatalogView, ColumnInfo, PolicyInfo, Relation, TableInfo, TriggerInfo, TypeInfo};
 use crate::expr::Expr;
 use crate::kept::{self, has_literal, names_type, query_has_literal, relabelled};
 
 /// A label's name, and the name that it is to have.
 type Names<'a> = (&'a str, &'a str);
+
+/// The catalog with the old name, and with the new one.
+type Views<'a> = (&'a Arc<CatalogView>, &'a Arc<CatalogView>);
+
+/// What a text means.
+type Bind<'a> = dyn Fn(&str, &mut Binder<'_>) -> SqlResult<Expr> + 'a;
 
 impl Ddl<'_> {
     pub(super) async fn rename_value(&mut self, info: &TypeInfo, from: &str, to: &str) -> SqlResult<()> {
@@ -46,6 +52,26 @@ impl Ddl<'_> {
             let changed = self.with_label_in(&table, (&before, &after), (from, to))?;
             self.db.catalog.alter_table(self.txn, &table, changed).await?;
         }
+        let names_it =
+            |one: &&Arc<TriggerInfo>| one.condition.as_ref().is_some_and(|text| has_literal(text, from));
+        let triggers: Vec<_> =
+            before.triggers().filter(names_it).map(|one| (one.relation, one.oid)).collect();
+        for (table, oid) in triggers {
+            self.txn.lock_table(table, TableLock::ShareRowExclusive, LockWait::Block).await?;
+            self.txn.begin_statement();
+            let view = self.view();
+            let old = view.triggers_on(table).iter().find(|one| one.oid == oid);
+            let (Some(old), Some(table)) = (old, before.table(table)) else { continue };
+            let bind = |text: &str, binder: &mut Binder<'_>| {
+                binder.trigger_condition(&table.columns, &kept::expression(text)?)
+            };
+            let renamed = |text: &str| self.with_label(text, (&before, &after), (from, to), &bind);
+            let condition = old.condition.as_deref().map(renamed).transpose()?;
+            self.db
+                .catalog
+                .put_trigger(self.txn, TriggerInfo { condition, ..TriggerInfo::clone(old) }, Some(oid))
+                .await?;
+        }
         Ok(())
     }
 
@@ -54,6 +80,15 @@ impl Ddl<'_> {
         let named = |text: &str| has_literal(text, label);
         if let Some(over) = domains.find(|over| over.domain().is_some_and(|of| of.texts().any(named))) {
             let message = format!("another name for a label that domain \"{}\" has as a literal", over.name);
+            return Err(SqlError::unsupported(message));
+        }
+        let has_it = |policy: &&Arc<PolicyInfo>| {
+            let mut queries = policy.conditions().filter_map(|condition| condition.definition.query().ok());
+            policy.looks_at(info.oid, None) && queries.any(|query| query_has_literal(query, label))
+        };
+        if let Some(policy) = view.policies().find(has_it) {
+            let message =
+                format!("another name for a label that {} has as a literal", view.policy_shown(policy));
             return Err(SqlError::unsupported(message));
         }
         let mut views = view.views_on(info.oid, None).into_iter();
@@ -71,26 +106,34 @@ impl Ddl<'_> {
         }
     }
 
-    /// The table with the label's new name in its expressions, which mean what they meant.
-    fn with_label_in(
-        &mut self,
-        table: &TableInfo,
-        (before, after): (&Arc<CatalogView>, &Arc<CatalogView>),
+    /// An expression with the label's new name, which means what it meant.
+    fn with_label(
+        &self,
+        text: &str,
+        (before, after): Views<'_>,
         (from, to): Names<'_>,
+        bind: &Bind<'_>,
+    ) -> SqlResult<String> {
+        if !has_literal(text, from) {
+            return Ok(text.to_owned());
+        }
+        let bound = |text: &str, view: &Arc<CatalogView>| {
+            bind(text, &mut Binder::new(self.db, self.ctx, view.clone(), &[])?)
+        };
+        let meant = bound(text, before)?;
+        relabelled(text, from, to, &|new| bound(new, after).is_ok_and(|bound| bound == meant))
+            .ok_or_else(|| SqlError::unsupported(format!("another name for a label inside {text}")))
+    }
+
+    /// The table with the label's new name in its expressions.
+    fn with_label_in(
+        &self,
+        table: &TableInfo,
+        (before, after): Views<'_>,
+        names: Names<'_>,
     ) -> SqlResult<TableInfo> {
-        let (db, ctx) = (self.db, self.ctx);
         let rename = |text: &str, bind: &dyn Fn(&str, &mut Binder<'_>) -> SqlResult<Expr>| {
-            if !has_literal(text, from) {
-                return Ok(text.to_owned());
-            }
-            let meant = bind(text, &mut Binder::new(db, ctx, before.clone(), &[])?)?;
-            let same = |new: &str| {
-                let bound =
-                    Binder::new(db, ctx, after.clone(), &[]).and_then(|mut binder| bind(new, &mut binder));
-                bound.is_ok_and(|bound| bound == meant)
-            };
-            relabelled(text, from, to, &same)
-                .ok_or_else(|| SqlError::unsupported(format!("another name for a label inside {text}")))
+            self.with_label(text, (before, after), names, bind)
         };
         let mut changed = table.clone();
         for column in changed.columns.iter_mut().filter(|column| !column.dropped) {

@@ -41,6 +41,7 @@ mod roles;
 mod search;
 mod statistics;
 mod types;
+pub(crate) mod usage_views;
 pub(crate) mod views;
 
 use std::collections::BTreeMap;

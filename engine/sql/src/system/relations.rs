@@ -379,6 +379,14 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
                 let numbers = set.split(' ').filter_map(|n| n.parse().ok()).map(Datum::Int2).collect();
                 put(relation, row, "confdelsetcols", Datum::array(Array::of(SqlType::INT2, numbers)));
             }
+            // A dump leaves out what a partition has from its table.
+            if let Datum::Oid(table) = row[on]
+                && let Some(above) = seen.view.key_above(table, oid)
+            {
+                put(relation, row, "conparentid", Datum::Oid(above));
+                put(relation, row, "conislocal", Datum::Bool(false));
+                put(relation, row, "coninhcount", Datum::Int4(1));
+            }
             continue;
         }
         if let Some(Relation::Index(index)) = seen.view.relation(oid)

@@ -4,7 +4,7 @@
 pub(crate) type SystemView = (u32, &'static str, &'static str, &'static str);
 
 const PG: &str = "pg_catalog";
-const STANDARD: &str = "information_schema";
+pub(super) const STANDARD: &str = "information_schema";
 
 /// The OID of the schema information_schema.
 pub(crate) const INFORMATION_SCHEMA: (&str, u32) = (STANDARD, 13_210);
