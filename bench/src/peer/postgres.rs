@@ -51,6 +51,8 @@ impl Postgres {
             (1..=STANDBYS).try_for_each(|n| postgres.start_standby(n))?;
             postgres.require_quorum()?;
         }
+        // Once for all new files, instead of once for each: nothing is left to be written during a round.
+        command::output(Command::new("sync").arg("--file-system").arg(postgres.folder.path()))?;
         Ok(postgres)
     }
 
@@ -76,7 +78,16 @@ impl Postgres {
         let data = self.folder.path().join(PRIMARY);
         let mut initdb = self.as_user("initdb")?;
         // The same on every machine.
-        initdb.args(["--encoding=UTF8", "--locale=C.UTF-8", "-A", "trust", "-U", "postgres", "-D"]);
+        initdb.args([
+            "--encoding=UTF8",
+            "--locale=C.UTF-8",
+            "-A",
+            "trust",
+            "-U",
+            "postgres",
+            "--no-sync",
+            "-D",
+        ]);
         command::output(initdb.arg(&data))?;
         let settings = format!(
             "port={}\nlisten_addresses='127.0.0.1'\nunix_socket_directories=''\nmax_connections=400\n\
@@ -90,18 +101,8 @@ impl Postgres {
     fn start_standby(&mut self, n: u16) -> Result<(), BenchError> {
         let data = self.folder.path().join(format!("s{n}"));
         let mut backup = self.as_user("pg_basebackup")?;
-        backup.args([
-            "-h",
-            "127.0.0.1",
-            "-p",
-            &self.port.to_string(),
-            "-U",
-            "postgres",
-            "-R",
-            "-X",
-            "stream",
-            "-D",
-        ]);
+        backup.args(["-h", "127.0.0.1", "-p", &self.port.to_string(), "-U", "postgres"]);
+        backup.args(["-R", "-X", "stream", "--checkpoint=fast", "--no-sync", "-D"]);
         command::output(backup.arg(&data))?;
         append(&data.join("postgresql.conf"), &format!("port={}\nshared_buffers=128MB\n", self.port + n))?;
         let auto = format!(
