@@ -11,6 +11,9 @@ use crate::run::Section;
 use crate::workload::{self, Workload};
 use crate::{BenchArgs, BenchError, BenchName};
 
+/// What the cluster of `--before` is called.
+const BEFORE: &str = "Sextant before";
+
 /// Puts the loads on the peers and prints each report when it is done.
 pub fn run(
     args: &BenchArgs,
@@ -25,12 +28,15 @@ pub fn run(
     if loads.is_empty() {
         return Ok(());
     }
-    eprintln!("starting Sextant, PostgreSQL quorum and PostgreSQL alone ...");
-    let peers: Vec<Box<dyn Peer>> = vec![
-        Box::new(SextantCluster::start(sextant, args.segments)?),
-        Box::new(Postgres::start(Replication::Quorum)?),
-        Box::new(Postgres::start(Replication::Alone)?),
-    ];
+    eprintln!("starting Sextant and its peers ...");
+    let mut peers: Vec<Box<dyn Peer>> = vec![Box::new(SextantCluster::start(sextant, args.segments)?)];
+    match &args.before {
+        Some(before) => peers.push(Box::new(SextantCluster::start(before, args.segments)?.called(BEFORE))),
+        None => {
+            peers.push(Box::new(Postgres::start(Replication::Quorum)?));
+            peers.push(Box::new(Postgres::start(Replication::Alone)?));
+        }
+    }
     for (name, load) in &loads {
         let report = compare(args, *name, load.as_ref(), &peers)?;
         report.print();
@@ -103,8 +109,12 @@ fn measure(load: &dyn Workload, peer: &dyn Peer, seconds: u32) -> Result<Round, 
 }
 
 fn figures(name: BenchName, clients: u32, sides: &[Side]) -> Vec<Figure> {
-    let [ours, quorum, alone] = sides else { return Vec::new() };
     let short = name.short();
+    let (ours, quorum, alone) = match sides {
+        [ours, before] => return ours.ratios_to(before, &format!("{short}_vs_before")),
+        [ours, quorum, alone] => (ours, quorum, alone),
+        _ => return Vec::new(),
+    };
     let ratio = |other: &Side| paired_ratio(&ours.rate(), &other.rate());
     let one = if clients == 1 { "_one_client" } else { "" };
     let mut figures = vec![

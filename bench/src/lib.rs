@@ -124,6 +124,9 @@ pub struct BenchArgs {
     /// six, and data twice as large fits the disk. The report says so.
     #[arg(long, value_name = "KIND", default_value_t)]
     pub segments: Segments,
+    /// Another build of sextant. Loads run by turns with it, in the place of PostgreSQL.
+    #[arg(long, value_name = "PROGRAM")]
+    pub before: Option<PathBuf>,
     /// Writes configuration and every round as JSON.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,

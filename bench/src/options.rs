@@ -5,10 +5,8 @@ use std::path::Path;
 use sextant_redo::Segments;
 
 use crate::compare::alternate;
-use crate::cpu::CLIENT;
 use crate::peer::{Peer, SextantCluster};
 use crate::report::{Figure, Report, Side};
-use crate::rounds::paired_ratio;
 use crate::workload::Workload;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::{BenchArgs, BenchError};
@@ -64,21 +62,12 @@ pub(crate) fn run(choice: &Choice, args: &BenchArgs, sextant: &Path) -> Result<R
     Ok(Report { name: choice.name, title, sides, checks: Vec::new(), figures })
 }
 
-/// Processor time of a transaction in the cluster's processes, and in its engine, and transactions a second.
 fn figures(name: &str, sides: &[Side]) -> Vec<Figure> {
     let [plain, with] = sides else { return Vec::new() };
-    let cpu = |side: &Side, is_counted: fn(&str) -> bool| {
-        let roles = side.cpu_us().into_iter().filter(|(role, _)| is_counted(role));
-        roles.map(|(_, us)| us).sum::<f64>()
-    };
-    let of_cluster: fn(&str) -> bool = |role| role != CLIENT;
-    let of_engine: fn(&str) -> bool = |role| role == "engine";
-    let ratio = |of| cpu(with, of) / cpu(plain, of).max(0.001);
-    vec![
-        Figure::new(format!("{name}_plain_cpu_us_per_txn"), cpu(plain, of_cluster), "us"),
-        Figure::new(format!("{name}_cpu_us_per_txn"), cpu(with, of_cluster), "us"),
-        Figure::new(format!("{name}_cpu_ratio"), ratio(of_cluster), "ratio"),
-        Figure::new(format!("{name}_engine_cpu_ratio"), ratio(of_engine), "ratio"),
-        Figure::new(format!("{name}_tps_ratio"), paired_ratio(&with.tps(), &plain.tps()), "ratio"),
-    ]
+    let mut figures = vec![
+        Figure::new(format!("{name}_plain_cpu_us_per_txn"), plain.cluster_cpu_us(), "us"),
+        Figure::new(format!("{name}_cpu_us_per_txn"), with.cluster_cpu_us(), "us"),
+    ];
+    figures.extend(with.ratios_to(plain, name));
+    figures
 }

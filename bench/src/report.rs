@@ -3,9 +3,9 @@
 
 use serde::Serialize;
 
-use crate::cpu::Seconds;
+use crate::cpu::{CLIENT, Seconds};
 use crate::peer::Peer;
-use crate::rounds::Series;
+use crate::rounds::{Series, paired_ratio};
 use crate::workload::{Measured, percentile_ms};
 
 /// Above this spread between rounds a figure is marked as taken on a noisy machine.
@@ -40,6 +40,24 @@ impl Side {
     #[must_use]
     pub fn of(peer: &dyn Peer) -> Side {
         Side { name: peer.name().to_owned(), configuration: peer.configuration(), rounds: Vec::new() }
+    }
+
+    /// Processor time of a transaction in the servers' processes, in microseconds.
+    pub(crate) fn cluster_cpu_us(&self) -> f64 {
+        self.cpu_us().into_iter().filter(|(role, _)| role != CLIENT).map(|(_, us)| us).sum()
+    }
+
+    /// Beside another cluster of Sextant: processor time of a transaction, that of the engine alone, and transactions a second.
+    pub(crate) fn ratios_to(&self, other: &Side, name: &str) -> Vec<Figure> {
+        let engine = |side: &Side| {
+            side.cpu_us().into_iter().filter(|(role, _)| role == "engine").map(|(_, us)| us).sum()
+        };
+        let ratio = |of: fn(&Side) -> f64| of(self) / of(other).max(0.001);
+        vec![
+            Figure::new(format!("{name}_cpu_ratio"), ratio(Side::cluster_cpu_us), "ratio"),
+            Figure::new(format!("{name}_engine_cpu_ratio"), ratio(engine), "ratio"),
+            Figure::new(format!("{name}_tps_ratio"), paired_ratio(&self.tps(), &other.tps()), "ratio"),
+        ]
     }
 
     fn series(&self, of: impl Fn(&Round) -> f64) -> Series {

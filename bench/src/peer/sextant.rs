@@ -107,6 +107,7 @@ pub struct SextantCluster {
     folder: TempDir,
     port: u16,
     segments: Segments,
+    name: &'static str,
 }
 
 impl SextantCluster {
@@ -156,9 +157,15 @@ impl SextantCluster {
         command.stdin(Stdio::null()).stdout(Stdio::null());
         let what = format!("cannot start {}", sextant.display());
         let supervisor = command.spawn().map_err(BenchError::io(what))?;
-        let mut cluster = SextantCluster { supervisor, folder, port, segments };
+        let mut cluster = SextantCluster { supervisor, folder, port, segments, name: "Sextant" };
         cluster.wait_until_ready()?;
         Ok(cluster)
+    }
+
+    /// The same under another name in reports.
+    pub(crate) fn called(mut self, name: &'static str) -> SextantCluster {
+        self.name = name;
+        self
     }
 
     /// Its data folder.
@@ -303,7 +310,7 @@ impl SextantCluster {
 
 impl Peer for SextantCluster {
     fn name(&self) -> &'static str {
-        "Sextant"
+        self.name
     }
 
     fn configuration(&self) -> String {
@@ -312,7 +319,8 @@ impl Peer for SextantCluster {
             Segments::FullTail => "three full segments and three tails",
         };
         format!(
-            "Sextant: 3 metadata processes, 6 storage nodes in 3 AZs, 1 writer, write quorum 4/6, {segments}, defaults"
+            "{}: 3 metadata processes, 6 storage nodes in 3 AZs, 1 writer, write quorum 4/6, {segments}, defaults",
+            self.name
         )
     }
 
