@@ -1,14 +1,15 @@
-//! How soon a clone and a restored volume answer, whatever their size: from the command to the first row.
+//! How soon a clone and a restored volume answer, whatever their size: from the command to the first row. And how fast it is read while
+//! its pages are still in the archive, beside its source.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::peer::{EngineBeside, Peer, SextantCluster};
-use crate::rounds::Series;
+use crate::rounds::{Series, paired_ratio};
 use crate::table::Table;
+use crate::workload::Workload;
 use crate::workload::pgbench::{Pgbench, Script};
-use crate::workload::{Target, Workload};
 use crate::{BenchArgs, BenchError, sql};
 
 /// How long the first row may take.
@@ -19,13 +20,14 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     let mut table = Table::new("Clones and restores: from the command to the first row");
     let (rounds, seconds) = args.rounds();
     let load = Pgbench::new(Script::TpcB, args)?;
+    let reads = Pgbench::new(Script::SelectOnly, args)?;
     let cluster = SextantCluster::with_archive(sextant, args.segments)?;
     table.configuration.push(format!("{}; {}", cluster.configuration(), load.title()));
     load.load(&cluster.target())?;
     load.run(&cluster.target(), seconds)?;
     let (archive, data) = (cluster.data().join("archive"), cluster.data());
     for verb in ["clone", "restore"] {
-        let (mut answered, mut rows) = (Vec::new(), Vec::new());
+        let [mut answered, mut rows, mut selects, mut of_source] = <[Series; 4]>::default();
         for round in 1..=rounds {
             let name = format!("{verb}{round}");
             let mut command = Command::new(sextant);
@@ -36,13 +38,21 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
             if !ended.success() {
                 return Err(BenchError::Peer(format!("sextant {verb} ended with {ended}")));
             }
-            answered.push(began.elapsed().as_secs_f64() * 1e3);
+            answered.values.push(began.elapsed().as_secs_f64() * 1e3);
             let engine = cluster.engine_beside(sextant, &name)?;
             first_row(&engine)?;
-            rows.push(began.elapsed().as_secs_f64() * 1e3);
+            rows.values.push(began.elapsed().as_secs_f64() * 1e3);
+            selects.values.push(reads.run(&engine.target(), seconds)?.tps);
+            of_source.values.push(reads.run(&cluster.target(), seconds)?.tps);
         }
-        let [answered, rows] = [answered, rows].map(|values| Series { values }.median());
-        table.row(format!("{verb:<8} answered after {answered:>6.0} ms, first row after {rows:>6.0} ms"));
+        let (answered, rows) = (answered.median(), rows.median());
+        table.row(format!(
+            "{verb:<8} answered after {answered:>6.0} ms, first row after {rows:>6.0} ms; in its first {seconds} s {:.0} selects a second, \
+             the source {:.0}",
+            selects.median(),
+            of_source.median()
+        ));
+        table.figure(format!("{verb}_reads_vs_source"), paired_ratio(&selects, &of_source), "ratio");
         table.figure(format!("{verb}_answer_ms"), answered, "ms");
         table.figure(format!("{verb}_first_row_ms"), rows, "ms");
     }
@@ -52,7 +62,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 /// Waits until the new volume's engine gives a row by primary key.
 fn first_row(engine: &EngineBeside) -> Result<(), BenchError> {
     let began = Instant::now();
-    let target = Target { port: engine.port, user: "postgres".into(), database: "postgres".into() };
+    let target = engine.target();
     sql::block_on(async {
         loop {
             let asked = async {

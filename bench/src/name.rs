@@ -56,7 +56,8 @@ pub enum BenchName {
     Tls,
     /// TPC-B with a continuous backup, beside the same without.
     Backup,
-    /// Clones and restores: from the command to the first row.
+    /// Clones and restores: from the command to the first row, and reads beside those of their source.
+    #[value(alias = "restore")]
     Clone,
     /// Engines that follow their load, and rest while nobody uses them.
     Capacity,
