@@ -281,6 +281,10 @@ impl Opener {
                     Granted { grant, asked: asked.get() }
                 }
             };
+            // After a rewind. The caller tries again, with the volume that has the name now.
+            if grant.volume.name != driver.setup.name {
+                return Err(VolumeError::Meta("the volume's name has gone to another volume".to_owned()));
+            }
             let (granted, epoch, follows) = (host.now(), grant.epoch, grant.volume.region.follows.clone());
             tracing::info!(volume = %driver.setup.name, %epoch, "opening under a new epoch");
             driver.begin_epoch(&grant, asked);

@@ -1,5 +1,6 @@
 //! I15, branches: a volume that began as another one was at a point has the pages of that point, and its own changes on them, and no
-//! change that the other one made later. The point stays in the archive for it. Source: decision 36.
+//! change that the other one made later. The point stays in the archive for it. A writer gets the volume that has the name which it asked for,
+//! also when a rewind gives that name to another one. Source: decision 36.
 
 use sextant_redo::{Lsn, PAGE_HEADER, Page, PageId, VolumeEpoch};
 
@@ -52,4 +53,9 @@ pub fn point_is_consistent(model: &Model, point: Lsn) -> Checked {
 /// A branch began at `point`; `error` says why the archive does not have that any more.
 pub fn origin_is_kept(point: Lsn, error: Option<String>) -> Checked {
     check("I15", error.is_none(), || format!("a branch began at {point}, which is lost: {error:?}"))
+}
+
+/// A writer that asked for volume `wanted` serves one that was called `granted` when it was granted.
+pub fn writer_has_its_name(wanted: &str, granted: &str) -> Checked {
+    check("I15", wanted == granted, || format!("a writer of \"{wanted}\" serves the volume \"{granted}\""))
 }

@@ -28,6 +28,7 @@ mod merged_ranges;
 mod other_region;
 mod past_window;
 mod restored_volume;
+mod rewound_standby;
 mod rewound_zombie;
 mod rotten_pages;
 mod split_mtr;
@@ -104,6 +105,7 @@ pub const ALL: &[&Scenario] = &[
     &other_region::SCENARIO,
     &past_window::SCENARIO,
     &restored_volume::SCENARIO,
+    &rewound_standby::SCENARIO,
     &rewound_zombie::SCENARIO,
     &rotten_pages::SCENARIO,
     &split_mtr::SCENARIO,

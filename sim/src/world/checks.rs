@@ -149,6 +149,7 @@ impl World {
         let points = Points { vcl: vdl, vdl };
         if let Some(process) = self.writers.get_mut(&number) {
             (process.points, process.last_ack) = (points, vdl);
+            i15_branches::writer_has_its_name(&process.writer.name, &process.granted)?;
         }
         i02_points::points_advance(&self.lines[&volume].model, epoch, Points::default(), points)?;
         self.on_a_quorum((volume, epoch), vdl)
@@ -199,8 +200,12 @@ impl World {
     /// The metadata service has answered writer `number`: what it said of the epoch fits all that it said before.
     pub(super) fn heard(&mut self, number: usize, id: u64, reply: &Result<MetaReply, MetaError>) -> Checked {
         let Some((sent, mut volume)) = self.asked.remove(&(number, id)) else { return Ok(()) };
-        if let Ok(MetaReply::Volume(info)) = reply {
-            volume = Some(info.id);
+        match (reply, self.writers.get_mut(&number)) {
+            (Ok(MetaReply::Volume(info)), _) => volume = Some(info.id),
+            (Ok(MetaReply::Granted(grant)), Some(process)) if process.granted.is_empty() => {
+                process.granted.clone_from(&grant.volume.name);
+            }
+            _ => {}
         }
         let Some(volume) = volume else { return Ok(()) };
         let said = match reply {

@@ -129,6 +129,8 @@ struct Process {
     clock: Clock,
     points: Points,
     last_ack: Lsn,
+    /// What its volume was called when it was first granted.
+    granted: String,
     /// When statements came that wait until the writer is known to be the newest.
     statements: BTreeMap<u64, Time>,
 }
@@ -136,7 +138,7 @@ struct Process {
 impl Process {
     fn new(writer: Writer, clock: Clock) -> Process {
         let (points, statements) = (Points::default(), BTreeMap::new());
-        Process { writer, clock, points, last_ack: Lsn::ZERO, statements }
+        Process { writer, clock, points, last_ack: Lsn::ZERO, granted: String::new(), statements }
     }
 }
 

@@ -1,0 +1,36 @@
+//! An engine waits for the writer's lease when the volume is rewound. It knows the volume by its id, and is granted what the rewind left
+//! behind. It must not serve that under the name.
+
+use super::{Scenario, Step};
+use crate::schedule::{MS, SECOND};
+use crate::world::{At, Wish};
+
+pub(super) const SCENARIO: Scenario = Scenario {
+    name: "rewound-standby",
+    shows: "an engine that waited for a volume does not serve it once a rewind has taken its name",
+    catches: &[],
+    profile: |profile| {
+        profile.archive = true;
+        profile.groups = 1;
+        profile.commit_gap = 20 * MS;
+    },
+    steps: || {
+        vec![
+            Step::new(
+                "another engine waits for the volume",
+                |w| w.acked_count() > 20,
+                |w| {
+                    w.start_other_writer();
+                    w.remember_now();
+                },
+            ),
+            Step::new(
+                "it is rewound",
+                |w| w.since_remembered() > 100 * MS,
+                |w| w.wish(Wish::Rewind(At::Now)),
+            ),
+            Step::new("the name has gone to the new one", |w| w.is_done(), |w| w.remember_now()),
+            Step::new("the old one's lease is over", |w| w.since_remembered() > 2 * SECOND, |_| ()),
+        ]
+    },
+};
