@@ -15,7 +15,6 @@ mod copied;
 mod point;
 mod store;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,8 +52,6 @@ enum Pages {
     Archived(Mutex<Option<mpsc::UnboundedSender<Wanted>>>),
     /// In the archive. To the task that reads it.
     Beside(mpsc::UnboundedSender<Wanted>),
-    /// Here. Others are zero.
-    Known(BTreeMap<PageId, Page>),
 }
 
 /// The pages of a volume as of a point.
@@ -88,12 +85,6 @@ impl Past {
             while archived::answer(&of, &*archive, &before, &mut wanted).await.is_err() {}
         }));
         Arc::new(Past { origin, geometry, pages: Pages::Beside(task) })
-    }
-
-    /// The same where somebody has read them already.
-    #[must_use]
-    pub fn known(origin: Origin, geometry: Geometry, pages: BTreeMap<PageId, Page>) -> Arc<Past> {
-        Arc::new(Past { origin, geometry, pages: Pages::Known(pages) })
     }
 
     /// Those that a volume may have from its origin alone; `None` if it has every page itself.
@@ -132,7 +123,6 @@ impl Past {
                 let _ = task.send(Wanted { page, reply });
                 Ok(answer.await)
             }
-            Pages::Known(pages) => return Ok(pages.get(&page).cloned().unwrap_or_else(Page::zero)),
         };
         match answer {
             Ok(Ok(answer)) => answer.map_err(fail),
