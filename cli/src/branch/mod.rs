@@ -302,6 +302,7 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
         false => {
             let branch = begin.make(&client, &left, Copying::All).await?;
             exchange(&client, &name, &left).await?;
+            source::fence(&client, &left).await;
             Some(branch.id)
         }
     };
@@ -323,6 +324,7 @@ async fn undo(client: &MetaClient, name: &str, yes: bool, how: &How) -> Result<(
             return Err(BranchError::NotConfirmed { name: name.to_owned() });
         }
         exchange(client, name, &left.name).await?;
+        source::fence(client, &left.name).await;
     }
     Ok(how.change.ask.output.print(&Undone {
         volume: name.to_owned(),

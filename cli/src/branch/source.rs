@@ -14,7 +14,7 @@ use sextant_meta::{ClusterView, MetaClient, VolumeInfo};
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{ClusterId, Lsn, SegmentId, VolumeEpoch, VolumeId};
 use sextant_segment_store::admin::AdminClient;
-use sextant_volume::{Candidacy, OpenOptions, Volume};
+use sextant_volume::{Candidacy, OpenOptions, Volume, VolumeError};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -140,7 +140,7 @@ impl Place {
                 break Err(BranchError::Behind { name, archive, archived });
             }
             if began.elapsed() > SETTLED && opened.is_none() {
-                opened = open(client, &volume.name).await;
+                opened = open(client, &volume.name, SETTLED).await.ok();
             }
             sleep(LOOK).await;
         };
@@ -151,19 +151,34 @@ impl Place {
     }
 }
 
-/// Opens a volume that nobody writes: what its last writer had made durable is known then, and told to the storage nodes. `None` where an
-/// engine has it.
-async fn open(client: &MetaClient, name: &str) -> Option<(Arc<Volume>, Lsn)> {
+/// Opens a volume that nobody writes: what its last writer had made durable is known then, and told to the storage nodes. An error where
+/// an engine still has it at the deadline.
+async fn open(
+    client: &MetaClient,
+    name: &str,
+    deadline: Duration,
+) -> Result<(Arc<Volume>, Lsn), VolumeError> {
     let options = OpenOptions {
         advertise: NOWHERE.to_owned(),
         http: NOWHERE.to_owned(),
         // Any engine that waits for the volume comes first.
         standing: Candidacy::waiting(TIER_MAX, 0),
-        deadline: SETTLED,
+        deadline,
         ..OpenOptions::new(client.clone(), name, "sextant clone")
     };
-    let (volume, found) = Volume::open_writer(options).await.ok()?;
-    Some((volume, found.vdl))
+    let (volume, found) = Volume::open_writer(options).await?;
+    Ok((volume, found.vdl))
+}
+
+/// Has storage refuse the writer of a volume that a rewind has left behind. One that is cut off from the metadata group would go on.
+pub(super) async fn fence(client: &MetaClient, left: &str) {
+    match open(client, left, PATIENCE).await {
+        Ok((volume, _)) => volume.close().await,
+        Err(error) => eprintln!(
+            "sextant: the names are exchanged, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \
+             the metadata group may go on committing there; stop it"
+        ),
+    }
 }
 
 /// Asks every copy that answers, and gives their states. Those that do not answer are not the ones that archive.

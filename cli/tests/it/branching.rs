@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use sextant_fire::proxy::{Fault, Silence};
 use tempfile::TempDir;
 use tokio_postgres::Client;
 
@@ -96,6 +97,21 @@ async fn a_volume_is_rewound_and_comes_back() {
         std::thread::sleep(Duration::from_millis(100));
     }
     assert!(!found, "the table was dropped before the rewind");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rewind_fences_a_writer_that_the_metadata_group_cannot_reach() {
+    let mut cluster = Cluster::started();
+    let (_engine, port, link) = cluster.engine_behind_proxy("far", "first").await;
+    let writer = connect_to(port).await;
+    run(&writer, "CREATE TABLE t (n int)").await;
+    std::thread::sleep(Duration::from_millis(2100));
+    sextant(&cluster, &["history", "keep", "far", "--name", "archived"]).expect("archived");
+    link.set(Fault::HalfOpen(Silence::Both));
+    run(&writer, "INSERT INTO t VALUES (1)").await;
+    sextant(&cluster, &["rewind", "far", "--to", "1s", "--yes"]).expect("rewound");
+    writer.batch_execute("INSERT INTO t VALUES (2)").await.expect_err("storage refuses it");
     cluster.stop();
 }
 

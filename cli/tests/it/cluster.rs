@@ -14,6 +14,7 @@ use serde::Deserialize;
 use sextant_fire::bank::connect_within;
 pub(crate) use sextant_fire::ports::Ports;
 pub(crate) use sextant_fire::process::{runs, signal};
+use sextant_fire::proxy::Proxy;
 use tempfile::TempDir;
 use tokio_postgres::Client;
 
@@ -171,11 +172,32 @@ impl Cluster {
 
     /// An engine beside the cluster's own, `nth` of its ports, and where it serves SQL.
     pub(crate) fn engine_for(&self, volume: &str, instance: &str, nth: u16, more: &[&str]) -> (Alone, u16) {
+        self.engine_at(self.meta_flags(), (volume, instance), nth, more)
+    }
+
+    /// The same at the first port, whose only way to the metadata leader is a proxy.
+    pub(crate) async fn engine_behind_proxy(&self, volume: &str, instance: &str) -> (Alone, u16, Proxy) {
+        let leader = self.status()["leader"].as_u64().expect("a leader");
+        let leader = self.role("meta")[leader as usize - 1].address;
+        let at = ([127, 0, 0, 1], self.port() + 9).into();
+        let proxy = Proxy::start(at, leader, 1).await.expect("a proxy");
+        let (engine, port) =
+            self.engine_at(vec!["--meta".into(), at.to_string()], (volume, instance), 1, &[]);
+        (engine, port, proxy)
+    }
+
+    fn engine_at(
+        &self,
+        meta: Vec<String>,
+        (volume, instance): (&str, &str),
+        nth: u16,
+        more: &[&str],
+    ) -> (Alone, u16) {
         let (port, http) = (self.port() + nth, self.port() + 50 + nth);
         let words = ["engine", "--volume", volume, "--instance", instance, "--listen"];
         let mut words: Vec<String> = words.map(str::to_owned).into();
         words.extend([format!("127.0.0.1:{port}"), "--http".to_owned(), format!("127.0.0.1:{http}")]);
-        words.extend(self.meta_flags());
+        words.extend(meta);
         words.extend(more.iter().map(|word| (*word).to_owned()));
         (Alone::start(&words, &self.data().join(format!("logs/{instance}.log"))), port)
     }

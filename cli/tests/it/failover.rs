@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use sextant_fire::bank::{Crew, Load};
-use sextant_fire::proxy::{Fault, Proxy, Silence};
+use sextant_fire::proxy::{Fault, Silence};
 
 use crate::cluster::{Alone, Cluster, SEXTANT, connect_to, output, signal, wait_until};
 use crate::faults::{create_bank, some, verify};
@@ -106,15 +106,9 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_writer_that_a_replica_hears_outlives_its_lease() {
     let mut cluster = Cluster::started();
-    let at = |nth: u16| format!("127.0.0.1:{}", cluster.port() + nth);
-    let leader = cluster.status()["leader"].as_u64().expect("a leader");
-    let leader = cluster.role("meta")[leader as usize - 1].address;
-    let link = Proxy::start(at(9).parse().expect("an address"), leader, 1).await.expect("a proxy");
-    let words =
-        format!("engine --volume far --instance first --listen {} --http {} --meta {}", at(1), at(51), at(9));
+    let (first, port, link) = cluster.engine_behind_proxy("far", "first").await;
     let log = cluster.data().join("logs/first.log");
-    let first = Alone::start(&words.split(' ').map(str::to_owned).collect::<Vec<_>>(), &log);
-    let writer = connect_to(cluster.port() + 1).await;
+    let writer = connect_to(port).await;
     run(&writer, "create table t (n int); insert into t values (1)").await;
     let (second, port) = cluster.engine_for("far", "second", 2, &[]);
     let replica = any_engine(port).await;
