@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 use sextant_meta::replacement::{AUTOMATIC_MAX, Heard, decide};
 use sextant_meta::state::{Command, MetaState, NodeRecord, PgMember, PgRecord};
 use sextant_redo::{
-    AzId, ClusterId, Geometry, MembershipEpoch, NodeId, PgId, SegmentKind, Segments, VolumeEpoch, VolumeId,
+    AzId, ClusterId, Copying, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentKind, Segments,
+    VolumeEpoch, VolumeId,
 };
 
 /// Protection groups of 256 TiB.
@@ -109,16 +110,28 @@ fn the_largest_volume_fits() {
         timed(|| decide(&state, &Heard { alive: rest, silent: one }, Duration::from_secs(300)));
     assert_eq!(steps.len(), AUTOMATIC_MAX);
 
+    let origin = Origin {
+        archive: "s3://bucket/sextant".to_owned(),
+        cluster: ClusterId(7),
+        volume: VOLUME,
+        lsn: Lsn(1 << 48),
+        copying: Copying::OnWrite,
+    };
+    let (name, geometry, segments_of) = ("clone".to_owned(), Geometry::DEFAULT, Segments::Full);
+    let clone =
+        Command::CreateBranch { name, geometry, segments: segments_of, origin, alive, encrypted: false };
+    let ((), cloned) = timed(|| apply(&mut state, 3000, &clone));
+    assert_eq!(state.volumes[&VolumeId(3000)].pgs.len(), 1, "a clone gets groups as it writes");
+
     println!(
-        "{} groups, {segments} segments: {:.1} MiB of memory, {:.1} MiB as a snapshot, written in {written:.0?} and read in {read:.0?}; one \
-         more group takes {grown:.1?}; a lost node is looked after in {node_lost:.0?}, a lost zone in {zone_lost:.0?}",
-        groups.len(),
+        "{GROUPS} groups, {segments} segments: {:.1} MiB of memory, {:.1} MiB as a snapshot, written in {written:.0?} and read in {read:.0?}; one \
+         more group takes {grown:.1?}, a clone {cloned:.1?}; a lost node is looked after in {node_lost:.0?}, a lost zone in {zone_lost:.0?}",
         held as f64 / 1048576.0,
         snapshot.len() as f64 / 1048576.0,
     );
     assert!(held < 64 << 20, "{held} bytes of memory");
     assert!(snapshot.len() < 64 << 20, "a snapshot of {} bytes", snapshot.len());
     // Far above what a test build takes, and far below what a leader can be away for.
-    let longest = grown.max(node_lost).max(zone_lost);
+    let longest = grown.max(cloned).max(node_lost).max(zone_lost);
     assert!(longest < Duration::from_millis(1500), "{longest:?}");
 }
