@@ -1,7 +1,7 @@
 //! Storage nodes keep each other whole with the engine dead: one that was away for longer than its peers keep log comes back
 //! to equal SCLs and byte-equal pages, and flipped bits in its files are found and repaired while it serves.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ const SHORT_LOG: [&str; 8] = [
     "33554432",
 ];
 
-/// A connection to a storage node, one request at a time.
+/// A connection to a storage node.
 struct Storage {
     reader: FrameReader<OwnedReadHalf>,
     write: OwnedWriteHalf,
@@ -47,12 +47,23 @@ impl Storage {
     }
 
     async fn ask(&mut self, request: Request) -> Reply {
+        self.ask_all(&[request]).await.remove(0)
+    }
+
+    /// Sends requests together. Their replies, in the same order.
+    async fn ask_all(&mut self, requests: &[Request]) -> Vec<Reply> {
         let mut bytes = Vec::new();
-        frame::encode(&mut bytes, request.kind(), 1, &request.payload());
+        for (id, request) in (1..).zip(requests) {
+            frame::encode(&mut bytes, request.kind(), id, &request.payload());
+        }
         self.write.write_all(&bytes).await.expect("sent");
-        let answer = tokio::time::timeout(Duration::from_secs(20), self.reader.expect_next()).await;
-        let frame = answer.expect("in time").expect("an answer");
-        Reply::decode(frame.kind, &frame.payload).expect("a reply")
+        let mut replies = BTreeMap::new();
+        while replies.len() < requests.len() {
+            let answer = tokio::time::timeout(Duration::from_secs(20), self.reader.expect_next()).await;
+            let frame = answer.expect("in time").expect("an answer");
+            replies.insert(frame.request, Reply::decode(frame.kind, &frame.payload).expect("a reply"));
+        }
+        replies.into_values().collect()
     }
 
     async fn state(&mut self) -> SegmentState {
@@ -76,11 +87,16 @@ impl Storage {
             from = part.next;
         }
         let mut pages = Vec::new();
-        for page in numbers {
-            let (read_point, required_scl) = (Lsn::MAX, state.scl);
-            match self.ask(Request::ReadPage { segment, epochs, page, read_point, required_scl }).await {
-                Reply::Page { image } => pages.push((page, image.to_vec())),
-                other => panic!("page {page}: {other:?}"),
+        let (read_point, required_scl) = (Lsn::MAX, state.scl);
+        for numbers in numbers.chunks(64) {
+            let read =
+                |page: &PageId| Request::ReadPage { segment, epochs, page: *page, read_point, required_scl };
+            let replies = self.ask_all(&numbers.iter().map(read).collect::<Vec<_>>()).await;
+            for (page, reply) in numbers.iter().zip(replies) {
+                match reply {
+                    Reply::Page { image } => pages.push((*page, image.to_vec())),
+                    other => panic!("page {page}: {other:?}"),
+                }
             }
         }
         pages
