@@ -134,7 +134,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
 #[tokio::test(flavor = "multi_thread")]
 async fn load_brings_replicas_and_quiet_lets_them_go() {
     let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1..2", "--replica-load", "40"]);
+    cluster.start(&["--replicas", "1..2", "--replica-load", "25"]);
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
         .await;
     autoscale(&cluster, &["--up-after", "1s", "--down-after", "5s"]);
@@ -148,7 +148,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
     }
     wait_until(PATIENCE, "another one comes", || replicas(&cluster)[0].len() == 2);
     assert!(
-        cluster.said().contains("above the target of 40 %: starting a second, engine-3"),
+        cluster.said().contains("above the target of 25 %: starting a second, engine-3"),
         "{}",
         cluster.said()
     );
