@@ -1,5 +1,6 @@
 //! Every benchmark that starts clusters runs to its end in seconds, with little data. Figures of such runs say nothing;
-//! that they are there, and what the benchmark checks by itself, does. Skipped where its peers are not installed.
+//! that they are there, and what the benchmark checks by itself, does. Skipped where its peers are not installed. Together they take
+//! minutes, so most are left to `.ci/long benchmarks`.
 
 use std::process::{Command, Stdio};
 
@@ -30,6 +31,7 @@ fn figure(printed: &str, name: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn tpcc_runs_on_all_sides_and_leaves_them_consistent() {
     let folder = TempDir::new().expect("temporary folder");
     let file = |name: &str| folder.path().join(name).display().to_string();
@@ -45,6 +47,7 @@ fn tpcc_runs_on_all_sides_and_leaves_them_consistent() {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn restart_loses_nothing_and_times_every_crash() {
     let arguments = ["restart", "--quick", "--mib", "1,3", "--clients", "3"];
     let Some(printed) = run(&arguments) else { return };
@@ -58,6 +61,7 @@ fn restart_loses_nothing_and_times_every_crash() {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn growth_measures_every_size() {
     let arguments = ["growth", "--mib", "2,8", "--clients", "3", "--rounds", "1", "--round-seconds", "2"];
     let Some(printed) = run(&arguments) else { return };
@@ -65,6 +69,7 @@ fn growth_measures_every_size() {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn a_dropped_table_gives_its_pages_back_beside_commits() {
     let Some(printed) = run(&["drop", "--mib", "4", "--clients", "3", "--rounds", "1"]) else { return };
     assert!(figure(&printed, "drop_freed_pages") >= f64::from(4 << 20) / 8192.0 * 0.9, "{printed}");
@@ -72,6 +77,7 @@ fn a_dropped_table_gives_its_pages_back_beside_commits() {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn replicas_show_commits_soon_and_cost_the_writer_little() {
     let arguments =
         ["lag", "--quick", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
@@ -96,6 +102,7 @@ fn failovers_of_every_kind_are_timed_and_lose_nothing() {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn a_backup_is_measured_beside_none() {
     let arguments = ["backup", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "2"];
     let Some(printed) = run(&arguments) else { return };
@@ -109,10 +116,21 @@ fn clones_and_restores_are_timed() {
     for name in ["clone", "restore"] {
         let answer = figure(&printed, &format!("{name}_answer_ms"));
         assert!(answer > 0.0 && figure(&printed, &format!("{name}_first_row_ms")) > answer, "{printed}");
+        assert!(figure(&printed, &format!("{name}_reads_vs_source")) > 0.0, "{printed}");
     }
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
+fn two_builds_take_turns() {
+    let load = ["--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
+    let Some(printed) = run(&[&["select", "--before", SEXTANT], &load[..]].concat()) else { return };
+    assert!(printed.contains("Sextant before") && !printed.contains("PostgreSQL"), "{printed}");
+    assert!(figure(&printed, "select_vs_before_cpu_ratio") > 0.0, "{printed}");
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
 fn engines_that_follow_their_load_and_rest_are_measured() {
     let load =
         ["--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1", "--databases", "3"];
