@@ -18,6 +18,11 @@ const NEXT: &str = "
     INSERT INTO tickets (customer_id, ship_id, leaves) VALUES (1, 1, '2025-06-01 12:00+00') RETURNING number, deck, price;";
 const NEXT_ANSWERS: &str = "3\n103\n3\n4\n5030|lounge|0.00\n";
 
+/// `pg_restore --clean` drops the keys of partitions before their table's. PostgreSQL 15 refuses these three, too, and the restore goes on.
+const CLEANED: &str = r#"cannot drop inherited constraint "log_rest_pkey" of relation "log_rest"
+cannot drop inherited constraint "log_old_pkey" of relation "log_old"
+cannot drop inherited constraint "log_2025_pkey" of relation "log_2025""#;
+
 /// PostgreSQL writes the queries of views in its own words, and the rights of a schema `public` that was made anew.
 const IN_COMMON: [&str; 4] = [
     "--exclude-table=next_crossings",
@@ -68,10 +73,13 @@ pub(crate) fn a_business_moves(servers: &Servers) -> Outcome {
     output(psql(port).arg("-f").arg(&script))?;
     same("restored by psql", &first, &dump(port, &[])?)?;
     servers.sextant()?;
-    let restore = ["--exit-on-error", "--jobs=2", "--clean", "--if-exists", "--dbname=postgres"];
+    let restore = ["--jobs=2", "--clean", "--if-exists", "--dbname=postgres"];
     output(client("pg_restore", port, SECONDS).args(restore).arg(&archive))?;
     same("restored by pg_restore", &first, &dump(port, &[])?)?;
-    output(client("pg_restore", port, SECONDS).args(restore).arg(&several))?;
+    let said =
+        output(client("pg_restore", port, SECONDS).args(restore).arg(&several)).err().unwrap_or_default();
+    let errors: Vec<&str> = said.lines().filter_map(|line| Some(line.split_once("ERROR:  ")?.1)).collect();
+    same("errors of a restore over what is there", CLEANED, &errors.join("\n"))?;
     same("restored from several files", &first, &dump(port, &[])?)?;
     same("it goes on", NEXT_ANSWERS, &output(psql(port).args(["-c", NEXT]))?)?;
 
