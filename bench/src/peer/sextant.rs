@@ -113,7 +113,7 @@ pub struct SextantCluster {
 impl SextantCluster {
     /// Starts one with `sextant`, whose volume has such segments, and waits until it accepts connections.
     pub fn start(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
-        SextantCluster::with_replicas(sextant, segments, 0)
+        SextantCluster::launch(sextant, segments, &[])
     }
 
     /// The same, whose storage nodes write the volume's history to an archive. No other cluster here does, for none of its peers does.
