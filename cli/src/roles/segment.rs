@@ -68,7 +68,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "BYTES")]
     queue_bytes: Option<u64>,
     /// Bytes a second that a segment takes from its peers when it lacks log or pages. Default 67108864 (64 MiB): 10 GiB are
-    /// rebuilt in three minutes, and half of a gigabit link stays free
+    /// rebuilt in three minutes, and half of a gigabit link stays free. Log that the writer brings is not counted
     #[arg(long, value_name = "BYTES")]
     copy_bytes_per_s: Option<u64>,
     /// Most bytes a second that scrubbing reads. Default 16777216 (16 MiB): hardly felt by a device that serves
