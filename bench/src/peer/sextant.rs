@@ -57,7 +57,7 @@ pub(crate) struct Engine {
 pub(crate) struct EngineBeside {
     process: Child,
     /// Where it speaks SQL.
-    pub(crate) port: u16,
+    port: u16,
     http: SocketAddr,
 }
 
