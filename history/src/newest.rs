@@ -1,59 +1,102 @@
 //! The point up to which all groups of a volume are archived.
 //!
-//! Groups that are seldom written have an old archived point, and nothing above it. So the volume's chain of records is followed through
-//! all groups, from a point that every list has reached. A group whose first run is not there yet looks like one that nobody has written
-//! to: only a break in the chain shows its records. So the chain is also followed through a stretch below that point, and through a
-//! longer one for as long as a break is found.
+//! No list can say it: a group that is seldom written has an old archived point and nothing above it, and one whose first run is not there
+//! yet looks like one that nobody has written to. So the volume's chain of records is followed through the runs of all groups, up to its
+//! first break. The keeper of group 0 does that after each run and notes in its list how far it came ([`List::whole`]); readers go on
+//! from there.
 
-use sextant_redo::Lsn;
-use sextant_redo::points::{GroupLog, points};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 
-use crate::list::RunInfo;
+use sextant_redo::{Lsn, RecordLinks};
+
+use crate::list::List;
 use crate::page::GroupHistory;
+use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
-/// Runs that are read for the first stretch, in bytes, besides those beside the last run of group 0.
-const STRETCH_BYTES: u64 = 1024 * 1024;
+/// How far the chain of a volume's records is unbroken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Unbroken {
+    /// The last record.
+    last: Lsn,
+    /// The highest consistency point.
+    pub point: Lsn,
+}
+
+impl Unbroken {
+    /// Up to this consistency point.
+    #[must_use]
+    pub fn to(point: Lsn) -> Unbroken {
+        Unbroken { last: point, point }
+    }
+
+    /// Takes a record. False, and nothing changes, where it does not follow the last one.
+    pub fn extend(&mut self, links: &RecordLinks) -> bool {
+        let follows = links.prev_volume == self.last;
+        if follows {
+            self.last = links.lsn;
+            self.point = if links.is_cpl { links.lsn } else { self.point };
+        }
+        follows
+    }
+}
+
+/// The records of a group above a point, in order. Memory holds the links of one run.
+struct Records<'h, 'a> {
+    group: &'h GroupHistory<'a>,
+    above: Lsn,
+    /// The first run that was not read.
+    run: usize,
+    /// From the newest down.
+    links: Vec<RecordLinks>,
+}
+
+impl Records<'_, '_> {
+    /// The next record's LSN. Counts the bytes of the runs that it reads.
+    async fn peek(&mut self, read: &mut u64) -> Result<Option<Lsn>, ReadError> {
+        while self.links.is_empty()
+            && let Some(run) = self.group.list().runs.get(self.run)
+        {
+            if run.to > self.above.max(run.from) {
+                self.links = self.group.links(self.run, self.above).await?;
+                self.links.reverse();
+                *read += run.bytes;
+            }
+            self.run += 1;
+        }
+        Ok(self.links.last().map(|links| links.lsn))
+    }
+}
 
 impl VolumeHistory<'_> {
     /// The highest point up to which all groups are archived.
     pub async fn newest_point(&self) -> Result<Lsn, VolumeHistoryError> {
-        self.newest_by(STRETCH_BYTES).await
+        self.newest_within(u64::MAX).await
     }
 
-    async fn newest_by(&self, mut bytes: u64) -> Result<Lsn, VolumeHistoryError> {
+    /// A point up to which all groups are archived: the highest one that about so many bytes of runs show.
+    pub async fn newest_within(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
         let groups = self.groups();
-        let written = groups.iter().map(|group| group.list().archived);
-        let archived = written.filter(|archived| *archived > Lsn::ZERO).min().unwrap_or(Lsn::ZERO);
-        let joined = groups.iter().map(GroupHistory::joined_from).max().unwrap_or(Lsn::ZERO);
-        let mut low = groups[0].known_point(archived).await?;
-        loop {
-            let from = groups[0].first_known_point(self.stretch_below(low, bytes).max(joined)).await?;
-            let from = from.map_or(low, |from| from.min(low));
-            let mut logs = Vec::with_capacity(groups.len());
-            for group in groups {
-                logs.push(GroupLog { links: group.links_above(from).await?, end: from });
-            }
-            let reached = points(from, &logs).vdl;
-            if reached >= low {
-                return Ok(reached);
-            }
-            (low, bytes) = (from, bytes.saturating_mul(2));
+        let whole = groups[0].list().whole.unwrap_or(groups[0].beginning());
+        // Below a gap, or what was deleted, the chain cannot be followed: it is taken up again above.
+        let joined = groups.iter().map(GroupHistory::list).map(List::joined_from).max().unwrap_or(whole);
+        let from = if joined <= whole { Some(whole) } else { groups[0].first_known_point(joined).await? };
+        let Some(above) = from else { return Ok(whole) };
+        let mut all: Vec<_> =
+            groups.iter().map(|group| Records { group, above, run: 0, links: Vec::new() }).collect();
+        let (mut chain, mut next, mut read) = (Unbroken::to(above), BinaryHeap::new(), 0);
+        for (at, records) in all.iter_mut().enumerate() {
+            next.extend(records.peek(&mut read).await?.map(|lsn| Reverse((lsn, at))));
         }
-    }
-
-    /// Where a stretch begins that ends at `low`: with the run of group 0 that has that point, or so many bytes of runs further down.
-    fn stretch_below(&self, low: Lsn, bytes: u64) -> Lsn {
-        let all = self.groups().iter().flat_map(|group| &group.list().runs);
-        let mut below: Vec<&RunInfo> = all.filter(|run| run.to <= low).collect();
-        below.sort_unstable_by_key(|run| std::cmp::Reverse(run.to));
-        let mut sum = 0_u64;
-        let too_far = below.into_iter().find(|run| {
-            sum = sum.saturating_add(run.bytes);
-            sum > bytes
-        });
-        let own = self.groups()[0].list().runs.iter().rfind(|run| run.from < low);
-        too_far.map_or(Lsn::ZERO, |run| run.to).min(own.map_or(low, |run| run.from))
+        read = 0;
+        while let Some(Reverse((_, at))) = next.pop()
+            && all[at].links.pop().is_some_and(|links| chain.extend(&links))
+            && read <= bytes
+        {
+            next.extend(all[at].peek(&mut read).await?.map(|lsn| Reverse((lsn, at))));
+        }
+        Ok(chain.point)
     }
 }
 
@@ -63,13 +106,13 @@ mod tests {
 
     use super::*;
     use crate::archive::{MemoryArchive, create_own};
-    use crate::list::{ABOUT_FORMAT, About, List, publish};
+    use crate::list::{ABOUT_FORMAT, About, publish};
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
     /// Six runs of ten mini-transactions, one a second. Those in `elsewhere` are of a group that has no list; the runs in `deleted` are
-    /// gone. Gives how many mini-transactions the newest point has.
-    fn newest(elsewhere: &[usize], deleted: &[usize], bytes: u64) -> usize {
+    /// gone; the list says that so many are `whole`. Gives how many mini-transactions the newest point has.
+    fn newest(elsewhere: &[usize], deleted: &[usize], whole: usize, bytes: u64) -> usize {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         let page = |n: usize| if elsewhere.contains(&n) { 99 } else { n as u64 % 7 };
         let cpls: Vec<Lsn> = (0..60).map(|n| volume.write(&mut random, &[page(n)])).collect();
@@ -91,25 +134,42 @@ mod tests {
                 list.push(info);
             }
             deleted.iter().rev().for_each(|run| drop(list.runs.remove(*run)));
+            list.whole = whole.checked_sub(1).map(|last| cpls[last]);
             assert_eq!(publish(&archive, &group(), 1, &list).await, Ok(true));
             let history = VolumeHistory::open(&archive, of).await.expect("it is there");
-            let point = history.newest_by(bytes).await.expect("readable");
+            let point = history.newest_within(bytes).await.expect("readable");
             cpls.partition_point(|cpl| *cpl <= point)
         })
     }
 
     #[test]
     fn the_newest_point_lies_before_the_records_of_a_group_without_a_run() {
-        assert_eq!(newest(&[], &[], STRETCH_BYTES), 60);
-        assert_eq!(newest(&[3], &[], STRETCH_BYTES), 3);
-        assert_eq!(newest(&[55], &[], 1), 55);
-        assert_eq!(newest(&[34, 45, 55], &[], 1), 34, "each break has it look further down");
+        assert_eq!(newest(&[], &[], 0, u64::MAX), 60);
+        assert_eq!(newest(&[3], &[], 0, u64::MAX), 3, "however long ago they were written");
+        assert_eq!(newest(&[34, 45, 55], &[], 0, u64::MAX), 34);
+        assert_eq!(newest(&[55], &[], 42, u64::MAX), 55);
+    }
+
+    #[test]
+    fn what_the_keeper_has_followed_is_not_read_again() {
+        assert_eq!(newest(&[3], &[], 20, u64::MAX), 60);
+        assert_eq!(newest(&[59], &[], 60, u64::MAX), 60);
+    }
+
+    #[test]
+    fn a_keeper_that_reads_little_at_a_time_gets_to_the_end() {
+        let mut steps = vec![0];
+        while let Some(&whole) = steps.last().filter(|whole| **whole < 60) {
+            steps.push(newest(&[], &[], whole, 1));
+            assert!(steps.is_sorted_by(|a, b| a < b), "{steps:?}");
+        }
+        assert!(steps.len() > 3, "{steps:?}");
     }
 
     #[test]
     fn runs_that_were_deleted_are_no_break() {
-        assert_eq!(newest(&[], &[0, 1], STRETCH_BYTES), 60);
-        assert_eq!(newest(&[], &[2], STRETCH_BYTES), 60);
-        assert_eq!(newest(&[44], &[2], STRETCH_BYTES), 44);
+        assert_eq!(newest(&[], &[0, 1], 0, u64::MAX), 60);
+        assert_eq!(newest(&[], &[2], 5, u64::MAX), 60);
+        assert_eq!(newest(&[44], &[2], 0, u64::MAX), 44);
     }
 }

@@ -14,13 +14,16 @@ use sextant_history::archive::{Archive, ArchiveError, create_own, probe};
 use sextant_history::fold::{FoldError, fold, plan};
 use sextant_history::list::{self, About, DocumentError, List, Newest, Sweep, Sweeping};
 use sextant_history::name::Group;
+use sextant_history::newest::Unbroken;
 use sextant_history::retention::{clean, retain};
 use sextant_history::run::{RunBuilder, WriteError};
 use sextant_history::survey::{REFUSED_S, refuse, withdraw_refusal};
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::MetaError;
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{
-    Batch, BatchError, ClusterId, Lsn, NodeId, Page, PageId, PgId, SegmentId, Truncations, VolumeId,
+    Batch, BatchError, ClusterId, Lsn, NodeId, Page, PageId, PgId, RecordLinks, SegmentId, Truncations,
+    VolumeId,
 };
 
 use super::duty::Known;
@@ -32,6 +35,8 @@ const BUSY_BYTES: usize = 4096;
 const SWEEP_AGAIN_S: u64 = 3600;
 /// Seconds between two looks for objects that no list names any more.
 const CLEAN_AGAIN_S: u64 = 3600;
+/// Bytes of other groups' runs through which the volume's chain is followed at a time: some seconds, in which nothing is archived here.
+const FOLLOWED_BYTES: u64 = 1 << 30;
 
 /// Why something did not come into the archive. The log that it is about is kept.
 #[derive(Debug, thiserror::Error)]
@@ -93,6 +98,8 @@ struct Draft {
     builder: RunBuilder,
     /// The highest page LSN of the sweep's images.
     highest: Lsn,
+    /// [`List::whole`] with this run.
+    whole: Option<Lsn>,
 }
 
 /// Opens the archive.
@@ -274,22 +281,27 @@ impl Desk {
 
     /// Begins a run of a group's log. Gives the pages of which an image is worth its bytes.
     pub(crate) fn begin(&self, segment: SegmentId, log: &RunLog) -> Result<Vec<PageId>, HistoryError> {
-        let archived = self.lists.borrow().get(&segment).map(|newest| newest.document.archived);
-        let from = archived.ok_or(HistoryError::Superseded)?;
+        let ends = |newest: &Newest<List>| (newest.document.archived, newest.document.whole);
+        let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
+        let mut chain = Unbroken::to(whole.unwrap_or(Lsn::ZERO));
         let (mut builder, mut to) = (RunBuilder::new(self.group(segment), from), from);
         for (bytes, last) in &log.batches {
             let batch = Batch::decode(bytes)?;
             // What is void of a batch lies behind its last record that is not.
             builder.batch(&batch, *last, &Truncations::default());
-            if segment.pg == PgId(0)
-                && let Some(cpl) = first_cpl(&batch, (from, *last))
-            {
-                builder.second(batch.header().second, cpl);
+            if segment.pg == PgId(0) {
+                let links = || links_of(&batch, (from, *last));
+                if let Some(cpl) = links().find(|links| links.is_cpl) {
+                    builder.second(batch.header().second, cpl.lsn);
+                }
+                // While no other group is written, nothing has to be read to know that the volume is whole.
+                links().all(|links| chain.extend(&links));
             }
             to = *last;
         }
         let busy = builder.busy_pages(BUSY_BYTES);
-        self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO }));
+        let whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
+        self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, whole }));
         Ok(busy)
     }
 
@@ -316,7 +328,7 @@ impl Desk {
         let (draft, newest) = (self.draft.take(), self.lists.borrow_mut().remove(&segment));
         let draft = draft.filter(|draft| draft.segment == segment).ok_or(HistoryError::Superseded)?;
         let Newest { number, document: mut list } = newest.ok_or(HistoryError::Superseded)?;
-        let Draft { to, builder, highest, .. } = draft;
+        let Draft { to, builder, highest, whole, .. } = draft;
         let from = builder.from();
         let pages = swept.as_ref().map_or(PageId(0)..PageId(0), |swept| swept.pages.clone());
         let (finished, bytes) = builder.finish(to, pages)?;
@@ -324,6 +336,7 @@ impl Desk {
         let archive = self.archive().await?;
         create_own(&*archive, &self.group(segment).object(&run.object), bytes).await?;
         list.push(run);
+        list.whole = whole;
         if let Some(swept) = swept {
             if swept.is_round {
                 self.swept.borrow_mut().insert(segment, (self.clock)());
@@ -348,6 +361,32 @@ impl Desk {
         Ok(())
     }
 
+    /// Follows the volume's chain through the runs of all groups, and has the list of group 0 say how far it came. `None` if another node
+    /// is the keeper by now.
+    pub(crate) async fn follow(&self, segment: SegmentId) -> Result<Option<Known>, HistoryError> {
+        let newest = self.lists.borrow().get(&segment).cloned();
+        let Some(Newest { number, document: mut list }) = newest else { return Ok(None) };
+        let archive = self.archive().await?;
+        self.describe(&*archive, segment.volume).await?;
+        if list.whole.is_none_or(|whole| whole < list.archived) {
+            let of = (self.cluster, segment.volume);
+            match async { VolumeHistory::open(&*archive, of).await?.newest_within(FOLLOWED_BYTES).await }
+                .await
+            {
+                Ok(point) if point > list.whole.unwrap_or(Lsn::ZERO) => {
+                    list.whole = Some(point);
+                    return self.publish(segment, Newest { number: number + 1, document: list }).await;
+                }
+                Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
+                // What is wrong with another group is not to keep this one from being archived.
+                Err(error) => {
+                    tracing::warn!(?segment, %error, "it is not known how far the whole volume is archived")
+                }
+            }
+        }
+        Ok(Some(self.note(segment, Newest { number, document: list })))
+    }
+
     /// Folds runs if that is due, drops those that nobody needs, and deletes what no list names any more. `None` if another node is
     /// the keeper by now.
     pub(crate) async fn tend(&self, segment: SegmentId) -> Result<Option<Known>, HistoryError> {
@@ -360,9 +399,6 @@ impl Desk {
             if list.replace(&old, folded) {
                 return self.publish(segment, Newest { number: number + 1, document: list }).await;
             }
-        }
-        if segment.pg == PgId(0) {
-            self.describe(&*archive, segment.volume).await?;
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();
         if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
@@ -380,10 +416,10 @@ impl Desk {
     }
 }
 
-/// The first consistency point among the records of a batch in `(from, to]`.
-fn first_cpl(batch: &Batch, (from, to): (Lsn, Lsn)) -> Option<Lsn> {
+/// The links of a batch's records in `(from, to]`.
+fn links_of(batch: &Batch, (from, to): (Lsn, Lsn)) -> impl Iterator<Item = RecordLinks> {
     let links = batch.records().flatten().map(|(_, record)| record.links);
-    links.filter(|links| links.is_cpl).map(|links| links.lsn).find(|lsn| from < *lsn && *lsn <= to)
+    links.filter(move |links| from < links.lsn && links.lsn <= to)
 }
 
 /// Notes in a list how far the sweep came with the run `(from, to]`, whose images of it are no newer than `highest`.

@@ -37,7 +37,7 @@ use sextant_history::archive::{self, Archive, ArchiveError};
 use sextant_history::list::About;
 use sextant_meta::MetaClient;
 use sextant_node::disk_space;
-use sextant_redo::{Lsn, SegmentId, VolumeId};
+use sextant_redo::{Lsn, PgId, SegmentId, VolumeId};
 
 use crate::core::{Segment, StoredBatch};
 use crate::metrics::METRICS;
@@ -245,6 +245,9 @@ impl Keeper {
         // Whatever becomes of the rest.
         self.node.log.hold.archived(id, made.archived);
         self.node.log.hold.served(id);
+        if id.pg == PgId(0) {
+            self.clerk.ask(move |desk| Box::pin(async move { desk.follow(id).await })).await?;
+        }
         self.clerk.ask(move |desk| Box::pin(async move { desk.tend(id).await })).await
     }
 }

@@ -5,14 +5,14 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use sextant_history::archive::{Archive, ArchiveKey, EncryptedArchive, Fault, MemoryArchive, StoredArchive};
-use sextant_history::list::{List, newest};
+use sextant_history::list::{ABOUT_FORMAT, About, List, Newest, newest, publish};
 use sextant_history::name::Group;
 use sextant_history::page::{Beginning, GroupHistory, PastPage};
 use sextant_history::survey::{refused_by, verify};
-use sextant_redo::{Lsn, NodeId, PageId};
+use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, Segments};
 
 use super::clerk::Clerk;
-use super::desk::Desk;
+use super::desk::{Desk, RunLog};
 use super::{Keeper, Keeping, keep};
 use crate::NodeError;
 use crate::disk::Flush;
@@ -165,6 +165,35 @@ fn pages_as_of_every_point_can_be_made_of_runs_alone() {
         for point in points {
             copies.check(list.clone(), point).await;
         }
+    });
+}
+
+#[test]
+fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
+    block_on(async {
+        let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
+        let (group, mut writer) = (Group { segment, ..GROUP }, Writer::of(segment, 1));
+        let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
+        let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
+        let opened: Rc<dyn Archive> = archive.clone();
+        let desk =
+            Desk::new((GROUP.cluster, NodeId(1)), Box::new(move || Ok(opened.clone())), Box::new(|| 0), 1);
+        let desk = desk.describing(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone())))));
+        let listed = async || newest::<List>(&*archive, &group).await.expect("readable").expect("a list");
+        desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
+        for _ in 0..3 {
+            let batch = writer.batch(&[(1, 1), (2, 2)]);
+            desk.begin(segment, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+            desk.finish(segment, None).await.expect("stored");
+            assert_eq!(listed().await.document.whole, Some(writer.last), "no other group was written");
+        }
+        // As a keeper has left it that did not say so.
+        let Newest { number, document } = listed().await;
+        let silent = List { whole: None, ..document };
+        assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));
+        desk.newest(segment).await.expect("read");
+        desk.follow(segment).await.expect("followed");
+        assert_eq!(listed().await.document.whole, Some(writer.last));
     });
 }
 

@@ -39,7 +39,7 @@ pub(crate) enum Wish {
     Follow(At),
 }
 
-fn unreadable(error: &VolumeHistoryError) -> Violation {
+pub(super) fn unreadable(error: &VolumeHistoryError) -> Violation {
     Violation { invariant: "I14", what: error.to_string() }
 }
 

@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use sextant_history::list::{ABOUT_FORMAT, About, List, newest};
 use sextant_history::name::{Group, ObjectName};
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::VolumeInfo;
 use sextant_redo::wire::Request;
 use sextant_redo::{Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::World;
+use super::branches::unreadable;
 use super::network::Asker;
 use super::phases::Phase;
 use crate::archive::{Delay, SimArchive, at_once};
@@ -85,7 +87,15 @@ impl World {
                 return Ok(false);
             }
         }
-        Ok(true)
+        // Readers have to find that out, too: the chain of records must lead there through all groups.
+        let newest = async {
+            VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)).await?.newest_point().await
+        };
+        match at_once(newest) {
+            Ok(point) => Ok(point >= vdl),
+            Err(VolumeHistoryError::Unknown { .. }) => Ok(true),
+            Err(error) => Err(unreadable(&error)),
+        }
     }
 
     /// Whether there is a run that no list names yet.
