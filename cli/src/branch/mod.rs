@@ -141,7 +141,7 @@ pub(crate) enum BranchError {
     #[error("the archive has volumes \"{name}\" of several clusters: say --cluster with one of {clusters}")]
     Several { name: String, clusters: String },
     #[error(
-        "the storage nodes did not archive the newest log of volume \"{name}\" in time: {archive} reaches LSN {archived}. Is it the \
+        "the storage nodes do not archive the newest log of volume \"{name}\": {archive} stands at LSN {archived}. Is it the \
          `archive` of their configuration? An earlier time can be had with --at"
     )]
     Behind { name: String, archive: String, archived: Lsn },

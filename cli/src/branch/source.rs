@@ -21,14 +21,16 @@ use tokio::time::sleep;
 use super::moment::Moment;
 use super::{Begin, BranchError};
 
-/// How long storage nodes may take to archive what there is.
+/// How long the archive may stand still although it lacks something.
 const PATIENCE: Duration = Duration::from_secs(20);
 /// A writer tells storage nodes several times a second what is durable. After this long there is none.
 const SETTLED: Duration = Duration::from_secs(1);
 /// Where nobody speaks SQL.
 const NOWHERE: &str = "-";
-/// Between two looks at the archive.
-const LOOK: Duration = Duration::from_millis(100);
+/// Between two looks at the archive: a quarter of the time that has passed, within these.
+const LOOK: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(500));
+/// Between two lines that say how far the archive is.
+const REPORT: Duration = Duration::from_secs(5);
 
 /// Seconds of Unix time.
 pub(crate) fn now() -> u32 {
@@ -122,6 +124,7 @@ impl Place {
             return Err(BranchError::Unopened { name: volume.name.clone() });
         }
         let (began, mut goal, mut opened) = (Instant::now(), None, None);
+        let (mut moved, mut reported) = ((began, Lsn::ZERO), began);
         let outcome = loop {
             let states = ask_to_archive(view, volume).await;
             let goal =
@@ -135,14 +138,22 @@ impl Place {
             if archived > Lsn::ZERO && archived >= durable {
                 break Ok(());
             }
-            if began.elapsed() > PATIENCE {
+            if archived > moved.1 {
+                moved = (Instant::now(), archived);
+            }
+            if reported.elapsed() > REPORT {
+                reported = Instant::now();
+                let left = durable.0.saturating_sub(archived.0) >> 20;
+                eprintln!("sextant: waiting for the archive, which lacks {left} MiB of the newest log");
+            }
+            if moved.0.elapsed() > PATIENCE {
                 let (name, archive) = (volume.name.clone(), self.address.clone());
                 break Err(BranchError::Behind { name, archive, archived });
             }
             if began.elapsed() > SETTLED && opened.is_none() {
                 opened = open(client, &volume.name, SETTLED).await.ok();
             }
-            sleep(LOOK).await;
+            sleep((began.elapsed() / 4).clamp(LOOK.0, LOOK.1)).await;
         };
         if let Some((opened, _)) = opened {
             opened.close().await;
