@@ -138,7 +138,7 @@ impl Interrupt {
     /// Why a running statement must stop, if it must.
     #[must_use]
     pub fn stopped(&self) -> Option<SqlError> {
-        match self.state.load(Ordering::Acquire) & !(DRAIN | HAND_OVER) {
+        match self.state.load(Ordering::Acquire) & !(DRAIN | HAND_OVER | LEAVE) {
             0 => None,
             state if state & TERMINATE != 0 => Some(End::Terminate.error()),
             state if state & LOST != 0 => Some(End::Lost.error()),
@@ -193,6 +193,8 @@ mod tests {
             (interrupt.ended_between(true), interrupt.ended_between(false)),
             (None, Some(End::HandOver))
         );
+        interrupt.end(End::Leave);
+        assert!(interrupt.stopped().is_none(), "what runs on a replica that leaves may finish");
         interrupt.end(End::Drain);
         assert_eq!(interrupt.ended_between(true), Some(End::Drain));
         assert!(interrupt.stopped().is_none(), "what runs may finish");
