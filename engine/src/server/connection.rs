@@ -14,11 +14,12 @@ use tokio::net::TcpStream;
 
 use super::activity::Client;
 use super::registry::{Registry, Ticket};
+use super::seldom::Seldom;
 use super::startup::{self, Opening, Parameters};
 use super::{Server, metrics};
 use crate::audit::OfSession;
 use crate::door::{Admitted, Claim, passing};
-use crate::session::{Failure, Flow, Session, codes, report};
+use crate::session::{End, Failure, Flow, Session, codes, report};
 use crate::wire::{Frame, Wire, WireError, backend};
 
 /// Longest message before a client is let in: all that it can make the engine hold.
@@ -251,6 +252,11 @@ async fn converse(
     ticket: &Ticket,
 ) -> Result<(), Failure> {
     wire.flush().await?;
+    let mut heard = Heard {
+        ends: [false, true].map(|is_amid| Seldom::new(ticket.interrupt.wait_ended(is_amid))),
+        dropped: Seldom::new(database.dropped()),
+        news: Seldom::new(session.news()),
+    };
     loop {
         let frame = match wire.buffered()? {
             Some(frame) => {
@@ -260,7 +266,7 @@ async fn converse(
                 }
                 frame
             }
-            None => match wait(session, database, wire, ticket).await? {
+            None => match wait(session, wire, &mut heard).await? {
                 Some(frame) => frame,
                 None => return Ok(()),
             },
@@ -271,40 +277,44 @@ async fn converse(
     }
 }
 
+/// What a session listens for while it waits for its client.
+struct Heard<'a> {
+    /// Its end between two transactions, and amid one.
+    ends: [Seldom<'a, End>; 2],
+    dropped: Seldom<'a, ()>,
+    news: Seldom<'a, ()>,
+}
+
 /// Waits for the client, while listening for the engine's end and for the idle limit.
 async fn wait(
     session: &mut Session,
-    database: &Entered,
     wire: &mut Wire,
-    ticket: &Ticket,
+    heard: &mut Heard<'_>,
 ) -> Result<Option<Frame>, Failure> {
     count(wire);
     turn::rest();
-    let (idle, is_amid) = (session.idle_limit(), session.is_amid());
-    let interrupt = &ticket.interrupt;
+    let (idle, ended) = (session.idle_limit(), &mut heard.ends[usize::from(session.is_amid())]);
     loop {
         {
-            // Pinned where they are made: `select!` would move them all, twice for each message.
-            let (frame, end) = (pin!(wire.next()), pin!(interrupt.wait_ended(is_amid)));
-            let (dropped, expired) = (pin!(database.dropped()), pin!(expire(idle)));
-            let news = pin!(session.news());
+            // Pinned where they are made: `select!` would move them, twice for each message.
+            let (frame, expired) = (pin!(wire.next()), pin!(expire(idle)));
             tokio::select! {
                 biased;
                 frame = frame => return Ok(frame?),
-                end = end => return Err(Failure::Fatal(end.error())),
-                () = dropped => return Err(Failure::Fatal(codes::database_dropped())),
+                end = &mut *ended => return Err(Failure::Fatal(end.error())),
+                () = &mut heard.dropped => return Err(Failure::Fatal(codes::database_dropped())),
                 () = expired => return Err(Failure::Fatal(SqlError::new(
                     codes::IDLE_IN_TRANSACTION_TIMEOUT,
                     "terminating connection due to idle-in-transaction timeout",
                 ))),
-                () = news => {}
+                () = &mut heard.news, if session.takes_news() => heard.news = Seldom::new(session.news()),
             }
         }
         session.tell_news(&mut wire.out);
         tokio::select! {
             biased;
             sent = wire.flush() => sent?,
-            end = interrupt.wait_ended(is_amid) => return Err(Failure::Fatal(end.error())),
+            end = &mut *ended => return Err(Failure::Fatal(end.error())),
         }
     }
 }

@@ -9,6 +9,7 @@ mod gate;
 mod metrics;
 mod polling;
 mod registry;
+mod seldom;
 mod startup;
 mod threads;
 

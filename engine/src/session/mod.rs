@@ -267,12 +267,16 @@ impl Session {
         }
     }
 
-    /// Resolves when there are notifications for a client that waits in no transaction block.
-    pub async fn news(&self) {
-        match self.block.status() {
-            Status::Idle => self.mailbox.news().await,
-            _ => std::future::pending().await,
-        }
+    /// Resolves when there are notifications for the client.
+    pub fn news(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mailbox = Arc::clone(&self.mailbox);
+        async move { mailbox.news().await }
+    }
+
+    /// Whether the client may be told of them now: in no transaction block.
+    #[must_use]
+    pub fn takes_news(&self) -> bool {
+        self.block.status() == Status::Idle
     }
 
     /// Tells the client what it listens to.
@@ -424,7 +428,7 @@ impl Session {
     }
 
     fn ready(&mut self, out: &mut BytesMut) {
-        if self.block.status() == Status::Idle {
+        if self.takes_news() {
             self.tell_news(out);
         }
         self.settings.lock().report(|name, value| backend::parameter_status(out, name, value));
