@@ -3,6 +3,7 @@
 //! | module | idea |
 //! | --- | --- |
 //! | [`address`] | `HOST:PORT` in flags and files |
+//! | [`allocator`] | memory |
 //! | [`logs`] | what is logged, and how it looks |
 //! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`: one process of a cluster, from flags or a TOML file |
 //! | [`dev`] | `sextant dev`: all of them under one supervisor |
@@ -40,6 +41,7 @@ use sextant_node::{exit, shutdown, usage};
 use tokio::runtime::{Builder, Runtime};
 
 mod address;
+mod allocator;
 mod archive_key;
 mod audit;
 mod az;
@@ -68,15 +70,6 @@ mod tls;
 mod top;
 mod verify;
 mod volume;
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-/// Has the allocator give back what it holds and nobody uses.
-fn collect_memory() {
-    // SAFETY: it may be called at any time, on any thread.
-    unsafe { libmimalloc_sys::mi_collect(true) }
-}
 
 /// A relational database whose log is the database: PostgreSQL's protocol over six copies in three zones
 #[derive(Debug, Parser)]
@@ -297,7 +290,7 @@ fn main() -> ExitCode {
         Verb::Bench(arguments) => report(bench(&arguments)),
         Verb::Engine(options) => on(Builder::new_multi_thread(), |runtime| {
             roles::prepare("engine");
-            usage::collects_memory_by(collect_memory);
+            usage::collects_memory_by(allocator::collect);
             roles::exit(runtime.block_on(roles::engine::run(options)))
         }),
         Verb::Router(options) => on(Builder::new_multi_thread(), |runtime| {

@@ -1,8 +1,8 @@
 //! Prepared statements and portals: what has a name in the extended protocol, and in PREPARE and DECLARE.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
+use foldhash::HashMap;
 use sextant_sql::{
     Column, CursorInfo, Execution, ParsedStatement, Prepared, PreparedInfo, PreparedStatements, RowBatch,
     StatementKind,

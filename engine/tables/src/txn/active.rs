@@ -1,9 +1,9 @@
 //! Transactions that have an id and have not ended, and the wait for their end.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use foldhash::HashMap;
 use parking_lot::Mutex;
 use sextant_redo::{Lsn, PageId};
 use tokio::sync::Notify;

@@ -10,10 +10,10 @@
 //! id handed out, so after a crash ids start above and none is ever used twice. A slot that is 0 although nobody runs
 //! under its id belongs to a transaction that never happened.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use foldhash::HashMap;
 use parking_lot::{Mutex, RwLock};
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};

@@ -4,10 +4,12 @@
 //! it, so of several waits that close a cycle together exactly the last one entered sees it whole. Edges are read from
 //! the queues as they are at that moment. Order of mutexes: graph, then one shard.
 
-use std::collections::{BTreeSet, HashMap};
-use std::hash::{BuildHasher, RandomState};
+use std::collections::BTreeSet;
+use std::hash::BuildHasher;
 use std::time::Duration;
 
+use foldhash::HashMap;
+use foldhash::fast::RandomState;
 use parking_lot::Mutex;
 use sextant_pages::waits::Wait;
 use tokio::sync::oneshot;
@@ -76,7 +78,7 @@ impl LockManager {
     pub(crate) fn new() -> LockManager {
         LockManager {
             shards: (0..SHARDS).map(|_| Mutex::default()).collect(),
-            hasher: RandomState::new(),
+            hasher: RandomState::default(),
             graph: Mutex::default(),
         }
     }

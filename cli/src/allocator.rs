@@ -1,0 +1,74 @@
+//! The allocator of every role: mimalloc, asked for an alignment only where its blocks may lack it. A short statement allocates some dozen
+//! times, and the way for aligned blocks takes a third longer.
+
+use std::alloc::{GlobalAlloc, Layout};
+
+use mimalloc::MiMalloc;
+
+/// mimalloc's blocks are aligned as their size is, up to this.
+const NATURAL: usize = 16;
+
+struct Allocator;
+
+#[global_allocator]
+static ALLOCATOR: Allocator = Allocator;
+
+// SAFETY: all blocks are mimalloc's, which frees and resizes them alike however they were asked for.
+unsafe impl GlobalAlloc for Allocator {
+    #[inline]
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: the caller's promises are passed on.
+        unsafe {
+            match layout.align() <= NATURAL && layout.size() & (layout.align() - 1) == 0 {
+                true => libmimalloc_sys::mi_malloc(layout.size()).cast(),
+                false => MiMalloc.alloc(layout),
+            }
+        }
+    }
+
+    #[inline]
+    unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: as above.
+        unsafe { MiMalloc.alloc_zeroed(layout) }
+    }
+
+    #[inline]
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        // SAFETY: as above.
+        unsafe { MiMalloc.dealloc(block, layout) }
+    }
+
+    #[inline]
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
+        // SAFETY: as above.
+        unsafe { MiMalloc.realloc(block, layout, size) }
+    }
+}
+
+/// Has it give back what it holds and nobody uses.
+pub(crate) fn collect() {
+    // SAFETY: it may be called at any time, on any thread.
+    unsafe { libmimalloc_sys::mi_collect(true) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn blocks_of_every_size_are_aligned_as_asked() {
+        for (size, align) in (1..=2100).flat_map(|size| [1, 2, 4, 8, 16, 32, 4096].map(|align| (size, align)))
+        {
+            let layout = Layout::from_size_align(size, align).expect("a layout");
+            // SAFETY: no size is zero, and each block is freed once, as it was asked for.
+            unsafe {
+                let blocks = [(); 3].map(|()| Allocator.alloc(layout));
+                assert!(
+                    blocks.iter().all(|at| !at.is_null() && at.addr().is_multiple_of(align)),
+                    "{layout:?}"
+                );
+                blocks.into_iter().for_each(|block| Allocator.dealloc(block, layout));
+            }
+        }
+    }
+}
