@@ -25,16 +25,16 @@ use super::store;
 
 /// Records from which on a page for a client is built on the worker thread. Fewer are applied sooner on this thread, because the
 /// worker may have other pages to build first.
-const ASIDE: usize = 64;
+pub(super) const ASIDE: usize = 64;
 /// The same for an image in the background: this thread is to serve clients. Handing a page over takes as long as some records.
 const ASIDE_IMAGE: usize = 16;
-/// Transfers from the disk at once for one page.
-const READS_AT_ONCE: usize = 32;
+/// Transfers from the disk at once for one request.
+pub(super) const READS_AT_ONCE: usize = 32;
 
 /// See the module.
 pub(crate) struct PageReader {
     context: Rc<Context>,
-    log: Rc<NodeLog>,
+    pub(super) log: Rc<NodeLog>,
     pub(crate) pages: Rc<NodePages>,
     pub(crate) repairs: Rc<RepairRequests>,
     /// Records of pages in the materializer's current batch, which were read back together.
@@ -98,11 +98,20 @@ impl PageReader {
         mut plan: PagePlan,
         aside: usize,
     ) -> (Result<PageBuf, SegmentError>, &'static str) {
-        let mut source = "memory";
         if let Err(error) = self.pages.resolve_plan(segment, &mut plan).await {
             return (Err(error), "page_store");
         }
-        let mut records = self.records_in_memory(segment, &plan);
+        let records = self.records_in_memory(segment, &plan);
+        self.build_of(plan, (records, "memory"), aside).await
+    }
+
+    /// Builds a page whose image is known, with those of its records that are at hand, and where they came from.
+    pub(super) async fn build_of(
+        &self,
+        plan: PagePlan,
+        (mut records, mut source): (Records, &'static str),
+        aside: usize,
+    ) -> (Result<PageBuf, SegmentError>, &'static str) {
         let missing = records.missing();
         if !missing.is_empty() {
             source = "log";
@@ -120,7 +129,7 @@ impl PageReader {
         (self.replay((plan, base, records), aside).await, source)
     }
 
-    fn records_in_memory(&self, segment: SegmentId, plan: &PagePlan) -> Records {
+    pub(super) fn records_in_memory(&self, segment: SegmentId, plan: &PagePlan) -> Records {
         let read_back = self.read_back.borrow().get(&(segment, plan.page)).cloned();
         Records::in_memory(&plan.records, read_back.as_deref(), &self.log.cache.borrow())
     }

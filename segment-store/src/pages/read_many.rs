@@ -1,17 +1,19 @@
 //! Builds pages that are asked for together.
 //!
 //! Most pages of a table that is read are as their images in the page store have them. Images that lie side by side there come by one
-//! transfer, and are served from the memory that it filled. All other pages are built as if they were asked for singly, beside each
-//! other.
+//! transfer, and are served from the memory that it filled. Those of a table that was loaded lately are in the log alone, where they lie
+//! side by side, too. The records of all these pages come by few transfers, and each page is built as if it were asked for singly.
 
 use bytes::Bytes;
 use sextant_redo::wire::{PageResult, SegmentError};
 use sextant_redo::{PAGE_SIZE, SegmentId};
 
-use crate::core::{PageBase, PagePlan};
+use crate::core::{PageBase, PagePlan, PendingRecord};
 use crate::disk::{LocalFuture, join_all};
+use crate::log;
 
-use super::read::PageReader;
+use super::read::{ASIDE, PageReader, READS_AT_ONCE};
+use super::records::Records;
 use super::store;
 
 /// Images of one transfer at most: small enough not to hold up a write for long. So many are checked before other tasks of the thread have
@@ -36,14 +38,49 @@ impl PageReader {
     pub(crate) async fn build_pages(&self, segment: SegmentId, mut plans: Vec<PagePlan>) -> Vec<Built> {
         self.pages.resolve_plans(segment, &mut plans).await;
         let mut built = self.read_images(&plans).await;
-        let left = plans.into_iter().enumerate().filter(|(n, _)| built[*n].is_none());
-        let singly = left.map(|(n, plan)| -> LocalFuture<'_, _> {
-            Box::pin(async move { (n, self.build_page(segment, plan).await) })
+        let left: Vec<_> = plans.into_iter().enumerate().filter(|(n, _)| built[*n].is_none()).collect();
+        let records = self.read_records(segment, left.iter().map(|(_, plan)| plan).collect()).await;
+        let singly = left.into_iter().zip(records).map(|((n, plan), records)| -> LocalFuture<'_, _> {
+            Box::pin(async move {
+                match plan.block {
+                    None => (n, self.build_of(plan, records, ASIDE).await),
+                    Some(_) => (n, self.build_page(segment, plan).await),
+                }
+            })
         });
         for (n, (page, source)) in join_all(singly.collect()).await {
             built[n] = Some((page.map(|page| PageResult::Image(page.into_bytes())), source));
         }
         built.into_iter().flatten().collect()
+    }
+
+    /// The records of each page, and where they came from. Those of a transfer that fails stay missing.
+    async fn read_records(&self, segment: SegmentId, plans: Vec<&PagePlan>) -> Vec<(Records, &'static str)> {
+        let mut all: Vec<_> =
+            plans.iter().map(|plan| (self.records_in_memory(segment, plan), "memory")).collect();
+        let of_page = |(page, (records, _)): (usize, &(Records, _))| {
+            records.missing().into_iter().map(move |n| (page, n))
+        };
+        let mut missing: Vec<(usize, usize)> = all.iter().enumerate().flat_map(of_page).collect();
+        missing.sort_unstable_by_key(|(page, n)| plans[*page].records[*n].at());
+        let wanted: Vec<PendingRecord> = missing.iter().map(|(page, n)| plans[*page].records[*n]).collect();
+        for runs in log::runs::runs(&wanted).chunks(READS_AT_ONCE) {
+            let reads = runs
+                .iter()
+                .map(|run| -> LocalFuture<'_, _> { Box::pin(self.log.read_run(&wanted[run.clone()])) });
+            for (run, bytes) in runs.iter().zip(join_all(reads.collect()).await) {
+                let Some(bytes) = bytes else { continue };
+                for ((page, n), record) in missing[run.clone()].iter().zip(&wanted[run.clone()]) {
+                    let (records, source) = &mut all[*page];
+                    records.put(
+                        [(*n, record)],
+                        bytes.slice((record.at().0 - wanted[run.start].at().0) as usize..),
+                    );
+                    *source = "log";
+                }
+            }
+        }
+        all
     }
 
     /// Those pages that are zero, or an image with nothing to be applied to it. A transfer that fails says nothing about any one of its
