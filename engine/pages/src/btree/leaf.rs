@@ -70,8 +70,13 @@ impl Tree {
         Ok(Copied { first, next: behind(Node(&leaf)), guest: leaf.guest() })
     }
 
-    /// The leaves from a key on, as far as one node above them names them, and at most so many.
-    pub fn leaves_from(&self, pool: &BufferPool, key: &[u8], most: usize) -> Step<Leaves> {
+    /// The leaves from a key on, and up to another if there is one, as far as one node above them names them, and at most so many.
+    pub fn leaves_from(
+        &self,
+        pool: &BufferPool,
+        (key, end): (&[u8], Option<&[u8]>),
+        most: usize,
+    ) -> Step<Leaves> {
         let (mut page, mut in_all) = (self.root, 1);
         loop {
             let guard = pool.read(page)?;
@@ -89,7 +94,9 @@ impl Tree {
             // As if all nodes of a level had as many children as the one on the way.
             in_all *= node.count();
             if node.level() == 1 {
-                let pages = (first..node.count()).take(most).filter_map(|n| node.child(n)).collect();
+                let end = end.filter(|end| key < *end && node.high().is_none_or(|high| *end < high));
+                let end = end.map_or(node.count(), |end| node.search(end).unwrap_or_else(|n| n));
+                let pages = (first..end).take(most).filter_map(|n| node.child(n)).collect();
                 return Ok(Leaves { pages, in_all });
             }
             let Some(child) = node.child(first) else { return Ok(Leaves::default()) };

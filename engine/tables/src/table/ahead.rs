@@ -1,5 +1,5 @@
 //! Reading ahead: a scan that finds leaves missing asks for those behind them before it needs them, more at a time the longer that
-//! goes on. It asks again when it is half through, so that storage works while the scan does.
+//! goes on. It asks again long before it is through, so that storage works while the scan does.
 
 use std::collections::VecDeque;
 use std::ops::Bound;
@@ -10,9 +10,11 @@ use sextant_pages::buffer::{BufferPool, Spot, Step};
 use super::Table;
 use crate::txn::{TransactionSystem, TxnError};
 
-/// Leaves that are asked for at a time, once a scan has shown that it reads on.
+/// Leaves that are on their way, once a scan has shown that it reads on: at first, and at most.
 const FIRST: usize = 4;
-const MOST: usize = 64;
+const MOST: usize = 256;
+/// Leaves of one request. They can be read when it is answered, whatever becomes of the others.
+const REQUEST: usize = 64;
 /// Leaves that a scan lies behind its reading before the cache may give up what it kept for the scan alone: whoever changes the rows that it
 /// has found comes back to them.
 const BEHIND: usize = 32;
@@ -27,16 +29,23 @@ pub(super) struct ReadAhead {
     unread: usize,
     /// Leaves that the cache keeps for this scan alone.
     guests: VecDeque<Spot>,
+    /// The first key that is not the scan's. What lies there is another scan's, which may be through with it.
+    pub(super) end: Option<[u8; 8]>,
 }
 
 /// The leaves of a tree from a bound on, at most so many.
-fn leaves_from(system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>, most: usize) -> Leaves {
+fn leaves_from(
+    system: &TransactionSystem,
+    tree: &Tree,
+    (from, end): (&Bound<Vec<u8>>, Option<&[u8]>),
+    most: usize,
+) -> Leaves {
     let key: &[u8] = match from {
         Bound::Included(key) | Bound::Excluded(key) => key,
         Bound::Unbounded => &[],
     };
     // A node above them that is missing, or damaged, is met by who reads.
-    tree.leaves_from(system.pool(), key, most).unwrap_or_default()
+    tree.leaves_from(system.pool(), (key, end), most).unwrap_or_default()
 }
 
 impl ReadAhead {
@@ -62,7 +71,7 @@ impl ReadAhead {
             return;
         }
         self.unread -= 1;
-        if self.unread <= self.asked / 2 {
+        if self.asked - self.unread >= REQUEST.min(self.asked.div_ceil(2)) {
             self.ask(table, from);
         }
     }
@@ -84,8 +93,11 @@ impl ReadAhead {
 
     /// Asks for the leaves behind those that were asked for.
     fn ask(&mut self, table: &Table, from: &Bound<Vec<u8>>) {
-        let Leaves { pages, in_all } = leaves_from(&table.system, &table.tree, from, self.leaves);
-        table.system.shared_pool().read_ahead(&pages[self.unread.min(pages.len())..], in_all);
+        let keys = (from, self.end.as_ref().map(|end| &end[..]));
+        let Leaves { pages, in_all } = leaves_from(&table.system, &table.tree, keys, self.leaves);
+        for some in pages[self.unread.min(pages.len())..].chunks(REQUEST) {
+            table.system.shared_pool().read_ahead(some, in_all);
+        }
         (self.asked, self.unread) = (pages.len(), pages.len());
         self.leaves = (self.leaves * 2).min(MOST);
     }
@@ -101,10 +113,10 @@ pub(super) struct Passing {
 impl Passing {
     /// To be called before each leaf.
     pub(super) fn next(&mut self, system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>) {
-        if self.asked <= MOST / 2 {
+        if self.asked <= REQUEST / 2 {
             // Not as a guest of the cache: rows are looked up again while their leaf is there.
-            system.shared_pool().read_ahead(&leaves_from(system, tree, from, MOST).pages, 0);
-            self.asked = MOST;
+            system.shared_pool().read_ahead(&leaves_from(system, tree, (from, None), REQUEST).pages, 0);
+            self.asked = REQUEST;
         }
         self.asked -= 1;
     }

@@ -55,8 +55,15 @@ impl TableScan {
     /// Of the rows from one id up to another, for one of several scans that share a table. Serializable snapshots do not do that.
     #[must_use]
     pub fn part(snapshot: Snapshot, from: RowId, end: RowId) -> TableScan {
-        let from = Some(Bound::Included(row_key(from.0).to_vec()));
-        TableScan { from, end: end.0, ..TableScan::new(snapshot) }
+        let mut scan = TableScan::new(snapshot);
+        scan.go_to(from, end);
+        scan
+    }
+
+    /// Goes on with another part. If leaves were missing in the last one, it reads as far ahead from the start.
+    pub fn go_to(&mut self, from: RowId, end: RowId) {
+        (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
+        self.ahead.end = Some(row_key(end.0));
     }
 
     /// The table's next rows into `out`, those of one leaf. False at the end; a batch may be empty before it.

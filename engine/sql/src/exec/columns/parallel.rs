@@ -17,10 +17,12 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::ROWS;
 use super::fold::{Folding, Next, Program};
 
-/// Rows of a piece.
-const PIECE: u64 = 32 * ROWS as u64;
+/// Rows of a piece, at most. At the start of each a worker waits for pages that are not in the cache.
+const PIECE: u64 = 256 * ROWS as u64;
+/// Pieces that each worker has, at least.
+const PIECES: u64 = if cfg!(test) { 4 } else { 12 };
 /// Tables with fewer rows are read by one.
-const ROWS_MIN: u64 = if cfg!(test) { 2 * ROWS as u64 } else { 4 * PIECE };
+const ROWS_MIN: u64 = if cfg!(test) { 2 * ROWS as u64 } else { 128 * ROWS as u64 };
 
 /// For each worker beside a session's own.
 static WORKERS: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
@@ -97,7 +99,7 @@ pub(crate) async fn fold(
         snapshot: snapshot.clone(),
         next: AtomicU64::new(1),
         end: rows + 1,
-        piece: PIECE.min(rows / (4 * (permits.len() as u64 + 1)) + 1),
+        piece: PIECE.min(rows / (PIECES * (permits.len() as u64 + 1)) + 1),
         stops: AtomicBool::new(false),
         is_over: AtomicBool::new(false),
     });
@@ -144,7 +146,7 @@ fn begin(
 /// Takes piece after piece.
 async fn work(shared: &Shared, budget: Budget) -> Result<Done, TxnError> {
     let (mut folding, mut left) = (Folding::new(&shared.program, budget), Vec::new());
-    let mut batch = RowBatch::new();
+    let (mut scan, mut batch) = (TableScan::new(shared.snapshot.clone()), RowBatch::new());
     while !shared.stops.load(Ordering::Relaxed) {
         let from = shared.next.fetch_add(shared.piece, Ordering::Relaxed);
         if from >= shared.end {
@@ -152,7 +154,7 @@ async fn work(shared: &Shared, budget: Budget) -> Result<Done, TxnError> {
             break;
         }
         let end = shared.end.min(from + shared.piece);
-        let mut scan = TableScan::part(shared.snapshot.clone(), RowId(from), RowId(end));
+        scan.go_to(RowId(from), RowId(end));
         while !shared.is_over.load(Ordering::Relaxed)
             && scan.next_rows(&shared.table, &mut batch, ROWS).await?
         {
