@@ -10,10 +10,10 @@ use sextant_node::identity::{DataDir, IdentityError};
 use tokio::process::Command;
 use tokio::time::sleep;
 
+use super::DevError;
 use super::cluster_file::ClusterFile;
 use super::layout::Layout;
 use super::supervisor::{postgres_url, say};
-use super::{DevError, Wishes};
 
 /// How long a cluster may take until SQL is answered. A start takes a second or two; a slow machine more.
 const READY_PATIENCE: Duration = Duration::from_secs(60);
@@ -22,7 +22,7 @@ const STOP_PATIENCE: Duration = Duration::from_secs(40);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// Starts a supervisor in a session of its own and returns once SQL is answered.
-pub(crate) async fn start(dir: &Path, layout: &Layout, wishes: &Wishes) -> Result<(), DevError> {
+pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
     let logs = dir.join("logs");
     let path = logs.join("supervisor.log");
     let io = |what, source| DevError::Io { what, path: path.clone(), source };
@@ -34,7 +34,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout, wishes: &Wishes) -> Resul
         .open(&path)
         .map_err(|source| io("write", source))?;
     let from = log.seek(SeekFrom::End(0)).map_err(|source| io("write", source))?;
-    let mut process = command(dir, layout, wishes, &log)
+    let mut process = command(&log)
         .and_then(|mut command| command.spawn())
         .map_err(|source| DevError::Spawn { name: "the supervisor".to_owned(), source })?;
     let pid = process.id();
@@ -57,23 +57,11 @@ pub(crate) async fn start(dir: &Path, layout: &Layout, wishes: &Wishes) -> Resul
     Err(DevError::NotReady { dir: dir.to_owned(), seconds: READY_PATIENCE.as_secs() })
 }
 
-fn command(dir: &Path, layout: &Layout, wishes: &Wishes, log: &File) -> std::io::Result<Command> {
+/// This very command, in the foreground.
+fn command(log: &File) -> std::io::Result<Command> {
     let mut command = Command::new(std::env::current_exe()?);
-    // Whether they come and go by load stands in the folder, and a number would end that.
-    let replicas = (!wishes.by_load).then(|| layout.replicas().to_string());
     command
-        .args(["dev", "--base-port", &layout.base_port.to_string()])
-        .args(["--segments", &layout.segments.to_string()])
-        .args(["--nodes-per-az", &layout.nodes_per_az().to_string()])
-        .args(replicas.iter().flat_map(|count| ["--replicas", count.as_str()]))
-        .arg("--data")
-        .arg(dir)
-        .args((!wishes.restart).then_some("--no-restart"))
-        .args(layout.encryption_key.is_some().then_some("--encrypt"))
-        .args(layout.tls_dir.is_some().then_some("--tls"))
-        .args(layout.archive.is_none().then_some("--no-archive"))
-        .args(wishes.follow.iter().flat_map(|other| ["--follow".as_ref(), other.as_os_str()]))
-        .args(wishes.log_arguments())
+        .args(std::env::args_os().skip(1).filter(|argument| argument != "--detach"))
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log.try_clone()?);

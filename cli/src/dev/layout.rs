@@ -133,6 +133,10 @@ pub(crate) struct Layout {
     pub(crate) tls_dir: Option<PathBuf>,
     /// Engines rest after so many seconds without a client.
     pub(crate) pause_after_s: Option<u64>,
+    /// The page cache of each engine, where it is not the default.
+    pub(crate) cache_bytes: Option<u64>,
+    /// The same for the protection groups of a new volume.
+    pub(crate) pages_per_pg: Option<u64>,
     /// Metadata processes, then storage nodes, then the writer: the order of starting. Replicas come last, and with them a router. What is
     /// added later stands behind them.
     pub(crate) children: Vec<ChildSpec>,
@@ -169,6 +173,8 @@ impl Layout {
             archive_key: None,
             tls_dir: None,
             pause_after_s: None,
+            cache_bytes: None,
+            pages_per_pg: None,
             children,
         };
         (1..=replicas + 1).for_each(|id| _ = layout.add_engine(id));
@@ -197,11 +203,6 @@ impl Layout {
     /// Storage nodes in each zone.
     pub(crate) fn nodes_per_az(&self) -> u16 {
         self.of(Role::Segment).count() as u16 / ZONES
-    }
-
-    /// Engines beside the first.
-    pub(crate) fn replicas(&self) -> u16 {
-        self.of(Role::Engine).filter(|engine| engine.is_replica()).count() as u16
     }
 
     /// Where the replicas serve SQL, in the order of their numbers.
@@ -273,6 +274,8 @@ impl Layout {
                 self.pause_after_s
                     .iter()
                     .for_each(|after| option("--pause-after-s", after.to_string().into()));
+                self.cache_bytes.iter().for_each(|bytes| option("--cache-bytes", bytes.to_string().into()));
+                self.pages_per_pg.iter().for_each(|pages| option("--pages-per-pg", pages.to_string().into()));
                 option("--cache-list", child.data.with_extension("pages").into());
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
                 out.extend(self.encryption_key.as_ref().map(|_| "--encrypted".into()));
@@ -341,7 +344,7 @@ mod tests {
         let zones: Vec<_> = layout.of(Role::Segment).map(|child| child.az).collect();
         assert_eq!(zones, [0, 0, 1, 1, 2, 2, 0, 1, 2].map(Some), "spare nodes come behind");
         assert_eq!(layout.of(Role::Meta).count(), 3);
-        assert_eq!((layout.of(Role::Engine).count(), layout.replicas()), (3, 2));
+        assert_eq!((layout.of(Role::Engine).count(), layout.replica_ports().len()), (3, 2));
         assert_eq!((layout.sql().port(), layout.replica_ports()), (5440, vec![5441, 5442]));
     }
 
@@ -363,7 +366,7 @@ mod tests {
         }
         assert!(layout.add_router().is_some_and(|router| all.children.contains(&router)));
         assert!(layout.add_router().is_none());
-        assert_eq!((layout.replicas(), layout.replica_ports()), (2, vec![6006, 6019]));
+        assert_eq!(layout.replica_ports(), [6006, 6019]);
     }
 
     #[test]

@@ -77,6 +77,12 @@ struct Start {
     /// Seconds without a client after which engines rest: they give memory back, and go on for the next client. Default: never
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u64).range(1..))]
     pause_after_s: Option<u64>,
+    /// Page cache of each engine in bytes, 4 MiB at least. Default: 268435456 (256 MiB)
+    #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(4 << 20..))]
+    cache_bytes: Option<u64>,
+    /// Pages of 8 KiB in a protection group: with few a volume can be seen to grow. Counts at the first start. Default: 10 GiB
+    #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
+    pages_per_pg: Option<u64>,
     /// What the segments of the volume are: full, six with log and pages, the default; or full-tail, three of them and three
     /// with log alone. Chosen at the first start; another choice later is refused.
     #[arg(long, value_name = "KIND")]
@@ -223,7 +229,8 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         return Err(DevError::RestsByLoad);
     }
     let mut layout = layout(&dir, kept, &start, by_load.as_ref())?;
-    layout.pause_after_s = start.pause_after_s;
+    (layout.pause_after_s, layout.cache_bytes) = (start.pause_after_s, start.cache_bytes);
+    layout.pages_per_pg = start.pages_per_pg;
     // A key that is lost is not made anew: it would protect nothing that is there.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {
         key::make(path)?;
@@ -257,7 +264,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     if start.detach {
         // The supervisor to be takes the lock itself.
         drop(lock);
-        return detach::start(&dir, &layout, &wishes).await;
+        return detach::start(&dir, &layout).await;
     }
     supervisor::run(&dir, layout, wishes, lock).await
 }

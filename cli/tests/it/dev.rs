@@ -91,13 +91,17 @@ fn a_second_supervisor_is_refused() {
 #[test]
 fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     let cluster = Cluster::new();
-    let began = Instant::now();
-    let (status, said) = output(&mut cluster.command(&["--detach"]), Duration::from_secs(70));
+    let (began, for_engines) = (Instant::now(), ["--pause-after-s", "3600", "--cache-bytes", "8388608"]);
+    let (status, said) =
+        output(&mut cluster.command(&[&["--detach"], &for_engines[..]].concat()), Duration::from_secs(70));
     assert!(status.success(), "{said}");
     let file = cluster.file();
     assert!(file.ready && said.contains(&file.postgres_url), "{said}");
     let supervisor = file.supervisor_pid.expect("runs");
     assert!(runs(supervisor), "started in {:?} and gone", began.elapsed());
+    let engine = cluster.role("engine").remove(0).pid.expect("runs");
+    let arguments = std::fs::read_to_string(format!("/proc/{engine}/cmdline")).expect("it runs");
+    assert!(arguments.contains(&for_engines.join("\0")), "{arguments}");
 
     let stop = |patience| {
         let mut command = Command::new(SEXTANT);
