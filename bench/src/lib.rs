@@ -11,6 +11,7 @@
 //! | [`cpu`] | where the processor's time goes, by role of process |
 //! | `restart` | crashes under load: time to the first commit, beside PostgreSQL's |
 //! | `growth` | the same working set in more and more data |
+//! | `groups` | commits while the volume gets new protection groups |
 //! | `failover`, `lag` | another engine takes over under load; from commit to visible on a replica |
 //! | `region` | a second region follows, and takes the first one's place |
 //! | `options` | what TLS and a continuous backup cost |
@@ -37,6 +38,7 @@ mod device;
 mod drops;
 mod encryption;
 mod failover;
+mod groups;
 mod growth;
 pub mod html;
 mod lag;

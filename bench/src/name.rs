@@ -42,6 +42,8 @@ pub enum BenchName {
     Restart,
     /// The same working set in more and more data.
     Growth,
+    /// Inserts that need one new protection group after the other.
+    Groups,
     /// A large table is dropped beside commits.
     Drop,
     /// Another engine takes over under load: how long clients wait.
@@ -80,13 +82,14 @@ impl BenchName {
     #[must_use]
     pub fn is_load(self) -> bool {
         use BenchName::{
-            All, Backup, Capacity, Clone, Drop, Encryption, Failover, Growth, Lag, Load, Region, Restart,
-            Scan, Tls, Tpch,
+            All, Backup, Capacity, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load, Region,
+            Restart, Scan, Tls, Tpch,
         };
         let is_other = matches!(
             self,
             All | Restart
                 | Growth
+                | Groups
                 | Drop
                 | Failover
                 | Lag
@@ -148,6 +151,7 @@ impl BenchName {
             None if self == BenchName::NodeRestart => "node_restart",
             None if self == BenchName::Restart => "restart",
             None if self == BenchName::Growth => "growth",
+            None if self == BenchName::Groups => "groups",
             None if self == BenchName::Drop => "drop",
             None if self == BenchName::Failover => "failover",
             None if self == BenchName::Lag => "lag",
@@ -178,7 +182,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            29 + usize::from(cfg!(feature = "tpch")),
+            30 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

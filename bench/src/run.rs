@@ -9,7 +9,7 @@ use crate::report::Report;
 use crate::table::Table;
 use crate::{
     BenchArgs, BenchError, BenchName, branches, capacity, command, compare, device, drops, encryption,
-    failover, growth, html, lag, loads, options, region, restart, scan, tpch,
+    failover, groups, growth, html, lag, loads, options, region, restart, scan, tpch,
 };
 
 /// What one benchmark leaves behind.
@@ -66,6 +66,7 @@ fn other(
         BenchName::Capacity => Section::Table(capacity::run(args, sextant)?),
         BenchName::Clone => Section::Table(branches::run(args, sextant)?),
         BenchName::Growth => Section::Load(growth::run(args, sextant)?),
+        BenchName::Groups => Section::Load(groups::run(args, sextant)?),
         BenchName::Drop => Section::Table(drops::run(args, sextant)?),
         BenchName::Failover => Section::Table(failover::run(args, sextant)?),
         BenchName::Load => Section::Table(loads::run(args, sextant)?),

@@ -2,6 +2,7 @@
 //! four of six copies have it: the same durability as ours.
 
 use std::fs;
+use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -150,6 +151,34 @@ impl Postgres {
         )))
     }
 
+    /// Starts the primary again with shared buffers of so many bytes.
+    pub(crate) fn set_cache(&self, bytes: u64) -> Result<(), BenchError> {
+        self.sql(&format!("alter system set shared_buffers = '{}kB'", bytes >> 10))?;
+        let (data, mut restart) = (self.folder.path().join(PRIMARY), self.as_user("pg_ctl")?);
+        restart
+            .arg("-D")
+            .arg(&data)
+            .arg("-l")
+            .arg(data.with_extension("log"))
+            .args(["-w", "-t", "600", "restart"]);
+        command::output(&mut restart).map(|_| ())
+    }
+
+    /// Has the kernel forget what it holds of a table's files: the next reads go to the device.
+    pub(crate) fn evict(&self, table: &str) -> Result<(), BenchError> {
+        let first = self.sql(&format!("select pg_relation_filepath('{table}')"))?;
+        let first = self.folder.path().join(PRIMARY).join(first.trim());
+        // There is a file for each gigabyte.
+        let further = (1..).map(|n| first.with_extension(n.to_string())).take_while(|path| path.exists());
+        for path in std::iter::once(first.clone()).chain(further) {
+            let file = fs::File::open(&path).and_then(|file| file.sync_data().map(|()| file));
+            let file = file.map_err(BenchError::io(format!("cannot read {}", path.display())))?;
+            // SAFETY: touches no memory, and the file is open.
+            unsafe { libc::posix_fadvise(file.as_raw_fd(), 0, 0, libc::POSIX_FADV_DONTNEED) };
+        }
+        Ok(())
+    }
+
     /// Runs one statement and returns its rows as text.
     pub fn sql(&self, statement: &str) -> Result<String, BenchError> {
         let mut psql = Command::new(command::find("psql", "postgresql-client-15")?);
@@ -172,7 +201,9 @@ impl Peer for Postgres {
             Replication::Alone => "one copy",
             Replication::Quorum => "primary and 5 standbys, synchronous_standby_names = ANY 3 (s1..s5)",
         };
-        format!("PostgreSQL {}: {copies}, fsync on, shared_buffers 1GB, max_wal_size 8GB", version.trim())
+        let buffers = self.sql("show shared_buffers").unwrap_or_default();
+        let (version, buffers) = (version.trim(), buffers.trim());
+        format!("PostgreSQL {version}: {copies}, fsync on, shared_buffers {buffers}, max_wal_size 8GB")
     }
 
     fn target(&self) -> Target {

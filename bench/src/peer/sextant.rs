@@ -8,12 +8,14 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde::Deserialize;
+use sextant_meta::MetaClient;
 use sextant_redo::Segments;
 use tempfile::TempDir;
 
 use super::{Crash, Peer, Written, free_ports};
 use crate::command::BenchError;
 use crate::cpu::Process;
+use crate::sql;
 use crate::workload::Target;
 
 const PORTS: u16 = 60;
@@ -126,6 +128,24 @@ impl SextantCluster {
         SextantCluster::launch(sextant, segments, &["--tls"])
     }
 
+    /// The same with a page cache of so many bytes.
+    pub(crate) fn with_cache(
+        sextant: &Path,
+        segments: Segments,
+        bytes: u64,
+    ) -> Result<SextantCluster, BenchError> {
+        SextantCluster::launch(sextant, segments, &["--cache-bytes", &bytes.to_string()])
+    }
+
+    /// The same with so many pages in a protection group.
+    pub(crate) fn with_groups_of(
+        sextant: &Path,
+        segments: Segments,
+        pages: u64,
+    ) -> Result<SextantCluster, BenchError> {
+        SextantCluster::launch(sextant, segments, &["--pages-per-pg", &pages.to_string()])
+    }
+
     /// The same with so many replicas, and a router if there are some.
     pub(crate) fn with_replicas(
         sextant: &Path,
@@ -221,6 +241,15 @@ impl SextantCluster {
     /// Where clients that write find the router.
     pub(crate) fn router(&self) -> Target {
         Target { port: self.port + ROUTER, ..self.target() }
+    }
+
+    /// How many protection groups its volumes have.
+    pub(crate) fn groups(&self) -> Result<usize, BenchError> {
+        let members = self.members()?.into_iter().filter(|member| member.role == "meta");
+        let members = members.map(|member| member.address).collect();
+        let view = async { MetaClient::new(members).cluster().await };
+        let view = sql::block_on(async { view.await.map_err(|error| BenchError::Peer(error.to_string())) })?;
+        Ok(view.volumes.iter().map(|volume| volume.pgs.len()).sum())
     }
 
     /// The engines that run.

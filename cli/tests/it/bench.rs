@@ -62,6 +62,32 @@ fn restart_loses_nothing_and_times_every_crash() {
 
 #[test]
 #[ignore = "in .ci/long benchmarks"]
+fn scans_give_postgresqls_answers_whether_the_cache_holds_their_table_or_not() {
+    let Some(printed) = run(&["scan", "--rows", "200000", "--rounds", "1"]) else { return };
+    for name in ["scan_vs_pg_alone", "scan_uncached_vs_pg_alone", "scan_uncached_vs_pg_device"] {
+        assert!(figure(&printed, name) > 0.0, "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn loads_leave_all_their_rows_on_every_side() {
+    let Some(printed) = run(&["load", "--rows", "20000", "--rounds", "1"]) else { return };
+    assert!(figure(&printed, "load_vs_pg_quorum") > 0.0 && figure(&printed, "load_random_vs_pg_alone") > 0.0);
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn inserts_go_through_new_groups() {
+    let Some(printed) = run(&["groups", "--rounds", "2", "--round-seconds", "8"]) else { return };
+    assert!(
+        figure(&printed, "groups_added") >= 1.0 && figure(&printed, "groups_p99_ratio") > 0.0,
+        "{printed}"
+    );
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
 fn growth_measures_every_size() {
     let arguments = ["growth", "--mib", "2,8", "--clients", "3", "--rounds", "1", "--round-seconds", "2"];
     let Some(printed) = run(&arguments) else { return };

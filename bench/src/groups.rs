@@ -1,0 +1,63 @@
+//! Do commits feel it when the volume grows? Clients insert into a volume whose protection groups are so small that every second or so
+//! needs a new one, by turns with one that stays within its first.
+
+use std::io::Write;
+use std::path::Path;
+
+use tempfile::NamedTempFile;
+
+use crate::compare::alternate;
+use crate::peer::{Peer, SextantCluster};
+use crate::report::{Figure, Report, Side};
+use crate::rounds::paired_ratio;
+use crate::workload::pgbench::{Pgbench, Script};
+use crate::workload::{Measured, Target, Workload};
+use crate::{BenchArgs, BenchError, sql};
+
+/// Pages of a small group: 8 MiB.
+const PAGES: u64 = 1024;
+const INSERT: &str = "insert into grown (filler) values (repeat('x', 980));\n";
+
+pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError> {
+    let (rounds, seconds) = args.rounds();
+    let what = || BenchError::io("cannot write pgbench's script");
+    let mut script = NamedTempFile::new().map_err(what())?;
+    script.write_all(INSERT.as_bytes()).map_err(what())?;
+    let load = Inserts { pgbench: Pgbench::new(Script::TpcB, args)?, clients: args.clients, script };
+    let small = SextantCluster::with_groups_of(sextant, args.segments, PAGES)?.called("groups of 8 MiB");
+    let large = SextantCluster::start(sextant, args.segments)?.called("one group");
+    let mut sides = Vec::from([&small as &dyn Peer, &large].map(|peer| (peer, Side::of(peer))));
+    sides.iter().try_for_each(|(peer, _)| load.load(&peer.target()))?;
+    let before = small.groups()?;
+    alternate(&load, &mut sides, rounds, seconds)?;
+    let sides: Vec<Side> = sides.into_iter().map(|(_, side)| side).collect();
+    let figures = vec![
+        Figure::new("groups_added", (small.groups()? - before) as f64, "groups"),
+        Figure::new("groups_p99_ratio", sides[0].percentile_ms(0.99) / sides[1].percentile_ms(0.99), "ratio"),
+        Figure::new("groups_tps_ratio", paired_ratio(&sides[0].tps(), &sides[1].tps()), "ratio"),
+    ];
+    let title = format!("{}, {rounds} rounds of {seconds} s", load.title());
+    Ok(Report { name: "groups", title, sides, checks: Vec::new(), figures })
+}
+
+struct Inserts {
+    pgbench: Pgbench,
+    clients: u32,
+    script: NamedTempFile,
+}
+
+impl Workload for Inserts {
+    fn title(&self) -> String {
+        format!("groups: insert a row of 1,000 bytes, {} clients, prepared", self.clients)
+    }
+
+    fn load(&self, target: &Target) -> Result<(), BenchError> {
+        let create = "create table grown (id bigserial primary key, filler text not null)";
+        let made = async { sql::connect(target).await?.batch_execute(create).await };
+        sql::block_on(async { made.await.map_err(sql::failed("cannot make the table")) })
+    }
+
+    fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {
+        self.pgbench.run_script(target, seconds, &["-f".as_ref(), self.script.path().as_os_str()])
+    }
+}
