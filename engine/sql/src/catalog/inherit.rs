@@ -37,6 +37,25 @@ impl CatalogView {
         self.parents_of(table).iter().any(|parent| parent.column(column).is_some())
     }
 
+    /// Whether a table has defined a column itself, whatever it inherits.
+    pub(crate) fn is_own_column(&self, table: &TableInfo, name: &str) -> bool {
+        let is_merged = table.column(name).is_some_and(|n| table.columns[n].merged);
+        is_merged && table.partition_of.is_none() || !self.is_inherited(table, name)
+    }
+
+    /// From how many parents a table has a condition.
+    pub(crate) fn parents_with_check(&self, table: &TableInfo, name: &str) -> usize {
+        let gives =
+            |parent: &&Arc<TableInfo>| parent.checks.iter().any(|check| check.name == name && !check.alone);
+        self.parents_of(table).iter().filter(gives).count()
+    }
+
+    /// Whether a table has defined a condition itself, whatever it inherits.
+    pub(crate) fn is_own_check(&self, table: &TableInfo, name: &str) -> bool {
+        let is_merged = table.checks.iter().any(|check| check.name == name && check.merged);
+        is_merged && table.partition_of.is_none() || self.parents_with_check(table, name) == 0
+    }
+
     /// A table with those that its rows lie in, if there are others than itself.
     pub(crate) fn spread(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
         if table.partitioning.is_some() {

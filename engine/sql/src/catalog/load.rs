@@ -45,15 +45,8 @@ pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, r
         .columns
         .iter()
         .map(|(name, ty)| ColumnInfo {
-            name: (*name).to_owned(),
-            ty: *ty,
-            declared: None,
             not_null: !matches!(*ty, SqlType::TEXT | SqlType::TIMESTAMPTZ),
-            default: None,
-            generated: false,
-            identity: None,
-            missing: Datum::Null,
-            dropped: false,
+            ..ColumnInfo::of_type(name, *ty)
         })
         .collect();
     TableInfo {

@@ -51,6 +51,8 @@ pub struct ColumnInfo {
     pub missing: Datum,
     /// Dropped: its place stays.
     pub dropped: bool,
+    /// The table has defined it itself although it inherits it, too: it stays when the parent's goes.
+    pub merged: bool,
 }
 
 /// A CHECK constraint.
@@ -66,6 +68,8 @@ pub struct CheckInfo {
     pub valid: bool,
     /// NO INHERIT: tables below do not have it.
     pub alone: bool,
+    /// As [`ColumnInfo::merged`].
+    pub merged: bool,
 }
 
 /// What a foreign key does to the rows that refer to a key which goes or changes.
@@ -345,6 +349,7 @@ impl ColumnInfo {
             identity: None,
             missing: Datum::Null,
             dropped: false,
+            merged: false,
         }
     }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{AlterTableAction as Action, ObjectName, TableConstraint, TableConstraintKind};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -146,6 +147,9 @@ impl Ddl<'_> {
                 action if is_inherited(action) && !self.alone => self.view().followers_of(table.oid),
                 _ => Vec::new(),
             };
+            if !below {
+                self.keep_heirs_own(&table, action).await?;
+            }
             self.alter_table_by(name, action).await?;
             if followers.is_empty() {
                 return Ok(());
@@ -160,6 +164,31 @@ impl Ddl<'_> {
             }
             Ok(())
         })
+    }
+
+    /// What heirs have defined before their parent does stays their own, and so does what is dropped of ONLY the parent.
+    async fn keep_heirs_own(&mut self, table: &Arc<TableInfo>, action: &Action) -> SqlResult<()> {
+        let (column, check, is_dropped) = match action {
+            Action::AddColumn { column, .. } => (Some(&*column.name), None, false),
+            Action::AddConstraint(constraint) => (None, constraint.name.as_deref(), false),
+            Action::DropColumn { name, .. } if self.alone => (Some(&**name), None, true),
+            Action::DropConstraint { name, .. } if self.alone => (None, Some(&**name), true),
+            _ => return Ok(()),
+        };
+        let view = self.view();
+        let Some(below) = view.spread(table).filter(|below| below.inherited) else { return Ok(()) };
+        for heir in below.parts.iter().skip(1).map(|part| &part.table) {
+            let keeps = |is_own: bool| if is_dropped { heir.inherits.contains(&table.oid) } else { is_own };
+            let column =
+                column.filter(|name| heir.column(name).is_some() && keeps(view.is_own_column(heir, name)));
+            let check =
+                check.filter(|name| heir.has_constraint(name) && keeps(view.is_own_check(heir, name)));
+            if column.or(check).is_some() {
+                let heir = self.lock(&name_of(heir), TableLock::AccessExclusive).await?;
+                self.keep_as_own(&heir, |name| column == Some(name), |name| check == Some(name)).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Whether a table below has already, or keeps, what is to be changed above.
@@ -179,9 +208,14 @@ impl Ddl<'_> {
                 self.notices.push(Notice::note(message));
                 Ok(true)
             }
-            // Another parent gives it, too.
+            // It is the heir's own, or another parent gives it, too.
             Action::DropColumn { name, .. } => {
-                Ok(table.column(name).is_none() || self.view().is_inherited(table, name))
+                let stays = |n: usize| table.columns[n].merged && table.partition_of.is_none();
+                Ok(table.column(name).is_none_or(stays) || self.view().is_inherited(table, name))
+            }
+            Action::DropConstraint { name, .. } if table.partition_of.is_none() => {
+                let stays = table.checks.iter().any(|check| check.name == *name && check.merged);
+                Ok(stays || !table.has_constraint(name) || self.view().parents_with_check(table, name) > 0)
             }
             Action::DropConstraint { name, .. }
             | Action::ValidateConstraint { name }

@@ -64,6 +64,7 @@ impl Ddl<'_> {
             identity: new.identity,
             missing: Datum::Null,
             dropped: false,
+            merged: false,
         };
         table = self.with_column(table, column).await?;
         self.binder()?.rules(&table)?;

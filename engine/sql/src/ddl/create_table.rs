@@ -7,7 +7,7 @@ use sextant_parser::ast::{
     self, ColumnConstraintKind as Kind, CreateTable, Expr, IndexParameters, SequenceOption, TableConstraint,
     TableConstraintKind, TableElement, TypeName,
 };
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
 use super::foreign_key::ForeignSpec;
@@ -105,7 +105,7 @@ impl Ddl<'_> {
             return Err(SqlError::new("42611", message)
                 .hint("To resolve the conflict, specify a default explicitly."));
         }
-        self.merge_checks(&name, &mut pieces)?;
+        let merged = self.merge_checks(&name, &mut pieces)?;
         if let Some(((parent, _), _)) = &parent {
             self.refuse_mixed(&parent.name, (namespace, parent.namespace), "create")?;
         }
@@ -114,8 +114,11 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
         }
         let new = NewTable { namespace, name, columns: Vec::new(), options, materialized: None, of_type };
+        let inherited = std::mem::take(&mut pieces.inherited);
         let mut table = self.make_table(new, pieces).await?;
         if !inherits.is_empty() {
+            let is_own = |name: &str| !inherited.iter().any(|column| column == name);
+            table = self.keep_as_own(&table, is_own, |name| merged.iter().any(|check| check == name)).await?;
             table = self.set_parents(&table, inherits).await?;
         }
         if let Some(((parent, by), bound)) = parent {
@@ -124,8 +127,9 @@ impl Ddl<'_> {
         self.note_on_commit(table.oid, create.on_commit, create.persistence)
     }
 
-    /// A condition that was inherited, and is said once more under the same name, is one.
-    fn merge_checks<'a>(&mut self, table: &str, pieces: &mut Pieces<'a>) -> SqlResult<()> {
+    /// A condition that was inherited, and is said once more under the same name, is one. Gives the names of these.
+    fn merge_checks<'a>(&mut self, table: &str, pieces: &mut Pieces<'a>) -> SqlResult<Vec<String>> {
+        let mut names = Vec::new();
         let mut merged: Vec<(Option<String>, Cow<'a, Expr>)> = Vec::with_capacity(pieces.checks.len());
         for (name, condition) in std::mem::take(&mut pieces.checks) {
             let known = merged.iter().find(|(known, _)| name.is_some() && *known == name);
@@ -140,9 +144,10 @@ impl Ddl<'_> {
             }
             let message = format!("merging constraint \"{name}\" with inherited definition");
             self.notices.push(Notice::note(message));
+            names.push(name);
         }
         pieces.checks = merged;
-        Ok(())
+        Ok(names)
     }
 
     /// The columns and conditions of the table that a new one is a partition of.
@@ -462,17 +467,8 @@ impl Ddl<'_> {
 
     /// A DEFAULT as the catalog keeps it.
     pub(super) fn kept_default(&mut self, column: &NewColumn, value: &Expr) -> SqlResult<String> {
-        let info = ColumnInfo {
-            name: column.name.clone(),
-            ty: column.ty,
-            declared: column.declared.clone(),
-            not_null: false,
-            default: None,
-            generated: false,
-            identity: None,
-            missing: Datum::Null,
-            dropped: false,
-        };
+        let info =
+            ColumnInfo { declared: column.declared.clone(), ..ColumnInfo::of_type(&column.name, column.ty) };
         self.binder()?.new_default(&info, value).map_err(|e| match e.sqlstate {
             sqlstate::UNDEFINED_COLUMN => {
                 let error = SqlError::new(

@@ -121,6 +121,22 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 
+    /// Has columns and conditions of a table, by their names, stay when those of a parent go.
+    pub(super) async fn keep_as_own(
+        &mut self,
+        table: &Arc<TableInfo>,
+        is_column: impl Fn(&str) -> bool,
+        is_check: impl Fn(&str) -> bool,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let mut changed = (**table).clone();
+        changed
+            .columns
+            .iter_mut()
+            .for_each(|column| column.merged |= !column.dropped && is_column(&column.name));
+        changed.checks.iter_mut().for_each(|check| check.merged |= is_check(&check.name));
+        self.db.catalog.alter_table(self.txn, table, changed).await
+    }
+
     /// ALTER TABLE ... INHERIT.
     pub(super) async fn inherit(&mut self, name: &ObjectName, parent: &ObjectName) -> SqlResult<()> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
@@ -161,6 +177,8 @@ impl Ddl<'_> {
         {
             return Err(mismatch(format!("child table is missing constraint \"{}\"", check.name)));
         }
+        let is_column = |name: &str| view.is_own_column(&table, name);
+        let table = self.keep_as_own(&table, is_column, |name| view.is_own_check(&table, name)).await?;
         let mut inherits = table.inherits.clone();
         inherits.push(parent.oid);
         self.set_parents(&table, inherits).await.map(|_| ())

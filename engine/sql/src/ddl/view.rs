@@ -10,7 +10,7 @@ use sextant_parser::ast::{
 };
 use sextant_tables::txn::{LockWait, TableLock};
 use sextant_values::types::ROW_OF;
-use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
 use super::cascade::others_depend;
@@ -230,17 +230,7 @@ pub(crate) fn columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<Colum
             return Err(SqlError::new("42P22", message)
                 .hint("Use the COLLATE clause to set the collation explicitly."));
         }
-        columns.push(ColumnInfo {
-            name,
-            ty: column.ty,
-            declared: None,
-            not_null: false,
-            default: None,
-            generated: false,
-            identity: None,
-            missing: Datum::Null,
-            dropped: false,
-        });
+        columns.push(ColumnInfo::of_type(&name, column.ty));
     }
     Ok(columns)
 }

@@ -11,8 +11,8 @@ use super::{Definition, Seen, SystemRelation, all, char};
 use crate::bind::{Binder, Scope, figured_name};
 use crate::catalog::rows::{self, Row};
 use crate::catalog::{
-    AccessMethod, CheckInfo, Commented, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT,
-    PLPGSQL, PUBLIC, PartitionBound, Place, Relation, TableInfo, from_kept, is_kept, is_shared, is_state,
+    AccessMethod, Commented, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT, PLPGSQL,
+    PUBLIC, PartitionBound, Place, Relation, TableInfo, from_kept, is_kept, is_shared, is_state,
 };
 use crate::context::TEMPORARY;
 use crate::kept::{self, to_stored};
@@ -232,14 +232,15 @@ fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
     for row in &mut rows {
         if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
             row[acl] = seen.acl(Commented::Relation(oid, i32::from(n)));
+            row[times] = Datum::Int4(0);
             if let Some(table) = seen.view.table(oid)
                 && (table.partition_of.is_some() || !table.inherits.is_empty())
                 && let Some(name) = row[name].as_str()
             {
                 let parents = seen.view.parents_of(table);
                 let from = parents.iter().filter(|parent| parent.column(name).is_some()).count();
-                row[times] = Datum::Int4(from as i32);
-                row[local] = Datum::Bool(from == 0);
+                let is_local = seen.view.is_own_column(table, name);
+                (row[times], row[local]) = (Datum::Int4(from as i32), Datum::Bool(is_local));
             }
         }
         let (Datum::Oid(oid), Datum::Int4(typmod)) = (&row[ty], &row[modifier]) else { continue };
@@ -405,14 +406,9 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
         let Datum::Oid(of) = row[on] else { continue };
         let Some(table) = seen.view.table(of) else { continue };
         let Some(columns) = checked_columns(table, oid, seen)? else { continue };
-        let is_it = |check: &&CheckInfo| check.oid == oid;
-        let name = table.checks.iter().find(is_it).map(|check| check.name.as_str());
-        let has_it = |of: &&Arc<TableInfo>| {
-            of.checks.iter().any(|check| Some(check.name.as_str()) == name && !check.alone)
-        };
-        let times = seen.view.parents_of(table).iter().filter(has_it).count();
-        put(relation, row, "coninhcount", Datum::Int4(times as i32));
-        put(relation, row, "conislocal", Datum::Bool(times == 0));
+        let name = table.checks.iter().find(|check| check.oid == oid).map_or("", |check| &check.name);
+        put(relation, row, "coninhcount", Datum::Int4(seen.view.parents_with_check(table, name) as i32));
+        put(relation, row, "conislocal", Datum::Bool(seen.view.is_own_check(table, name)));
         let numbers = columns.into_iter().map(|n| Datum::Int2(n as i16 + 1)).collect();
         put(relation, row, "conkey", Datum::array(Array::of(SqlType::INT2, numbers)));
     }

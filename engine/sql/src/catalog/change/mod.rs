@@ -200,6 +200,7 @@ impl Catalog {
                 identity: c.identity,
                 missing: Datum::Null,
                 dropped: false,
+                merged: false,
             })
             // Of a query's columns nobody said what rows they have.
             .map(|column| view.with_fields(column))

@@ -202,6 +202,8 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
         ("attgenerated", Datum::text(if column.generated { "s" } else { "" })),
         ("attisdropped", Datum::Bool(column.dropped)),
         ("attislocal", Datum::Bool(true)),
+        // How many parents have it is counted when it is shown.
+        ("attinhcount", Datum::Int4(column.merged.into())),
         ("attcollation", kept_collation(column.ty)),
         ("attmissingval", missing),
     ]);
@@ -321,6 +323,7 @@ pub(crate) fn of_check(table: &TableInfo, check: &CheckInfo) -> Row {
         ("confdeltype", Datum::text(" ")),
         ("confmatchtype", Datum::text(" ")),
         ("conislocal", Datum::Bool(true)),
+        ("coninhcount", Datum::Int4(check.merged.into())),
         ("connoinherit", Datum::Bool(check.alone)),
         ("conbin", Datum::text(to_stored(&check.condition))),
     ]);

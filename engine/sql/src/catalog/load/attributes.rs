@@ -91,6 +91,7 @@ impl<'l> Attributes<'l> {
             identity: row.text("attidentity").chars().next(),
             missing,
             dropped: row.flag("attisdropped"),
+            merged: row.number("attinhcount") > 0,
         })
     }
 }

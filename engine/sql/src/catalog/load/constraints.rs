@@ -24,6 +24,7 @@ pub(super) fn checks(loader: &Loader<'_>, names: &ShortNames) -> HashMap<u32, Ve
             condition: from_stored(&row.text("conbin")),
             valid: row.flag("convalidated"),
             alone: row.flag("connoinherit"),
+            merged: row.number("coninhcount") > 0,
         };
         by_table.entry(row.oid("conrelid")).or_default().push(check);
     }
