@@ -2,7 +2,7 @@
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::Column;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, encode_binary, encode_text};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, encode_binary, encode_text, oids};
 
 use crate::wire::backend::{self, Field};
 use crate::wire::frontend::Shorts;
@@ -69,7 +69,12 @@ pub(super) fn describe(out: &mut BytesMut, columns: &[Column], formats: &Formats
         attribute: column.attnum,
         type_oid: column.type_oid,
         type_len: column.ty.len(),
-        typmod: column.ty.typmod,
+        // That of a record is the binder's own.
+        typmod: if column.ty.element().unwrap_or(column.ty).oid == oids::RECORD {
+            -1
+        } else {
+            column.ty.typmod
+        },
         format: u16::from(formats.binary(n)),
     });
     backend::row_description(out, fields);

@@ -34,6 +34,23 @@ impl RowShape {
         let field = |(n, ty): (usize, &SqlType)| RowField { name: format!("f{}", n + 1), ty: *ty };
         RowShape { ty: SqlType::RECORD, fields: types.iter().enumerate().map(field).collect() }
     }
+
+    /// 42804 unless these are the columns that a statement has declared for a function's rows.
+    pub fn must_be(&self, declared: &RowShape) -> SqlResult<()> {
+        let (got, wanted) = (self.fields.len(), declared.fields.len());
+        let mut pairs = self.fields.iter().zip(&declared.fields).enumerate();
+        let detail = if got != wanted {
+            let s = if got == 1 { "" } else { "s" };
+            format!("Returned row contains {got} attribute{s}, but query expects {wanted}.")
+        } else if let Some((n, (given, declared))) = pairs.find(|(_, (a, b))| a.ty.oid != b.ty.oid) {
+            let (given, declared) = (given.ty.name(), declared.ty.name());
+            format!("Returned type {given} at ordinal position {}, but query expects {declared}.", n + 1)
+        } else {
+            return Ok(());
+        };
+        let message = "function return row and query-specified return row do not match";
+        Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).detail(detail))
+    }
 }
 
 /// A row.

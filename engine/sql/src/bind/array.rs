@@ -12,6 +12,11 @@ use super::{Binder, Scope, Typed};
 use crate::expr::cast::Context;
 use crate::expr::{Expr, functions};
 
+/// `t.*` or `(row).*`: several values where it stands in a list.
+pub(super) fn is_star(expr: &ast::Expr) -> bool {
+    matches!(expr.kind, ExprKind::Star(_) | ExprKind::AllFields(_))
+}
+
 impl Binder<'_> {
     /// `ARRAY[a, b]`.
     pub(super) fn array(&mut self, items: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
@@ -197,11 +202,9 @@ impl Binder<'_> {
         let mut values = Vec::with_capacity(fields.len());
         for field in fields {
             let typed = self.expr(field, scope)?;
-            match field.kind {
-                ExprKind::Star(_) | ExprKind::AllFields(_) => {
-                    values.extend(self.all_fields(&typed)?.into_iter().map(|(_, field)| field));
-                }
-                _ => values.push(typed),
+            match is_star(field) {
+                true => values.extend(self.all_fields(&typed)?.into_iter().map(|(_, field)| field)),
+                false => values.push(typed),
             }
         }
         Ok(values)

@@ -3,6 +3,7 @@
 use sextant_parser::ast::{self, Assignment, ColumnTarget, ExprKind, PathStep, Subscript};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::array::is_star;
 use super::dml::{Given, refuse, undefined_in};
 use super::view::Target;
 use super::{Binder, Scope, Typed};
@@ -26,7 +27,7 @@ pub(super) type Seen<'a> = Option<(&'a Target, &'a Sight)>;
 /// What a column is given.
 enum Value<'a> {
     Written(&'a ast::Expr),
-    /// A column of a sub-query.
+    /// A column of a sub-query, or a field of a row.
     Made(Typed),
 }
 
@@ -95,7 +96,18 @@ impl Binder<'_> {
                 Assignment::Columns(columns, value) => (columns, value),
             };
             let values: Vec<Value<'_>> = match &value.kind {
-                ExprKind::Row { fields, .. } => fields.iter().map(Value::Written).collect(),
+                ExprKind::Row { fields, .. } => {
+                    let mut values = Vec::with_capacity(columns.len());
+                    for field in fields {
+                        match is_star(field) {
+                            true => values.extend(
+                                self.fields(std::slice::from_ref(field), scope)?.into_iter().map(Value::Made),
+                            ),
+                            false => values.push(Value::Written(field)),
+                        }
+                    }
+                    values
+                }
                 ExprKind::Subquery(query) => {
                     self.row_subquery(query, scope)?.into_iter().map(Value::Made).collect()
                 }

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use sextant_parser::ast::{self, ExprKind, PathStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::array::is_star;
 use super::assign::{Sight, default_of_part};
 use super::conflict::OnConflict;
 use super::dml::{Given, Returning, refuse, undefined_in};
 use super::foreign::Referential;
 use super::partition::Leaves;
 use super::rel::Rel;
-use super::set::is_bare;
+use super::rows::Sets;
+use super::set::{NO_SETS, is_bare};
 use super::uses::WayThrough;
 use super::view::{Target, Verb};
 use super::{Binder, Check, Guards, Scope, Typed};
@@ -114,11 +116,22 @@ impl<'a> Into<'a> {
         values: &[ast::Expr],
         sight: &Sight,
     ) -> SqlResult<Vec<Expr>> {
+        let given = binder.all_given(values, &sight.scope)?;
+        self.row_of(binder, (values, given), sight)
+    }
+
+    /// The same of values that are bound.
+    fn row_of(
+        &self,
+        binder: &mut Binder<'_>,
+        (values, given): (&[ast::Expr], Vec<Given>),
+        sight: &Sight,
+    ) -> SqlResult<Vec<Expr>> {
         let at = values.get(self.columns.len()).map(ast::Expr::leftmost);
-        self.check_width(values.len()).map_err(|error| binder.placed(error, at))?;
+        self.check_width(given.len()).map_err(|error| binder.placed(error, at))?;
         let mut row = self.defaults.clone();
-        for (at, value) in values.iter().enumerate() {
-            match binder.given(value, &sight.scope)? {
+        for (at, value) in given.into_iter().enumerate() {
+            match value {
                 Given::Value(typed) => {
                     let expr = sight.place(self.target, typed.expr);
                     self.set(binder, &mut row, at, Typed { expr, ..typed }, sight)?;
@@ -197,8 +210,17 @@ impl Binder<'_> {
     fn insert_source(&mut self, query: &ast::Query, into: &Into<'_>) -> SqlResult<Source> {
         let nothing = Sight { scope: Scope::default(), behind: Vec::new() };
         if let (QueryBody::Values(rows), true) = (&query.body, is_bare(query)) {
-            self.refuse_uneven(rows)?;
-            let rows = rows.iter().map(|values| into.row(self, values, &nothing));
+            if let [values] = &rows[..] {
+                return self.insert_one(values, into, &nothing);
+            }
+            let mut width = None;
+            let rows = rows.iter().map(|values| {
+                let given = self.without_sets(NO_SETS, |binder| binder.all_given(values, &nothing.scope))?;
+                if *width.get_or_insert(given.len()) != given.len() {
+                    return Err(self.uneven(values));
+                }
+                into.row_of(self, (values, given), &nothing)
+            });
             return Ok(Source::Values(rows.collect::<SqlResult<_>>()?));
         }
         let bound = self.open_query(query)?;
@@ -215,6 +237,20 @@ impl Binder<'_> {
         }
         row.iter().for_each(|value| self.use_calls(value));
         Ok(Source::Query(Rel::Project(Box::new(bound.rel), row)))
+    }
+
+    /// VALUES with one row, which is a select list: functions in it may give rows.
+    fn insert_one(&mut self, values: &[ast::Expr], into: &Into<'_>, sight: &Sight) -> SqlResult<Source> {
+        let outer = self.sets.replace(Vec::new());
+        let row = into.row(self, values, sight);
+        let mut sets = Sets::new(std::mem::replace(&mut self.sets, outer).unwrap_or_default());
+        let mut row = row?;
+        if sets.is_empty() {
+            return Ok(Source::Values(vec![row]));
+        }
+        let rel = sets.run_all(Rel::One);
+        row.iter_mut().for_each(|value| sets.settle(value));
+        Ok(Source::Query(Rel::Project(Box::new(rel), row)))
     }
 
     /// The columns that an INSERT names, or all, by their place in the target's scope.
@@ -296,6 +332,20 @@ impl Binder<'_> {
             ExprKind::Default => Ok(Given::Default),
             _ => self.expr(expr, scope).map(Given::Value),
         }
+    }
+
+    /// The same of a list, in which `row.*` is all fields of a row.
+    fn all_given(&mut self, values: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Given>> {
+        let mut all = Vec::with_capacity(values.len());
+        for value in values {
+            match is_star(value) {
+                true => {
+                    all.extend(self.fields(std::slice::from_ref(value), scope)?.into_iter().map(Given::Value))
+                }
+                false => all.push(self.given(value, scope)?),
+            }
+        }
+        Ok(all)
     }
 }
 

@@ -84,12 +84,13 @@ mod window;
 mod with;
 
 use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, At};
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ARRAY_OF;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::expr::{EvalCx, Expr, RowsItem};
 use super::{Column, Database, SessionContext, limits, names};
@@ -231,6 +232,8 @@ pub(crate) struct Binder<'a> {
     sets: Option<Vec<RowsItem>>,
     /// Why there are none where they are not.
     no_sets: &'static str,
+    /// The fields of rows without a type of their own that queries give, by the modifier of `record`.
+    records: BTreeMap<i32, Arc<RowShape>>,
     /// Window functions of the query being bound, where they are allowed, and why there are none where that has another reason.
     windows: Option<window::Windows>,
     no_window: &'static str,
@@ -305,6 +308,7 @@ impl<'a> Binder<'a> {
             aggregates: None,
             no_aggregate: "aggregate functions are not allowed here",
             sets: None,
+            records: BTreeMap::new(),
             no_sets: "set-returning functions are not allowed here",
             windows: None,
             no_window: "",

@@ -43,7 +43,12 @@ impl Binder<'_> {
         parts: &Parts,
     ) -> SqlResult<BoundQuery> {
         let base = |binder: &mut Self| binder.nested(|binder| binder.query(&parts.base));
-        let base = self.within_recursion(&table.name, None, base)?;
+        let mut base = self.within_recursion(&table.name, None, base)?;
+        // The rows of later steps may have other fields.
+        base.columns
+            .iter_mut()
+            .filter(|column| column.ty.oid == SqlType::RECORD.oid)
+            .for_each(|column| column.ty = SqlType::RECORD);
         let types: Vec<SqlType> = base.columns.iter().map(|column| column.ty).collect();
         let working = Arc::new(WorkingTable { width: types.len() });
         let (_, scope) = renamed((Rel::One, of_columns(&base.columns, &table.name)), &table.name, names)?;

@@ -3,8 +3,10 @@
 //! A call in a select list is noted while the list is bound, and stands there as [`Expr::Set`]. Afterwards all of them run below the
 //! list, side by side; one whose arguments have another one in them runs above that.
 
+use std::hash::BuildHasher;
 use std::sync::Arc;
 
+use foldhash::fast::FixedState;
 use sextant_parser::ast::{self, Alias, ColumnDeclaration, ExprKind, FunctionCall};
 use sextant_values::functions::RowsFunction;
 use sextant_values::functions::resolve::Resolved;
@@ -109,7 +111,7 @@ impl Binder<'_> {
                 None if call.result.oid == oids::RECORD => {
                     let shape = declared.ok_or_else(no_definition)?;
                     call.declared = Some(shape.clone());
-                    (RowsForm::Values(shape.fields.len()), (*shape).clone())
+                    (RowsForm::Declared(shape.clone()), (*shape).clone())
                 }
                 None if declared.is_some() => return Err(SqlError::syntax(ONLY_RECORD)),
                 None => {
@@ -123,6 +125,11 @@ impl Binder<'_> {
         let value = self.without_sets(AT_TOP, |binder| binder.expr(function, &Scope::default()))?;
         let value = self.known(value)?;
         let (form, fields) = match self.shape_of(&value) {
+            _ if value.ty.oid == oids::RECORD
+                && let Some(shape) = &declared =>
+            {
+                (RowsForm::Declared(shape.clone()), (**shape).clone())
+            }
             Some(_) if value.ty.oid == oids::RECORD => return Err(no_definition()),
             _ if declared.is_some() => return Err(SqlError::syntax(ONLY_RECORD)),
             Some(shape) => (RowsForm::Fields(shape.fields.len()), (*shape).clone()),
@@ -206,10 +213,6 @@ impl Binder<'_> {
                 (RowsForm::Record(shape.ok_or_else(no_definition)?), ty)
             }
             Some((RowsForm::Values(_), shape)) => (RowsForm::Record(shape), SqlType::RECORD),
-            _ if call.result.oid == oids::RECORD => {
-                let message = "function returning record called in context that cannot accept type record";
-                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-            }
             _ => (RowsForm::Values(1), call.result),
         };
         let item = RowsItem { source: RowsSource::Call(call), form };
@@ -235,10 +238,30 @@ impl Binder<'_> {
         result
     }
 
+    /// Has the type of a row that has none of its own say what its fields are, for the query above. Its modifier becomes a hash of them, so
+    /// it means nothing else to another statement that meets it.
+    pub(super) fn name_record(&mut self, row: &mut Typed) {
+        if row.ty.oid == oids::RECORD
+            && let Some(shape) = self.shape_of(row)
+        {
+            let fields: Vec<_> =
+                shape.fields.iter().map(|field| (&field.name, field.ty.oid, field.ty.typmod)).collect();
+            let modifier = (FixedState::default().hash_one(fields) >> 33) as i32;
+            if *self.records.entry(modifier).or_insert_with(|| shape.clone()) == shape {
+                row.ty.typmod = modifier;
+            }
+        }
+    }
+
     /// The fields of a row as a value.
     pub(super) fn shape_of(&self, row: &Typed) -> Option<Arc<RowShape>> {
         match &row.expr {
             Expr::Row(shape, _) => Some(shape.clone()),
+            _ if row.ty.oid == oids::RECORD
+                && let Some(shape) = self.records.get(&row.ty.typmod) =>
+            {
+                Some(shape.clone())
+            }
             // Of a table that an outer join may leave out.
             Expr::Case(whens, _) if let [(_, Expr::Row(shape, _))] = &whens[..] => Some(shape.clone()),
             Expr::Routine(call) if call.callee.shape.is_some() => call.callee.shape.clone(),

@@ -88,6 +88,7 @@ impl Binder<'_> {
         };
         let calls = std::mem::replace(&mut self.aggregates, outer).unwrap_or_default();
         let grouping = self.grouping(select.group_by.as_ref(), &outputs[..shown], &scope)?;
+        outputs.iter_mut().for_each(|output| self.name_record(&mut output.typed));
         let mut windows = self.windows.take().unwrap_or_default();
         let mut sets = Sets::new(self.sets.take().unwrap_or_default());
         let is_grouping = |output: &Output| output.typed.expr.any(&mut |e| matches!(e, Expr::Grouping(_)));

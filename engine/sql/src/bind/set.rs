@@ -11,6 +11,8 @@ use crate::expr::cast::Context;
 use crate::expr::{Cast, Expr};
 use crate::{Column, limits};
 
+pub(super) const NO_SETS: &str = "set-returning functions are not allowed in VALUES";
+
 impl Binder<'_> {
     /// A query without the clauses around its body. `part`: it is a part of a set operation, so its literals are given types
     /// by the other parts.
@@ -42,15 +44,17 @@ impl Binder<'_> {
     }
 
     fn values(&mut self, values: &[Vec<ast::Expr>]) -> SqlResult<BoundQuery> {
-        let width = values.first().map_or(0, Vec::len);
-        let mut by_column: Vec<Vec<Typed>> = (0..width).map(|_| Vec::new()).collect();
-        self.refuse_uneven(values)?;
-        for row in values {
-            for (column, expr) in by_column.iter_mut().zip(row) {
-                let why = "set-returning functions are not allowed in VALUES";
-                column.push(self.without_sets(why, |binder| binder.expr(expr, &Scope::default()))?);
+        let mut by_column: Vec<Vec<Typed>> = Vec::new();
+        for (n, row) in values.iter().enumerate() {
+            let fields = self.without_sets(NO_SETS, |binder| binder.fields(row, &Scope::default()))?;
+            if n == 0 {
+                by_column.resize_with(fields.len(), Vec::new);
+            } else if fields.len() != by_column.len() {
+                return Err(self.uneven(row));
             }
+            by_column.iter_mut().zip(fields).for_each(|(column, field)| column.push(field));
         }
+        let width = by_column.len();
         let mut columns = Vec::with_capacity(width);
         let mut rows: Vec<Vec<Expr>> = values.iter().map(|_| Vec::with_capacity(width)).collect();
         for (n, column) in by_column.into_iter().enumerate() {
@@ -63,16 +67,12 @@ impl Binder<'_> {
         Ok(BoundQuery { rel: Rel::Values { rows, width }, columns })
     }
 
-    /// Refuses rows of different lengths.
-    pub(super) fn refuse_uneven(&self, values: &[Vec<ast::Expr>]) -> SqlResult<()> {
-        let width = values.first().map_or(0, Vec::len);
-        match values.iter().find(|row| row.len() != width) {
-            None => Ok(()),
-            Some(row) => {
-                let error = SqlError::syntax("VALUES lists must all be the same length");
-                Err(self.placed(error, row.first().map(ast::Expr::leftmost)))
-            }
-        }
+    /// The error for a row that is not as long as the first.
+    pub(super) fn uneven(&self, row: &[ast::Expr]) -> SqlError {
+        self.placed(
+            SqlError::syntax("VALUES lists must all be the same length"),
+            row.first().map(ast::Expr::leftmost),
+        )
     }
 
     pub(super) fn set_operation(

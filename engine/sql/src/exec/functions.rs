@@ -77,7 +77,7 @@ impl Running {
             match next {
                 Some(values) => {
                     has_row = true;
-                    item.put(values, out);
+                    item.put(values, out)?;
                 }
                 None => {
                     *running = None;

@@ -472,10 +472,16 @@ impl Call {
         }
         let mut types = Cow::Borrowed(&self.types[..]);
         if self.spread {
-            let Some(Datum::Array(last)) = values.pop() else { return Ok(Datum::Null) };
-            values.extend_from_slice(&last.items);
             types.to_mut().truncate(self.args.len() - 1);
-            types.to_mut().resize(values.len(), last.element);
+            match values.pop() {
+                Some(Datum::Array(last)) => {
+                    values.extend_from_slice(&last.items);
+                    types.to_mut().resize(values.len(), last.element);
+                }
+                // To this one alone no array is an empty one.
+                _ if self.function.name == "format" => {}
+                _ => return Ok(Datum::Null),
+            }
         }
         if self.function.strict && values.iter().any(Datum::is_null) {
             return Ok(Datum::Null);

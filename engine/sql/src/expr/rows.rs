@@ -36,6 +36,8 @@ pub(crate) enum RowsForm {
     Values(usize),
     /// The fields of the one row that it gives as a value.
     Fields(usize),
+    /// The same where nothing but the statement says what they are.
+    Declared(Arc<RowShape>),
     /// One row as a value of the several that it gives.
     Record(Arc<RowShape>),
 }
@@ -130,8 +132,9 @@ impl RowsSource {
 impl RowsItem {
     /// The number of columns.
     pub(crate) fn width(&self) -> usize {
-        match self.form {
-            RowsForm::Values(count) | RowsForm::Fields(count) => count,
+        match &self.form {
+            RowsForm::Values(count) | RowsForm::Fields(count) => *count,
+            RowsForm::Declared(shape) => shape.fields.len(),
             RowsForm::Record(_) => 1,
         }
     }
@@ -149,17 +152,19 @@ impl RowsItem {
     }
 
     /// Appends the columns of a row.
-    pub(crate) fn put(&self, values: Vec<Datum>, out: &mut Vec<Datum>) {
+    pub(crate) fn put(&self, values: Vec<Datum>, out: &mut Vec<Datum>) -> SqlResult<()> {
         match &self.form {
             RowsForm::Values(_) => out.extend(values),
-            RowsForm::Fields(count) => match values.first().and_then(Datum::as_record) {
-                Some(record) => {
-                    let missing = std::iter::repeat(Datum::Null);
-                    out.extend(record.values.iter().cloned().chain(missing).take(*count));
-                }
-                None => out.extend(std::iter::repeat_n(Datum::Null, *count)),
-            },
             RowsForm::Record(shape) => out.push(Datum::record(shape.clone(), values)),
+            RowsForm::Fields(_) | RowsForm::Declared(_) => {
+                let record = values.first().and_then(Datum::as_record);
+                if let (RowsForm::Declared(declared), Some(record)) = (&self.form, record) {
+                    record.shape.must_be(declared)?;
+                }
+                let fields = record.into_iter().flat_map(|record| record.values.iter().cloned());
+                out.extend(fields.chain(std::iter::repeat(Datum::Null)).take(self.width()));
+            }
         }
+        Ok(())
     }
 }

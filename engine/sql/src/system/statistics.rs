@@ -185,9 +185,9 @@ fn tables(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum
                     row[n] = value;
                 }
             };
+            put("n_live_tup", Datum::Int8(table.rows_about() as i64));
             if let Some(known) = table.analyzed() {
                 let since = table.store.rows_known().saturating_sub(known.ids) + table.activity.changes();
-                put("n_live_tup", Datum::Int8(table.rows_about() as i64));
                 put("n_mod_since_analyze", Datum::Int8(since as i64));
                 let at = if known.by_itself { "last_autoanalyze" } else { "last_analyze" };
                 put(at, Datum::TimestampTz(known.at));

@@ -277,8 +277,12 @@ pub(crate) const ALL: &[SystemView] = &[
         STANDARD,
         "check_constraints",
         "SELECT current_database() AS constraint_catalog, n.nspname AS constraint_schema, c.conname AS constraint_name, \
-         pg_get_expr(c.conbin, c.conrelid)::varchar AS check_clause \
-         FROM pg_constraint c JOIN pg_namespace n ON n.oid = c.connamespace WHERE c.contype = 'c'",
+         substring(pg_get_constraintdef(c.oid) from 7)::varchar AS check_clause \
+         FROM pg_constraint c JOIN pg_namespace n ON n.oid = c.connamespace WHERE c.contype = 'c' \
+         UNION ALL SELECT current_database(), n.nspname, \
+         (n.oid::text || '_' || r.oid::text || '_' || a.attnum::text || '_not_null')::name, a.attname::text || ' IS NOT NULL' \
+         FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace \
+         WHERE a.attnotnull AND a.attnum > 0 AND NOT a.attisdropped AND r.relkind IN ('r', 'p')",
     ),
     (
         13_280,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Body, Call, Function, Rows, RowsBody, RowsFunction, one_column};
 use crate::json::{Document, Json, Opened, append_lines, node_of, populated, without_nulls};
-use crate::{Datum, RowShape, SqlError, SqlResult, SqlType, function, sqlstate};
+use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 const NO_ROW_TYPE: &str = "Provide a non-null record argument, or call the function in the FROM clause using a column \
                            definition list.";
@@ -133,10 +133,7 @@ fn keys(a: &[Datum]) -> SqlResult<Rows> {
 fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> SqlResult<Vec<Datum>> {
     let base = a[0].as_record();
     let shape = match (base, cx.declared) {
-        (Some(record), declared) => {
-            declared.map_or(Ok(()), |declared| refuse_other_shape(&record.shape, declared))?;
-            Arc::clone(&record.shape)
-        }
+        (Some(record), _) => Arc::clone(&record.shape),
         (None, Some(declared)) => Arc::clone(declared),
         _ if cx.result.is_composite() => cx.row_shape(cx.result)?,
         _ if cx.result.is_row() => {
@@ -149,23 +146,6 @@ fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> 
         }
     };
     objects.iter().map(|object| populated(*object, &shape, base, cx)).collect()
-}
-
-/// The statement declares the columns that a function gives.
-fn refuse_other_shape(given: &RowShape, declared: &RowShape) -> SqlResult<()> {
-    let (got, wanted) = (given.fields.len(), declared.fields.len());
-    let mut pairs = given.fields.iter().zip(&declared.fields).enumerate();
-    let detail = if got != wanted {
-        let s = if got == 1 { "" } else { "s" };
-        format!("Returned row contains {got} attribute{s}, but query expects {wanted}.")
-    } else if let Some((n, (given, declared))) = pairs.find(|(_, (a, b))| a.ty.oid != b.ty.oid) {
-        let (given, declared) = (given.ty.name(), declared.ty.name());
-        format!("Returned type {given} at ordinal position {}, but query expects {declared}.", n + 1)
-    } else {
-        return Ok(());
-    };
-    let message = "function return row and query-specified return row do not match";
-    Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).detail(detail))
 }
 
 fn record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
@@ -183,12 +163,7 @@ fn record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     if a[1].is_null() {
         return Ok(column(Vec::new()));
     }
-    let records = records(cx, a, name, &objects(Document::of(&a[1])?, name)?)?;
-    if cx.declared.is_none() {
-        return Ok(column(records));
-    }
-    let fields = |row: Datum| Ok(row.as_record().map(|record| record.values.clone()).unwrap_or_default());
-    Ok(Box::new(records.into_iter().map(fields)))
+    records(cx, a, name, &objects(Document::of(&a[1])?, name)?).map(column)
 }
 
 /// Rows of the columns that the statement declares, from each of these objects.
@@ -197,12 +172,7 @@ fn declared(cx: &Call<'_>, name: &str, objects: &[Document<'_>]) -> SqlResult<Ro
         let message = format!("could not determine row type for result of {name}");
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(NO_ROW_TYPE)
     })?;
-    let row = |object: &Document<'_>| {
-        let row = populated(*object, shape, None, cx)?;
-        Ok(row.as_record().map(|record| record.values.clone()).unwrap_or_default())
-    };
-    let rows: Vec<Vec<Datum>> = objects.iter().map(row).collect::<SqlResult<_>>()?;
-    Ok(Box::new(rows.into_iter().map(Ok)))
+    objects.iter().map(|object| populated(*object, shape, None, cx)).collect::<SqlResult<_>>().map(column)
 }
 
 fn to_record(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {

@@ -28,9 +28,17 @@ pub(crate) fn populated(
     members.sort_by(|(a, _), (b, _)| a.cmp(b));
     let value = |(n, field): (usize, &crate::RowField)| {
         let at = members.partition_point(|(key, _)| key.as_ref() < field.name.as_str());
+        let before = base.and_then(|base| base.values.get(n));
         match members.get(at).filter(|(key, _)| *key == field.name) {
+            // So it is for the fields of a row in the row.
+            Some((_, value))
+                if let Some(row) = before.and_then(Datum::as_record)
+                    && matches!(value.open()?, Opened::Object(_)) =>
+            {
+                populated(*value, &row.shape, Some(row), f)
+            }
             Some((_, value)) => value_as(*value, field.ty, f, &field.name),
-            None => Ok(base.and_then(|base| base.values.get(n)).cloned().unwrap_or_default()),
+            None => Ok(before.cloned().unwrap_or_default()),
         }
     };
     let values = shape.fields.iter().enumerate().map(value).collect::<SqlResult<_>>()?;

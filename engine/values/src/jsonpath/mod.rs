@@ -19,8 +19,9 @@ mod parse;
 mod predicate;
 mod write;
 
-use regex::Regex;
+use std::sync::Arc;
 
+use crate::regular::Regex;
 use crate::{Comparison, Jsonb};
 
 pub(crate) use eval::{Run, Wanted};
@@ -161,7 +162,7 @@ struct Pattern {
     text: String,
     /// In the order `ismq`.
     flags: String,
-    regex: Regex,
+    regex: Arc<Regex>,
 }
 
 impl PartialEq for Pattern {

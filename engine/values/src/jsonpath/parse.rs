@@ -1,10 +1,9 @@
 //! From words to a tree.
 
-use regex::RegexBuilder;
-
 use super::lexer::{Kind, Token, error, tokens};
 use super::{Accessor, Expr, JsonPath, Method, Operator, Pattern};
 use crate::json::Node;
+use crate::regular::{self, Flags};
 use crate::{Comparison, Numeric, SqlError, SqlResult, sqlstate};
 
 /// Parentheses, filters and subscripts within each other.
@@ -412,17 +411,15 @@ fn pattern(text: String, flags: &str) -> SqlResult<Pattern> {
         let message = "XQuery \"x\" flag (expanded regular expressions) is not implemented";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
     }
-    let written = if has('q') { regex::escape(&text) } else { text.clone() };
-    let regex = RegexBuilder::new(&written)
-        .case_insensitive(has('i'))
-        .dot_matches_new_line(has('s'))
-        .multi_line(has('m'))
-        .build()
-        .map_err(|error| {
-            let text = error.to_string();
-            let why = text.lines().last().unwrap_or_default().trim_start_matches("error: ");
-            SqlError::new(sqlstate::INVALID_REGULAR_EXPRESSION, format!("invalid regular expression: {why}"))
-        })?;
+    // As PostgreSQL's letters have it: whether `.` is a line's end, and whether `^` and `$` are those of lines.
+    let lines = match (has('s'), has('m')) {
+        (true, true) => 'w',
+        (true, false) => 's',
+        (false, true) => 'n',
+        (false, false) => 'p',
+    };
+    let letters: String = "iq".chars().filter(|flag| has(*flag)).chain([lines]).collect();
+    let regex = regular::compile(&text, Flags::default().with(&letters)?)?;
     let flags = "ismxq".chars().filter(|flag| flags.contains(*flag)).collect();
     Ok(Pattern { text, flags, regex })
 }

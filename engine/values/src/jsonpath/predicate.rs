@@ -34,7 +34,7 @@ impl<'a> Run<'a> {
                 let one = Ok(Some(vec![Value::Part(Json::Null)]));
                 self.any_of(of, one, scope, |text, _| {
                     Ok(match text.json() {
-                        Some(Json::String(text)) => Some(pattern.regex.is_match(text)),
+                        Some(Json::String(text)) => Some(pattern.regex.is_match(text)?),
                         _ => None,
                     })
                 })

@@ -213,8 +213,10 @@ impl Numeric {
         }
         let magnitude = self.abs();
         let over_one = magnitude.sub(&Numeric::from(1i64));
+        let is_odd = || !exponent.rem(&Numeric::from(2i64)).is_ok_and(|rest| rest.is_zero());
+        let signed = |power: Numeric| if self.is_negative() && is_odd() { power.neg() } else { power };
         if over_one.is_zero() {
-            return Ok(Numeric::from(1i64).round(scale_for(0, &[exponent]) as i32));
+            return Ok(signed(Numeric::from(1i64).round(scale_for(0, &[exponent]) as i32)));
         }
         // So near to 1 a double does not tell them apart; there the logarithm is the difference.
         let estimate = match over_one.to_f64() {
@@ -233,9 +235,7 @@ impl Numeric {
         let digits = (unscaled.bits() as i64 * 3 / 10 - i64::from(exponent.scale())).max(0);
         let bits = bits_for(scale + (estimate * LOG10_E).max(0.0) as i64 + digits);
         let x = magnitude.ln_fixed(bits) * unscaled / pow10(exponent_scale);
-        let power = Numeric::exp_fixed(&x, bits, scale)?;
-        let is_odd = || !exponent.rem(&Numeric::from(2i64)).is_ok_and(|rest| rest.is_zero());
-        Ok(if self.is_negative() && is_odd() { power.neg() } else { power })
+        Numeric::exp_fixed(&x, bits, scale).map(signed)
     }
 
     fn power_of_integer(&self, exponent: i32) -> SqlResult<Numeric> {

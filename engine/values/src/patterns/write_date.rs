@@ -179,7 +179,10 @@ fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
             (0, 0) => Shown::Nothing,
             // Twelve months of an interval are a year and none.
             (0, year) => Shown::Word(ROMAN_MONTHS[if year < 0 { 0 } else { 11 }], 4),
-            (month, _) => Shown::Word(ROMAN_MONTHS[(month - 1).rem_euclid(12) as usize], 4),
+            // Those below zero count from the year's end.
+            (month, _) => {
+                Shown::Word(ROMAN_MONTHS[(month - month.signum().max(0)).rem_euclid(12) as usize], 4)
+            }
         },
         Part::Quarter if at.month == 0 => Shown::Nothing,
         Part::Quarter => Shown::Number((at.month - 1) / 3 + 1, 1),

@@ -15,8 +15,10 @@ use crate::{SqlError, SqlResult, sqlstate};
 const STEPS_BACK_MAX: usize = 10_000_000;
 
 /// A compiled pattern.
+#[derive(Debug)]
 pub(crate) struct Regex(Machine);
 
+#[derive(Debug)]
 enum Machine {
     /// It finds where a match begins. Of alternatives it takes the first, so another one may have to say where that ends.
     Linear(regex::Regex, Option<Box<Ends>>),
@@ -24,6 +26,7 @@ enum Machine {
 }
 
 /// Follows all ways to match from one place on.
+#[derive(Debug)]
 struct Ends {
     extent: Extent,
     machine: PikeVM,
