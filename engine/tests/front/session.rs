@@ -119,6 +119,11 @@ async fn settings_are_those_of_postgresql() {
         ("select set_config('work_mem', null, false)", "8MB"),
         ("set search_path = 'Odd, name', public; show search_path", "\"Odd, name\", public"),
         ("show tcp_keepalives_idle", "60"),
+        (
+            "create function shown(out a text, out b text) language plpgsql as $$ begin show work_mem into a; \
+             execute 'show datestyle' into b; end $$; select left(a || b, 6) from shown()",
+            "8MBISO",
+        ),
     ] {
         assert_eq!(values(&mut raw, sql).await, [shown], "{sql}");
     }

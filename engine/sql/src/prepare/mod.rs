@@ -21,7 +21,7 @@ use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use crate::bind::{Binder, Use};
-use crate::catalog::{CatalogView, Names};
+use crate::catalog::{CatalogView, Names, RoutineInfo};
 use crate::ddl::is_temporary;
 use crate::plan;
 use crate::rules::{self, Parameters, Steps};
@@ -126,6 +126,14 @@ impl Prepared {
             ast::LockStrength::NoKeyUpdate => "SELECT FOR NO KEY UPDATE",
             ast::LockStrength::Update => "SELECT FOR UPDATE",
         })
+    }
+
+    /// The procedure of a CALL, and the call as it is written.
+    pub(crate) fn procedure(&self) -> Option<(&RoutineInfo, &ast::FunctionCall)> {
+        match (&self.task, self.statement.tree.as_deref()?) {
+            (Task::Call(bound), ast::Statement::Call(call)) => Some((&bound.callee.routine, call)),
+            _ => None,
+        }
     }
 
     /// True when the catalog has changed since. [`execute`] makes the plan anew by itself, and fails with 0A000 when the

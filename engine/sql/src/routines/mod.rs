@@ -20,6 +20,7 @@
 //! | `settings` | SET of a routine, and within one |
 //! | `ending` | COMMIT and ROLLBACK |
 //! | `raise`, `conditions` | errors that are raised and caught |
+//! | `procedure` | where CALL puts what it gives |
 //! | `trigger` | calls of trigger functions |
 
 mod block;
@@ -32,6 +33,7 @@ mod frame;
 mod loops;
 mod parts;
 mod plans;
+mod procedure;
 mod program;
 mod queries;
 mod raise;

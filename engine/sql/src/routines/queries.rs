@@ -6,8 +6,8 @@ use sextant_parser::plpgsql::{Fragment, Into};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
 use super::plans::{Planned, What};
-use super::refused;
 use super::runner::Runner;
+use super::{procedure, refused};
 use crate::bind::Use;
 use crate::exec::set_constraints;
 use crate::parse::parse;
@@ -18,6 +18,17 @@ use crate::{Column, ParsedStatement, Prepared, StatementKind};
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
     let field = |column: &Column| RowField { name: column.name.clone(), ty: column.ty };
     Arc::new(RowShape { ty: sextant_values::SqlType::RECORD, fields: columns.iter().map(field).collect() })
+}
+
+/// SHOW of a setting as a query that gives it; any other statement as it is.
+fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
+    match &statement.kind {
+        StatementKind::Show(name) if name != "all" => {
+            let (literal, alias) = (name.replace('\'', "''"), name.replace('"', "\"\""));
+            Ok(parse(&format!("SELECT pg_catalog.current_setting('{literal}') AS \"{alias}\""))?.remove(0))
+        }
+        _ => Ok(statement),
+    }
 }
 
 /// Why a statement is not run, if it is not.
@@ -83,7 +94,7 @@ impl Runner<'_> {
         if let Some(kept) = self.kept(fragment.id) {
             return Ok(Ok(kept));
         }
-        let mut statement = parse(&fragment.text)?.remove(0);
+        let mut statement = as_query(parse(&fragment.text)?.remove(0))?;
         if let Some(error) = not_here(&statement.kind) {
             return Err(error);
         }
@@ -122,7 +133,13 @@ impl Runner<'_> {
         into: Option<&Into>,
     ) -> SqlResult<()> {
         let params = self.frame.values(used);
-        self.run_with(prepared, params, into, false).await
+        let Some((procedure, call)) = prepared.procedure() else {
+            return self.run_with(prepared, params, into, false).await;
+        };
+        let (into, found) = (procedure::outputs(procedure, call)?, self.was_found());
+        self.run_with(prepared, params, into.as_ref(), false).await?;
+        self.found(found);
+        Ok(())
     }
 
     /// Runs a statement to its end; INTO takes the first row. Without it rows are refused, or left out.
@@ -175,6 +192,13 @@ impl Runner<'_> {
         self.count = u64::from(first.is_some());
         self.found(first.is_some());
         self.put_all(&into.targets, &shape_of(&prepared.columns), first).await
+    }
+
+    /// FOUND, for statements that leave it alone.
+    fn was_found(&self) -> bool {
+        self.frame
+            .find("found")
+            .is_some_and(|place| matches!(self.frame.slots[place].value, Datum::Bool(true)))
     }
 
     /// Sets FOUND.
@@ -243,9 +267,9 @@ impl Runner<'_> {
         into: Option<&Into>,
         (values, types): (Vec<Datum>, &[u32]),
     ) -> SqlResult<()> {
-        let (statements, found) = (parse(text)?, self.frame.find("found"));
-        let before = found.map(|place| self.frame.slots[place].value.clone());
-        for mut statement in statements {
+        let found = self.was_found();
+        for statement in parse(text)? {
+            let mut statement = as_query(statement)?;
             self.follow_settings()?;
             if let Some(error) = not_here(&statement.kind) {
                 return Err(error);
@@ -258,10 +282,7 @@ impl Runner<'_> {
             let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, types).await?;
             self.run_with(&prepared, values.clone(), into, true).await?;
         }
-        // EXECUTE leaves FOUND alone.
-        if let (Some(place), Some(before)) = (found, before) {
-            self.frame.slots[place].value = before;
-        }
+        self.found(found);
         Ok(())
     }
 
