@@ -26,7 +26,7 @@ pub mod fold;
 pub mod list;
 pub mod log;
 pub mod name;
-pub mod newest;
+mod newest;
 pub mod page;
 pub mod retention;
 pub mod run;

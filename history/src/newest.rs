@@ -8,39 +8,13 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use sextant_redo::points::Unbroken;
 use sextant_redo::{Lsn, RecordLinks};
 
 use crate::list::List;
 use crate::page::GroupHistory;
 use crate::run::ReadError;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
-
-/// How far the chain of a volume's records is unbroken.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Unbroken {
-    /// The last record.
-    last: Lsn,
-    /// The highest consistency point.
-    pub point: Lsn,
-}
-
-impl Unbroken {
-    /// Up to this consistency point.
-    #[must_use]
-    pub fn to(point: Lsn) -> Unbroken {
-        Unbroken { last: point, point }
-    }
-
-    /// Takes a record. False, and nothing changes, where it does not follow the last one.
-    pub fn extend(&mut self, links: &RecordLinks) -> bool {
-        let follows = links.prev_volume == self.last;
-        if follows {
-            self.last = links.lsn;
-            self.point = if links.is_cpl { links.lsn } else { self.point };
-        }
-        follows
-    }
-}
 
 /// The records of a group above a point, in order. Memory holds the links of one run.
 struct Records<'h, 'a> {

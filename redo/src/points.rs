@@ -31,21 +31,41 @@ impl GroupLog {
     }
 }
 
+/// How far the chain of a volume's records is unbroken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Unbroken {
+    /// The last record.
+    last: Lsn,
+    /// The highest consistency point.
+    pub point: Lsn,
+}
+
+impl Unbroken {
+    /// Up to this consistency point.
+    #[must_use]
+    pub fn to(point: Lsn) -> Unbroken {
+        Unbroken { last: point, point }
+    }
+
+    /// Takes a record. False, and nothing changes, where it does not follow the last one.
+    pub fn extend(&mut self, links: &RecordLinks) -> bool {
+        let follows = links.prev_volume == self.last;
+        if follows {
+            self.last = links.lsn;
+            self.point = if links.is_cpl { links.lsn } else { self.point };
+        }
+        follows
+    }
+}
+
 /// Follows the volume chain over all groups from `low`, a point that is known to be durable, as far as it goes.
 #[must_use]
 pub fn points(low: Lsn, groups: &[GroupLog]) -> Points {
     let mut all: Vec<RecordLinks> = groups.iter().flat_map(|g| g.links.iter().copied()).collect();
     all.sort_unstable_by_key(|l| l.lsn);
-    let (mut vcl, mut vdl) = (low, low);
-    for link in all {
-        if link.prev_volume != vcl {
-            break;
-        }
-        vcl = link.lsn;
-        if link.is_cpl {
-            vdl = link.lsn;
-        }
-    }
+    let mut chain = Unbroken::to(low);
+    all.iter().all(|links| chain.extend(links));
+    let Unbroken { last: vcl, point: vdl } = chain;
     let last = groups.iter().map(|g| g.last_at(vdl)).collect();
     Points { vcl, vdl, last }
 }

@@ -14,12 +14,12 @@ use sextant_history::archive::{Archive, ArchiveError, create_own, probe};
 use sextant_history::fold::{FoldError, fold, plan};
 use sextant_history::list::{self, About, DocumentError, List, Newest, Sweep, Sweeping};
 use sextant_history::name::Group;
-use sextant_history::newest::Unbroken;
 use sextant_history::retention::{clean, retain};
 use sextant_history::run::{RunBuilder, WriteError};
 use sextant_history::survey::{REFUSED_S, refuse, withdraw_refusal};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::MetaError;
+use sextant_redo::points::Unbroken;
 use sextant_redo::wire::SegmentError;
 use sextant_redo::{
     Batch, BatchError, ClusterId, Lsn, NodeId, Page, PageId, PgId, RecordLinks, SegmentId, Truncations,
@@ -361,30 +361,30 @@ impl Desk {
         Ok(())
     }
 
-    /// Follows the volume's chain through the runs of all groups, and has the list of group 0 say how far it came. `None` if another node
-    /// is the keeper by now.
-    pub(crate) async fn follow(&self, segment: SegmentId) -> Result<Option<Known>, HistoryError> {
+    /// Says what the volume is, follows its chain through the runs of all groups, and has the list of group 0 say how far that came.
+    pub(crate) async fn follow(&self, segment: SegmentId) -> Result<(), HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
-        let Some(Newest { number, document: mut list }) = newest else { return Ok(None) };
+        let Some(Newest { number, document: mut list }) = newest else { return Ok(()) };
         let archive = self.archive().await?;
         self.describe(&*archive, segment.volume).await?;
-        if list.whole.is_none_or(|whole| whole < list.archived) {
-            let of = (self.cluster, segment.volume);
-            match async { VolumeHistory::open(&*archive, of).await?.newest_within(FOLLOWED_BYTES).await }
-                .await
-            {
-                Ok(point) if point > list.whole.unwrap_or(Lsn::ZERO) => {
-                    list.whole = Some(point);
-                    return self.publish(segment, Newest { number: number + 1, document: list }).await;
-                }
-                Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
-                // What is wrong with another group is not to keep this one from being archived.
-                Err(error) => {
-                    tracing::warn!(?segment, %error, "it is not known how far the whole volume is archived")
-                }
+        if list.whole.is_some_and(|whole| whole >= list.archived) {
+            return Ok(());
+        }
+        let of = (self.cluster, segment.volume);
+        let followed =
+            async { VolumeHistory::open(&*archive, of).await?.newest_within(FOLLOWED_BYTES).await };
+        match followed.await {
+            Ok(point) if point > list.whole.unwrap_or(Lsn::ZERO) => {
+                list.whole = Some(point);
+                self.publish(segment, Newest { number: number + 1, document: list }).await?;
+            }
+            Ok(_) | Err(VolumeHistoryError::Unknown { .. }) => {}
+            // What is wrong with another group is not to keep this one from being archived.
+            Err(error) => {
+                tracing::warn!(?segment, %error, "it is not known how far the whole volume is archived")
             }
         }
-        Ok(Some(self.note(segment, Newest { number, document: list })))
+        Ok(())
     }
 
     /// Folds runs if that is due, drops those that nobody needs, and deletes what no list names any more. `None` if another node is
