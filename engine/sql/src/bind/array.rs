@@ -12,11 +12,6 @@ use super::{Binder, Scope, Typed};
 use crate::expr::cast::Context;
 use crate::expr::{Expr, functions};
 
-/// `t.*` or `(row).*`: several values where it stands in a list.
-pub(super) fn is_star(expr: &ast::Expr) -> bool {
-    matches!(expr.kind, ExprKind::Star(_) | ExprKind::AllFields(_))
-}
-
 impl Binder<'_> {
     /// `ARRAY[a, b]`.
     pub(super) fn array(&mut self, items: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
@@ -201,13 +196,21 @@ impl Binder<'_> {
     pub(super) fn fields(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
         let mut values = Vec::with_capacity(fields.len());
         for field in fields {
-            let typed = self.expr(field, scope)?;
-            match is_star(field) {
-                true => values.extend(self.all_fields(&typed)?.into_iter().map(|(_, field)| field)),
-                false => values.push(typed),
+            match self.starred(field, scope)? {
+                Some(all) => values.extend(all),
+                None => values.push(self.expr(field, scope)?),
             }
         }
         Ok(values)
+    }
+
+    /// The values that `t.*` or `(row).*` stands for in a list; `None`, and nothing is bound, for anything else.
+    pub(super) fn starred(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+        if !matches!(expr.kind, ExprKind::Star(_) | ExprKind::AllFields(_)) {
+            return Ok(None);
+        }
+        let row = self.expr(expr, scope)?;
+        Ok(Some(self.all_fields(&row)?.into_iter().map(|(_, field)| field).collect()))
     }
 
     /// All fields of a row, with their names.

@@ -3,7 +3,6 @@
 use sextant_parser::ast::{self, Assignment, ColumnTarget, ExprKind, PathStep, Subscript};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::array::is_star;
 use super::dml::{Given, refuse, undefined_in};
 use super::view::Target;
 use super::{Binder, Scope, Typed};
@@ -99,11 +98,9 @@ impl Binder<'_> {
                 ExprKind::Row { fields, .. } => {
                     let mut values = Vec::with_capacity(columns.len());
                     for field in fields {
-                        match is_star(field) {
-                            true => values.extend(
-                                self.fields(std::slice::from_ref(field), scope)?.into_iter().map(Value::Made),
-                            ),
-                            false => values.push(Value::Written(field)),
+                        match self.starred(field, scope)? {
+                            Some(all) => values.extend(all.into_iter().map(Value::Made)),
+                            None => values.push(Value::Written(field)),
                         }
                     }
                     values

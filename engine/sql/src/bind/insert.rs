@@ -5,7 +5,6 @@ use std::sync::Arc;
 use sextant_parser::ast::{self, ExprKind, PathStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::array::is_star;
 use super::assign::{Sight, default_of_part};
 use super::conflict::OnConflict;
 use super::dml::{Given, Returning, refuse, undefined_in};
@@ -338,11 +337,9 @@ impl Binder<'_> {
     fn all_given(&mut self, values: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Given>> {
         let mut all = Vec::with_capacity(values.len());
         for value in values {
-            match is_star(value) {
-                true => {
-                    all.extend(self.fields(std::slice::from_ref(value), scope)?.into_iter().map(Given::Value))
-                }
-                false => all.push(self.given(value, scope)?),
+            match self.starred(value, scope)? {
+                Some(fields) => all.extend(fields.into_iter().map(Given::Value)),
+                None => all.push(self.given(value, scope)?),
             }
         }
         Ok(all)

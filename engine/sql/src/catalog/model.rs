@@ -51,7 +51,7 @@ pub struct ColumnInfo {
     pub missing: Datum,
     /// Dropped: its place stays.
     pub dropped: bool,
-    /// The table has defined it itself although it inherits it, too: it stays when the parent's goes.
+    /// An heir has defined it itself: it stays when that of a parent goes.
     pub merged: bool,
 }
 

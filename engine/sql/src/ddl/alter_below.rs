@@ -55,7 +55,7 @@ impl Ddl<'_> {
                 Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot add column to a partition"))
             }
             Action::DropNotNull { column } => {
-                let above = self.parents_of(&table);
+                let above = self.view().parents_of(&table);
                 let is_kept = |parent: &Arc<TableInfo>| {
                     parent.partitioning.is_some()
                         && parent.column(column).is_some_and(|n| parent.columns[n].not_null)
@@ -69,15 +69,13 @@ impl Ddl<'_> {
                 }
             }
             Action::DropConstraint { name, .. } => {
-                let has = |parent: &Arc<TableInfo>| {
-                    parent.checks.iter().any(|check| check.name == *name && !check.alone)
-                };
                 let gives = |parent: &Arc<TableInfo>| {
                     let own = parent.foreign_keys.iter().filter_map(|key| table.key_from(parent, key));
                     parent.partitioning.is_some() && own.into_iter().any(|own| own.name == *name)
                 };
-                let above = self.parents_of(&table);
-                match table.checks.iter().any(|check| check.name == *name) && above.iter().any(has)
+                let above = self.view().parents_of(&table);
+                match table.checks.iter().any(|check| check.name == *name)
+                    && self.view().parents_with_check(&table, name) > 0
                     || above.iter().any(gives)
                     || table.indexes.iter().any(|index| {
                         index.constraint && index.name == *name && self.view().needs_index(index).is_some()
@@ -93,13 +91,6 @@ impl Ddl<'_> {
             }
             _ => Ok(()),
         }
-    }
-
-    /// The tables that one is a partition of, or inherits.
-    fn parents_of(&mut self, table: &TableInfo) -> Vec<Arc<TableInfo>> {
-        let view = self.view();
-        let of = table.partition_of.iter().map(|of| of.parent);
-        of.chain(table.inherits.iter().copied()).filter_map(|oid| view.table(oid).cloned()).collect()
     }
 
     /// What changes the columns and conditions of a table changes its partitions and heirs.
