@@ -136,9 +136,9 @@ impl Runner<'_> {
         let Some((procedure, call)) = prepared.procedure() else {
             return self.run_with(prepared, params, into, false).await;
         };
-        let (into, found) = (procedure::outputs(procedure, call)?, self.was_found());
+        let (into, found) = (procedure::outputs(procedure, call)?, self.save_found());
         self.run_with(prepared, params, into.as_ref(), false).await?;
-        self.found(found);
+        self.restore_found(found);
         Ok(())
     }
 
@@ -194,11 +194,15 @@ impl Runner<'_> {
         self.put_all(&into.targets, &shape_of(&prepared.columns), first).await
     }
 
-    /// FOUND, for statements that leave it alone.
-    fn was_found(&self) -> bool {
-        self.frame
-            .find("found")
-            .is_some_and(|place| matches!(self.frame.slots[place].value, Datum::Bool(true)))
+    /// FOUND with its place, for statements that leave it alone.
+    fn save_found(&self) -> Option<(usize, Datum)> {
+        self.frame.find("found").map(|place| (place, self.frame.slots[place].value.clone()))
+    }
+
+    fn restore_found(&mut self, saved: Option<(usize, Datum)>) {
+        if let Some((place, value)) = saved {
+            self.frame.slots[place].value = value;
+        }
     }
 
     /// Sets FOUND.
@@ -267,7 +271,7 @@ impl Runner<'_> {
         into: Option<&Into>,
         (values, types): (Vec<Datum>, &[u32]),
     ) -> SqlResult<()> {
-        let found = self.was_found();
+        let found = self.save_found();
         for statement in parse(text)? {
             let mut statement = as_query(statement)?;
             self.follow_settings()?;
@@ -282,7 +286,7 @@ impl Runner<'_> {
             let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, types).await?;
             self.run_with(&prepared, values.clone(), into, true).await?;
         }
-        self.found(found);
+        self.restore_found(found);
         Ok(())
     }
 

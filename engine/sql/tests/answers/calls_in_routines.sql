@@ -21,3 +21,9 @@ do $$ begin call times(3); end $$;
 
 do $$ declare n constant int := 1; begin call times(n); end $$;
 --! 22005 variable "n" is declared CONSTANT
+
+create function left_alone() returns text language plpgsql as $$ declare found text := 'mine'; begin execute 'select 1'; return found; end $$;
+--> CREATE FUNCTION
+
+select left_alone();
+--> mine

@@ -114,3 +114,6 @@ create table checked (a int not null constraint positive check (a > 0));
 select check_clause from information_schema.check_constraints natural join information_schema.table_constraints where table_name = 'checked' order by 1;
 --> ((a > 0))
 --> a IS NOT NULL
+
+select * from json_populate_recordset(row(1, 2), '[]') as u (a int);
+--! 42804 function return row and query-specified return row do not match

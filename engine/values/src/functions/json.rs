@@ -133,7 +133,11 @@ fn keys(a: &[Datum]) -> SqlResult<Rows> {
 fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> SqlResult<Vec<Datum>> {
     let base = a[0].as_record();
     let shape = match (base, cx.declared) {
-        (Some(record), _) => Arc::clone(&record.shape),
+        (Some(record), declared) => {
+            // Also where there is no object, and so no row to be checked.
+            declared.map_or(Ok(()), |declared| record.shape.must_be(declared))?;
+            Arc::clone(&record.shape)
+        }
         (None, Some(declared)) => Arc::clone(declared),
         _ if cx.result.is_composite() => cx.row_shape(cx.result)?,
         _ if cx.result.is_row() => {
