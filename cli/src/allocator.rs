@@ -1,5 +1,5 @@
 //! The allocator of every role: mimalloc, asked for an alignment only where its blocks may lack it. A short statement allocates some dozen
-//! times, and the way for aligned blocks takes a third longer.
+//! times, and the way for aligned blocks is longer.
 
 use std::alloc::{GlobalAlloc, Layout};
 
