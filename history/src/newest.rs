@@ -49,12 +49,17 @@ impl VolumeHistory<'_> {
         self.newest_within(u64::MAX).await
     }
 
+    /// Where the log begins that every group has without a gap. Below it the chain cannot be followed: it is taken up again above.
+    #[must_use]
+    pub fn joined_from(&self) -> Lsn {
+        self.groups().iter().map(GroupHistory::list).map(List::joined_from).max().unwrap_or(Lsn::ZERO)
+    }
+
     /// A point up to which all groups are archived: the highest one that about so many bytes of runs show.
     pub async fn newest_within(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
         let groups = self.groups();
         let whole = groups[0].list().whole.unwrap_or(groups[0].beginning());
-        // Below a gap, or what was deleted, the chain cannot be followed: it is taken up again above.
-        let joined = groups.iter().map(GroupHistory::list).map(List::joined_from).max().unwrap_or(whole);
+        let joined = self.joined_from();
         let from = if joined <= whole { Some(whole) } else { groups[0].first_known_point(joined).await? };
         let Some(above) = from else { return Ok(whole) };
         let mut all: Vec<_> =

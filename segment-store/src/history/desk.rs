@@ -263,16 +263,27 @@ impl Desk {
         self.admit(segment.volume).await?;
         let archive = self.archive().await?;
         let newest = list::newest::<List>(&*archive, &self.group(segment)).await?;
-        let none = || Newest { number: 0, document: List::empty(self.node, from) };
+        let none = || Newest { number: 0, document: List::empty(self.node, Lsn::ZERO) };
         let Newest { number, document: mut list } = newest.unwrap_or_else(none);
         if number != seen {
             return Ok(None);
         }
         if from > list.archived {
-            tracing::warn!(
-                ?segment, archived = %list.archived, %from,
-                "no copy has the log behind the archived point any more: there is a gap in the history"
-            );
+            let group = self.group(segment);
+            if let Some(idle) = past::idle_until(&*archive, group, (&list, from), (self.clock)()).await? {
+                let (empty, bytes) =
+                    RunBuilder::new(group, list.archived).finish(idle, PageId(0)..PageId(0))?;
+                let run = empty.info(number + 1, self.random());
+                create_own(&*archive, &group.object(&run.object), bytes).await?;
+                list.push(run);
+            }
+            // Without a list the volume may as well be older than its history.
+            if number > 0 {
+                tracing::warn!(
+                    ?segment, archived = %list.archived, %from,
+                    "no copy has the log behind the archived point any more: there is a gap in the history"
+                );
+            }
             (list.archived, list.sweeping) = (from, None);
         }
         list.keeper = self.node;

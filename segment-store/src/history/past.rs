@@ -8,6 +8,7 @@ use sextant_history::archive::{Archive, LocalFuture};
 use sextant_history::list::{ABOUT_FORMAT, About, DocumentError, List, newest};
 use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{Needs, marks};
+use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::{Lsn, PgId, SegmentId, VolumeId};
 
@@ -67,6 +68,31 @@ pub(crate) async fn needs(
     };
     let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
     Ok(Some(Needs { floor, points: marks(&folder) }))
+}
+
+/// The point up to which a group that has lost the log up to `lost` is known to have no record behind those in `list`, its newest one.
+///
+/// A group that is seldom written was archived long ago, and serves all points since. They would be gone with a gap that began there,
+/// those of branches among them.
+pub(crate) async fn idle_until(
+    archive: &dyn Archive,
+    group: Group,
+    (list, lost): (&List, Lsn),
+    now: u64,
+) -> Result<Option<Lsn>, DocumentError> {
+    let Some(Needs { floor, mut points }) = needs(archive, group, list, now).await? else { return Ok(None) };
+    // All groups were archived up to a point when it was marked. The volume's chain shows more, unless it was taken up behind a gap.
+    let followed = async {
+        let history = VolumeHistory::open(archive, (group.cluster, group.segment.volume)).await?;
+        let is_unbroken = history.joined_from() <= floor.max(list.archived);
+        if is_unbroken { history.newest_point().await.map(Some) } else { Ok(None) }
+    };
+    match followed.await {
+        Ok(newest) => points.extend(newest),
+        // What is wrong with another group is not to keep this one from being archived.
+        Err(error) => tracing::warn!(%group, %error, "it is not known how far the whole volume is archived"),
+    }
+    Ok(points.into_iter().filter(|point| list.archived < *point && *point < lost).max())
 }
 
 /// The lowest point that a second from `oldest` on may mean. Where nothing was written since, the newest one.

@@ -8,7 +8,9 @@ use sextant_history::archive::{Archive, ArchiveKey, EncryptedArchive, Fault, Mem
 use sextant_history::list::{ABOUT_FORMAT, About, List, Newest, newest, publish};
 use sextant_history::name::Group;
 use sextant_history::page::{Beginning, GroupHistory, PastPage};
+use sextant_history::retention;
 use sextant_history::survey::{refused_by, verify};
+use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, Segments};
 
 use super::clerk::Clerk;
@@ -112,6 +114,15 @@ impl Copies {
     }
 }
 
+/// The desk of a node that can say what the volume is.
+fn desk_of(archive: &Rc<MemoryArchive>) -> Desk {
+    let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
+    let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
+    let opened: Rc<dyn Archive> = archive.clone();
+    let desk = Desk::new((GROUP.cluster, NodeId(1)), Box::new(move || Ok(opened.clone())), Box::new(|| 0), 1);
+    desk.describing(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone())))))
+}
+
 /// The archive as a process with these keys sees it.
 fn with_keys(archive: &Rc<MemoryArchive>, keys: &[u8]) -> EncryptedArchive {
     EncryptedArchive::new(archive.clone(), keys.iter().map(|key| ArchiveKey::new(&[*key; 32])).collect())
@@ -173,12 +184,7 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
     block_on(async {
         let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
         let (group, mut writer) = (Group { segment, ..GROUP }, Writer::of(segment, 1));
-        let (name, geometry, segments) = ("main".to_owned(), Geometry::DEFAULT, Segments::Full);
-        let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
-        let opened: Rc<dyn Archive> = archive.clone();
-        let desk =
-            Desk::new((GROUP.cluster, NodeId(1)), Box::new(move || Ok(opened.clone())), Box::new(|| 0), 1);
-        let desk = desk.describing(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone())))));
+        let desk = desk_of(&archive);
         let listed = async || newest::<List>(&*archive, &group).await.expect("readable").expect("a list");
         desk.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
         for _ in 0..3 {
@@ -194,6 +200,35 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
         desk.newest(segment).await.expect("read");
         desk.follow(segment).await.expect("followed");
         assert_eq!(listed().await.document.whole, Some(writer.last));
+    });
+}
+
+#[test]
+fn a_gap_in_a_group_that_is_seldom_written_takes_no_point_from_before() {
+    block_on(async {
+        let archive = Rc::new(MemoryArchive::new());
+        let [first, second, third] = [0, 1, 2].map(|pg| SegmentId { pg: PgId(pg), ..SEGMENT });
+        let (desk, of, mut writer) = (desk_of(&archive), (GROUP.cluster, first.volume), Writer::of(first, 1));
+        desk.claim(first, 0, Lsn::ZERO).await.expect("claimed");
+        let mut points = Vec::new();
+        for _ in 0..3 {
+            let batch = writer.batch(&[(1, 1), (2, 2)]);
+            desk.begin(first, &RunLog { batches: vec![(batch, writer.last)] }).expect("begun");
+            desk.finish(first, None).await.expect("stored");
+            points.push(writer.last);
+        }
+        desk.follow(first).await.expect("described");
+        let can_be_had = async || {
+            let history = VolumeHistory::open(&*archive, of).await.expect("it is there");
+            points.iter().map(|point| history.check(*point).is_ok()).collect::<Vec<_>>()
+        };
+        let lost = Lsn(writer.last.0 + 1000);
+        desk.claim(second, 0, lost).await.expect("claimed");
+        assert_eq!(can_be_had().await, [true; 3], "the chain shows that the group had no record");
+        // Behind that gap the chain proves nothing about the next group.
+        retention::keep(&*archive, of, points[1], 1, "a branch").await.expect("marked");
+        desk.claim(third, 0, lost).await.expect("claimed");
+        assert_eq!(can_be_had().await, [true, true, false]);
     });
 }
 
