@@ -12,6 +12,8 @@ use super::*;
 const TINY: usize = 8 << 10;
 /// What a row and its key can take beyond the limit.
 const ROW: usize = 1 << 10;
+/// The filter of the keys on disk, which a hash join makes when its memory is full already.
+const FILTER: usize = TINY / 32;
 
 fn with_memory(db: &Arc<Database>, kilobytes: usize) -> Client {
     let mut client = Client::new(db);
@@ -81,7 +83,7 @@ async fn compare(left: Rows, right: Rows, queries: &[&str]) -> Result<(), TestCa
         let (found, wanted) = (in_order(&found), in_order(&wanted));
         prop_assert!(found == wanted, "{}: {} rows, not {}", sql, found.len(), wanted.len());
         let peak = tight.db.spill.peak();
-        prop_assert!(peak <= TINY + ROW, "{} held {} bytes", sql, peak);
+        prop_assert!(peak <= TINY + ROW + FILTER, "{} held {} bytes", sql, peak);
         prop_assert_eq!(tight.db.spill.now(), (0, 0), "{} left files behind", sql);
     }
     Ok(())
