@@ -9,6 +9,7 @@ use sextant_bench::workload::Workload;
 use sextant_bench::workload::pgbench::{Pgbench, Script};
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn a_commit_of_the_quorum_peer_waits_for_three_standbys() {
     let postgres = match Postgres::start(Replication::Quorum) {
         Err(error @ BenchError::Missing { .. }) => return println!("skipped: {error}"),

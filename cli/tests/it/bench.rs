@@ -1,16 +1,17 @@
 //! Every benchmark that starts clusters runs to its end in seconds, with little data. Figures of such runs say nothing;
 //! that they are there, and what the benchmark checks by itself, does. Skipped where its peers are not installed. Together they take
-//! minutes, so most are left to `.ci/long benchmarks`.
+//! minutes, so they are left to `.ci/long benchmarks`.
 
 use std::process::{Command, Stdio};
 
 use tempfile::TempDir;
 
-use crate::cluster::{SEXTANT, turn};
+use crate::cluster::SEXTANT;
+use crate::turn::Turn;
 
 /// What a benchmark printed, or nothing when a peer is not installed.
 fn run(arguments: &[&str]) -> Option<String> {
-    let _turn = turn();
+    let _turn = Turn::alone();
     let output = Command::new(SEXTANT).arg("bench").args(arguments).stdin(Stdio::null()).output();
     let output = output.expect("the program starts");
     let (printed, said) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
@@ -118,6 +119,7 @@ fn replicas_show_commits_soon_and_cost_the_writer_little() {
 
 /// The benchmark fails by itself when an acknowledged row is lost or two engines write. A writer is only cut off where that can be done.
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn failovers_of_every_kind_are_timed_and_lose_nothing() {
     let Some(printed) = run(&["failover", "--rounds", "1", "--clients", "3"]) else { return };
     for change in ["killed", "paused", "cut", "switchover"] {
@@ -136,6 +138,7 @@ fn a_backup_is_measured_beside_none() {
 }
 
 #[test]
+#[ignore = "in .ci/long benchmarks"]
 fn clones_and_restores_are_timed() {
     let arguments = ["clone", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
     let Some(printed) = run(&arguments) else { return };

@@ -6,7 +6,6 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use flate2::read::GzDecoder;
@@ -18,17 +17,12 @@ use sextant_fire::proxy::Proxy;
 use tempfile::TempDir;
 use tokio_postgres::Client;
 
+use crate::turn::Turn;
+
 /// The program under test.
 pub(crate) const SEXTANT: &str = env!("CARGO_BIN_EXE_sextant");
 /// How long a cluster may take until it answers SQL; ten processes on a busy two-core machine.
 pub(crate) const READY: Duration = Duration::from_secs(60);
-/// One cluster at a time in a test binary: ten processes are enough for two cores.
-static TURN: Mutex<()> = Mutex::new(());
-
-/// Waits until no other test of this binary runs a cluster.
-pub(crate) fn turn() -> MutexGuard<'static, ()> {
-    TURN.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// `cluster.json`, as far as tests read it.
 #[derive(Debug, Clone, Deserialize)]
@@ -58,29 +52,35 @@ pub(crate) struct Cluster {
     folder: TempDir,
     ports: Ports,
     supervisor: Option<Child>,
-    _turn: Option<MutexGuard<'static, ()>>,
+    _turn: Option<Turn>,
 }
 
 impl Cluster {
     /// A folder and ports; nothing runs yet.
     pub(crate) fn new() -> Cluster {
-        let turn = turn();
+        Cluster::of(Some(Turn::shared()), Ports::reserve)
+    }
+
+    /// The same with no other test's cluster beside it.
+    pub(crate) fn alone() -> Cluster {
+        Cluster::of(Some(Turn::alone()), Ports::reserve)
+    }
+
+    fn of(turn: Option<Turn>, ports: impl FnOnce() -> Ports) -> Cluster {
         let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
-        Cluster { folder, ports: Ports::reserve(), supervisor: None, _turn: Some(turn) }
+        Cluster { folder, ports: ports(), supervisor: None, _turn: turn }
     }
 
     /// Another one beside `self`, whose turn it shares.
     pub(crate) fn beside(&self) -> Cluster {
-        let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
-        Cluster { folder, ports: Ports::reserve(), supervisor: None, _turn: None }
+        Cluster::of(None, Ports::reserve)
     }
 
     /// The cluster of a packed data folder, whose processes know each other by ports from `base_port` on.
     pub(crate) fn kept(archive: File, base_port: u16) -> Cluster {
-        let turn = turn();
-        let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
-        tar::Archive::new(GzDecoder::new(archive)).unpack(folder.path()).expect("unpacks");
-        Cluster { folder, ports: Ports::at(base_port), supervisor: None, _turn: Some(turn) }
+        let cluster = Cluster::of(Some(Turn::shared()), || Ports::at(base_port));
+        tar::Archive::new(GzDecoder::new(archive)).unpack(cluster.folder.path()).expect("unpacks");
+        cluster
     }
 
     /// A cluster that answers SQL.

@@ -44,7 +44,7 @@ fn engines(cluster: &Cluster, role: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::alone();
     cluster.start(&["--no-restart"]);
     create_bank(&cluster).await;
     // The better one comes last, and has the later name.

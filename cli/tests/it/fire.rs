@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use sextant_fire::{Limit, Wish};
 
-use crate::cluster::{SEXTANT, turn};
+use crate::cluster::SEXTANT;
+use crate::turn::Turn;
 
 /// Long enough for one fault of each of the opening's kinds on a busy machine.
 const UNDER_FIRE: Duration = Duration::from_secs(25);
 
 #[test]
 fn a_bank_under_fire_loses_nothing() {
-    let _turn = turn();
+    let _turn = Turn::alone();
     let wish = Wish { sextant: SEXTANT.into(), limit: Limit::Time(UNDER_FIRE), seed: 1 };
     let report = sextant_fire::run(&wish).expect("a verdict");
     assert!(report.is_clean(), "{report}");

@@ -115,7 +115,7 @@ async fn write_until_full(client: &Client, node: &Process) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn health_alerts_and_panels_name_what_is_lost() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::alone();
     let small = cluster.data().with_file_name("small");
     // Before any process is started that is to see it.
     let disk = SmallDisk::mount(&small, DISK_BYTES);

@@ -2,7 +2,7 @@
 //!
 //! | module | idea |
 //! | --- | --- |
-//! | [`cluster`] | a cluster for a test, gone when the test ends |
+//! | [`cluster`], [`turn`] | a cluster for a test, gone when the test ends; how many run at a time |
 //! | [`dropping`] | a volume is dropped: nothing is left on storage nodes, its engine ends |
 //! | [`dev`] | start, stop, start again; what `sextant dev` promises |
 //! | [`status`] | what `sextant status` shows |
@@ -68,5 +68,6 @@ mod routing;
 mod scaling;
 mod status;
 mod tails;
+mod turn;
 mod verify;
 mod warming;

@@ -73,7 +73,7 @@ fn reads(client: Client, pause: Duration, stop: &Arc<AtomicBool>) -> JoinHandle<
 
 #[tokio::test(flavor = "multi_thread")]
 async fn replicas_come_and_go_and_clients_go_on() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::alone();
     cluster.start(&["--replicas", "0..3", "--replica-load", "100"]);
     wait_until(PATIENCE, "it is said", || {
         cluster.said().contains("come and go by load: 0 to 3 replicas, each at 100 %")
@@ -133,7 +133,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn load_brings_replicas_and_quiet_lets_them_go() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::alone();
     cluster.start(&["--replicas", "1..2", "--replica-load", "25"]);
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
         .await;

@@ -15,13 +15,13 @@ pub struct Ports {
 }
 
 impl Ports {
-    /// Looks below the range that the kernel gives to clients; a lock file keeps other test processes away.
+    /// Looks between the ports of kept data folders, below those that the kernel gives to clients; a lock file keeps other tests away.
     ///
     /// # Panics
     /// When all are taken.
     #[must_use]
     pub fn reserve() -> Ports {
-        let blocks = (32_000 - 10_000) / BLOCK;
+        let blocks = (21_000 - 10_000) / BLOCK;
         let first = (std::process::id() % u32::from(blocks)) as u16;
         for block in (0..blocks).map(|n| (first + n) % blocks) {
             let base = 10_000 + block * BLOCK;
