@@ -112,6 +112,8 @@ pub struct SessionState {
     pub application: String,
     /// `client_addr` and `client_port`.
     pub client: Option<SocketAddr>,
+    /// How the connection is encrypted, if it is.
+    pub encryption: Option<Arc<Encryption>>,
     /// `backend_start`.
     pub connected_s: f64,
     /// `xact_start`.
@@ -124,6 +126,19 @@ pub struct SessionState {
     pub query: Option<String>,
     /// What it is in the lock table.
     pub owner: Option<Owner>,
+}
+
+/// TLS of a connection, with the columns of `pg_stat_ssl`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Encryption {
+    /// `version`: `TLSv1.3`.
+    pub version: String,
+    /// `cipher`, as IANA names it.
+    pub cipher: String,
+    /// `bits` of its key.
+    pub bits: i32,
+    /// `client_dn` and `issuer_dn` of the client's certificate.
+    pub names: Option<[String; 2]>,
 }
 
 /// The channels of LISTEN and NOTIFY.

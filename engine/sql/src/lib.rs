@@ -61,8 +61,8 @@ mod tests;
 
 pub use audit::{AuditTrail, AuditedChange, ChangeClass, failed as audited_failure};
 pub use context::{
-    Channels, CursorInfo, PreparedInfo, PreparedStatements, RowPlace, SessionContext, SessionInfo,
-    SessionSettings, SessionState, Sessions, SettingInfo,
+    Channels, CursorInfo, Encryption, PreparedInfo, PreparedStatements, RowPlace, SessionContext,
+    SessionInfo, SessionSettings, SessionState, Sessions, SettingInfo,
 };
 pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, has_cursor, only_forward, routine_cursors, take_cursor,

@@ -11,10 +11,13 @@ use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::{CipherSuite, ServerConfig, SupportedCipherSuite};
 pub use sextant_node::pem::TlsError;
 use sextant_node::pem::{self, certificates, read};
+use sextant_sql::Encryption;
 use sha2::{Digest, Sha256, Sha384, Sha512};
 use tokio_rustls::TlsAcceptor;
 use x509_cert::Certificate;
 use x509_cert::der::Decode;
+
+use crate::wire::Wire;
 
 /// The protocol's name in ALPN.
 const ALPN: &[u8] = b"postgresql";
@@ -139,6 +142,20 @@ fn endpoint(der: &[u8], certificate: &Certificate) -> Option<Vec<u8>> {
         "1.2.840.113549.1.1.13" | "1.2.840.10045.4.3.4" => Some(Sha512::digest(der).to_vec()),
         _ => None,
     }
+}
+
+/// How a connection is encrypted, for `pg_stat_ssl`.
+#[must_use]
+pub fn encryption(wire: &Wire) -> Option<Encryption> {
+    let (version, suite) = wire.suite()?;
+    let cipher = suite.as_str()?.replacen("TLS13_", "TLS_", 1);
+    let names = wire.certificate().and_then(|der| Certificate::from_der(der).ok()).map(|certificate| {
+        let signed = certificate.tbs_certificate();
+        [signed.subject(), signed.issuer()]
+            .map(|name| name.as_ref().iter().map(|part| format!("/{part}")).collect())
+    });
+    let bits = if cipher.contains("AES_128") { 128 } else { 256 };
+    Some(Encryption { version: version.as_str()?.replace('_', "."), cipher, bits, names })
 }
 
 /// The common name in a client's certificate, as far as there is one that can be a role's name.

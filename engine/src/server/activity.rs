@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use serde::Serialize;
+use sextant_sql::Encryption;
 use sextant_tables::txn::Owner;
 
 /// Characters of a statement that are shown.
@@ -95,6 +96,7 @@ pub(super) struct Client {
     pub(super) database: String,
     pub(super) application: String,
     pub(super) addr: Option<SocketAddr>,
+    pub(super) encryption: Option<Arc<Encryption>>,
 }
 
 impl Default for Activity {

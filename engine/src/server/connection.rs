@@ -145,6 +145,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         database: parameters.database.clone(),
         application: parameters.settings.iter().rev().find_map(named).unwrap_or_default(),
         addr: Some(peer),
+        encryption: crate::door::tls::encryption(&wire).map(Arc::new),
     };
     let admitted = server.registry.admit(client, &login);
     let entered = match admitted {

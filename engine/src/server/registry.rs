@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use sextant_sql::{HostRule, Login, SessionState, Sessions};
-use sextant_tables::txn::Owner;
 use sextant_values::SqlError;
 use tokio::sync::Notify;
 
@@ -52,24 +51,25 @@ impl std::fmt::Debug for Registry {
 
 impl Sessions for Registry {
     fn all(&self) -> Vec<SessionState> {
-        let owners: BTreeMap<i32, Option<Owner>> = {
-            let inner = self.inner.lock();
-            inner.sessions.iter().map(|(pid, entry)| (*pid, entry.activity.owner())).collect()
+        let now = Instant::now();
+        let state = |(pid, entry): (&i32, &Entry)| {
+            let shown = entry.activity.show(*pid, &entry.client, now);
+            SessionState {
+                owner: entry.activity.owner(),
+                pid: shown.pid,
+                user: shown.user,
+                database: shown.database,
+                application: shown.application,
+                client: shown.client,
+                encryption: entry.client.encryption.clone(),
+                connected_s: shown.connected_s,
+                transaction_s: shown.transaction_s,
+                state: shown.state.word(),
+                state_s: shown.state_s,
+                query: shown.query,
+            }
         };
-        let state = |shown: Shown| SessionState {
-            owner: owners.get(&shown.pid).copied().flatten(),
-            pid: shown.pid,
-            user: shown.user,
-            database: shown.database,
-            application: shown.application,
-            client: shown.client,
-            connected_s: shown.connected_s,
-            transaction_s: shown.transaction_s,
-            state: shown.state.word(),
-            state_s: shown.state_s,
-            query: shown.query,
-        };
-        self.activity().into_iter().map(state).collect()
+        self.inner.lock().sessions.iter().map(state).collect()
     }
 
     fn cancel(&self, pid: i32) -> bool {

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use rustls::pki_types::CertificateDer;
+use rustls::{CipherSuite, ProtocolVersion};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
@@ -52,6 +53,13 @@ impl Socket {
             Socket::Encrypted(stream) => stream.get_ref().1.alpn_protocol(),
             _ => None,
         }
+    }
+
+    /// The version of TLS and the cipher suite.
+    pub(super) fn suite(&self) -> Option<(ProtocolVersion, CipherSuite)> {
+        let Socket::Encrypted(stream) = self else { return None };
+        let tls = stream.get_ref().1;
+        Some((tls.protocol_version()?, tls.negotiated_cipher_suite()?.suite()))
     }
 
     /// The client's certificate, which was checked by the handshake.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use rustls::pki_types::CertificateDer;
+use rustls::{CipherSuite, ProtocolVersion};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, Interest};
 use tokio::net::TcpStream;
@@ -149,6 +150,12 @@ impl Wire {
     #[must_use]
     pub fn protocol(&self) -> Option<&[u8]> {
         self.stream.protocol()
+    }
+
+    /// The version of TLS and the cipher suite, where it is encrypted.
+    #[must_use]
+    pub fn suite(&self) -> Option<(ProtocolVersion, CipherSuite)> {
+        self.stream.suite()
     }
 
     /// The client's certificate, which a trusted authority has signed.

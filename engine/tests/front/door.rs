@@ -122,8 +122,13 @@ impl Guarded {
         Ok(client.query_one("SELECT current_user::text", &[]).await.expect("an answer").get(0))
     }
 
-    /// psql with these words in its connection string: what it printed, or its errors. `None` when it is not installed.
+    /// Who psql is with these words in its connection string.
     async fn psql(&self, connection: &str) -> Option<Result<String, String>> {
+        self.ask(connection, "select current_user").await
+    }
+
+    /// What psql printed, or its errors. `None` when it is not installed.
+    async fn ask(&self, connection: &str, query: &str) -> Option<Result<String, String>> {
         let path = |name: &str| self.dir.path().join(name).display().to_string();
         let connection = format!(
             "host=localhost hostaddr=127.0.0.1 port={} dbname=postgres connect_timeout=20 sslrootcert={} {}",
@@ -132,10 +137,7 @@ impl Guarded {
             connection.replace("DIR", &self.dir.path().display().to_string()),
         );
         let mut command = Command::new("psql");
-        command
-            .args(["-XAtw", "-c", "select current_user", &connection])
-            .stdin(Stdio::null())
-            .kill_on_drop(true);
+        command.args(["-XAtw", "-c", query, &connection]).stdin(Stdio::null()).kill_on_drop(true);
         command.env("HOME", self.dir.path()).env_remove("PGPASSWORD").env("LC_ALL", "C.UTF-8");
         match in_time(command.output()).await {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
@@ -281,6 +283,21 @@ async fn a_certificate_alone_is_good_for_the_role_that_it_names() {
     assert_eq!(ann, Ok("ann".to_owned()));
     let bob = guarded.psql(&with("bob")).await.expect("installed").expect_err("another's");
     assert!(bob.contains("certificate authentication failed for user \"bob\""), "{bob}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pg_stat_ssl_says_how_a_connection_is_encrypted() {
+    let guarded = Guarded::start(Some("host all all all trust"), Limits::default()).await;
+    let query = "select ssl, version, cipher ~ '^TLS_(ECDHE_.*)?(AES|CHACHA)', bits in (128, 256), client_dn \
+                 from pg_stat_ssl where pid = pg_backend_pid()";
+    for (connection, shown) in [
+        ("sslmode=disable", "f||||"),
+        ("sslmode=require ssl_max_protocol_version=TLSv1.2", "t|TLSv1.2|t|t|"),
+        ("sslmode=require sslcert=DIR/ann.crt sslkey=DIR/ann.key", "t|TLSv1.3|t|t|/CN=ann"),
+    ] {
+        let Some(printed) = guarded.ask(&format!("user=ann {connection}"), query).await else { return };
+        assert_eq!(printed.as_deref(), Ok(shown), "{connection}");
+    }
 }
 
 /// A client of its own for what psql 15 cannot do yet.

@@ -39,7 +39,7 @@ impl Binder<'_> {
         };
         let (schema, name) = (call.name.schema(), call.name.name());
         let is_there = |schema: &&str| match name {
-            "_pg_expandarray" => *schema == "information_schema",
+            _ if functions::is_of_standard(name) => *schema == "information_schema",
             _ if *schema == "pg_catalog" => true,
             // Those of extensions are wherever these were made, as dumps have it.
             _ => is_of_extension(name) && self.view.namespace(self.ctx.schema(schema)).is_some(),

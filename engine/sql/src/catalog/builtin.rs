@@ -1,14 +1,19 @@
 //! The system's own views. They are part of the program and not of the catalog's tables.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use sextant_values::SqlResult;
 
 use super::model::{CatalogView, Change, Relation};
 use super::view::{ViewDefinition, ViewInfo};
-use crate::system::views::{ALL, INFORMATION_SCHEMA};
-use crate::system::{privilege_views, usage_views};
+use crate::system::views::{self, INFORMATION_SCHEMA, SystemView};
+use crate::system::{privilege_views, typed_views, usage_views};
 use crate::{kept, view_columns};
+
+/// Views by their OID and that of their schema. They are the same in all databases, and a replica loads its catalog at every change.
+static MADE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::new(BTreeMap::new());
 
 /// Adds them to a state that has the system's tables. A schema of the user's that is called information_schema stays as it is.
 pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
@@ -18,21 +23,32 @@ pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
     if view.namespace(standard).is_none() {
         Arc::make_mut(&mut view).apply(&Change::PutNamespace(standard.to_owned(), oid));
     }
-    for (oid, schema, name, text) in ALL.iter().chain(privilege_views::ALL).chain(usage_views::ALL) {
+    for one in [views::ALL, typed_views::ALL, privilege_views::ALL, usage_views::ALL].into_iter().flatten() {
+        let (oid, schema, name, _) = one;
         let Some(namespace) = view.namespace(schema).filter(|n| view.find(*n, name).is_none()) else {
             continue;
         };
-        let query = kept::query(text)?;
-        let info = ViewInfo {
-            oid: *oid,
-            namespace,
-            schema: (*schema).to_owned(),
-            name: (*name).to_owned(),
-            columns: view_columns(&query, &view)?,
-            definition: Arc::new(ViewDefinition::new(&query, Vec::new())?),
-            options: Vec::new(),
-        };
-        Arc::make_mut(&mut view).apply(&Change::Put(Relation::View(Arc::new(info))));
+        let known = MADE.lock().get(&(*oid, namespace)).cloned();
+        let info = known.map_or_else(|| make(one, namespace, &view), Ok)?;
+        MADE.lock().insert((*oid, namespace), info.clone());
+        Arc::make_mut(&mut view).apply(&Change::Put(Relation::View(info)));
     }
     Ok(Arc::unwrap_or_clone(view))
+}
+
+fn make(
+    (oid, schema, name, text): &SystemView,
+    namespace: u32,
+    view: &Arc<CatalogView>,
+) -> SqlResult<Arc<ViewInfo>> {
+    let query = kept::query(text)?;
+    Ok(Arc::new(ViewInfo {
+        oid: *oid,
+        namespace,
+        schema: (*schema).to_owned(),
+        name: (*name).to_owned(),
+        columns: view_columns(&query, view)?,
+        definition: Arc::new(ViewDefinition::new(&query, Vec::new())?),
+        options: Vec::new(),
+    }))
 }

@@ -110,7 +110,7 @@ pub use operator::OperatorInfo;
 pub(crate) use ownership::DefaultPlace;
 pub use partition::{Limit, PartitionBound, PartitionOf, Partitioning, Strategy};
 pub(crate) use partition::{Part, Partitions, Places, against, compare_limits, same_columns};
-pub(crate) use partition_hash::hash_seeded;
+pub(crate) use partition_hash::{folded, hash_seeded};
 pub use policy::{PolicyCommand, PolicyInfo, RowSecurity};
 pub(crate) use policy::{PolicyCondition, condition as policy_condition, condition_text, shown_condition};
 pub(crate) use rights::{Kind, Rights};

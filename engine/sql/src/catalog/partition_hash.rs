@@ -27,10 +27,7 @@ fn hash(value: &Datum, of: &IndexColumn) -> u64 {
         Datum::Date(n) => hash_number(*n as u32),
         Datum::Oid(n) => hash_number(*n),
         Datum::Enum(label) => hash_number(label.oid),
-        Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => {
-            let (low, high) = (*n as u32, (*n >> 32) as u32);
-            hash_number(low ^ if *n >= 0 { high } else { !high })
-        }
+        Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => hash_number(folded(*n)),
         Datum::Text(text) if of.ty.oid == sextant_values::oids::BPCHAR => {
             hash_bytes(trim_blanks(text).as_bytes())
         }
@@ -94,6 +91,12 @@ impl Mixer {
         c = (c ^ b).wrapping_sub(b.rotate_left(24));
         u64::from(b) << 32 | u64::from(c)
     }
+}
+
+/// The 32 bits of an integer that are hashed: itself, where it has no more.
+pub(crate) fn folded(n: i64) -> u32 {
+    let (low, high) = (n as u32, (n >> 32) as u32);
+    low ^ if n >= 0 { high } else { !high }
 }
 
 fn hash_number(n: u32) -> u64 {

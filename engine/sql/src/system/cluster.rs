@@ -7,6 +7,7 @@ use sextant_values::{
 use super::{Definition, Seen, SystemRelation, char};
 use crate::catalog::rows::OWNER;
 use crate::catalog::{AccessMethod, Commented, DatabaseInfo};
+use crate::expr::functions::{FIRST_MULTI_ID, frozen_id};
 use crate::{CursorInfo, PreparedInfo, SessionState, SettingInfo};
 
 pub(super) const ALL: &[Definition] = &[
@@ -14,7 +15,7 @@ pub(super) const ALL: &[Definition] = &[
         1262,
         "pg_database",
         "oid oid, datname name, datdba oid, encoding int4, datlocprovider char, datistemplate bool, datallowconn bool, \
-         datconnlimit int4, datfrozenxid oid, datminmxid oid, dattablespace oid, datcollate text, datctype text, \
+         datconnlimit int4, datfrozenxid xid, datminmxid xid, dattablespace oid, datcollate text, datctype text, \
          daticulocale text, datcollversion text, datacl _text",
         databases,
     ),
@@ -118,6 +119,13 @@ pub(super) const ALL: &[Definition] = &[
         };
         Ok(TimeZone::all().map(row).collect())
     }),
+    (12_122, "pg_timezone_abbrevs", "abbrev text, utc_offset interval, is_dst bool", |_, _| {
+        let now = now_micros();
+        let row = |zone: TimeZone| {
+            vec![Datum::text(zone.name()), seconds(zone.offset_at(now)), Datum::Bool(zone.is_summer_at(now))]
+        };
+        Ok(TimeZone::abbreviations().map(row).collect())
+    }),
     (
         12_104,
         "pg_settings",
@@ -136,6 +144,7 @@ fn seconds(offset: i32) -> Datum {
 pub(super) const HIDDEN: &str = "<insufficient privilege>";
 
 fn databases(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let frozen = frozen_id(seen.cx)?;
     let row = |oid: u32, listed: Option<&DatabaseInfo>| {
         let on = Commented::Database(oid);
         let locale = seen.view.locale_of(oid);
@@ -150,6 +159,8 @@ fn databases(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Da
             ("datistemplate", Datum::Bool(listed.is_some_and(|database| database.is_template))),
             ("datallowconn", Datum::Bool(listed.is_none_or(|database| database.allows_connections))),
             ("datconnlimit", Datum::Int4(listed.map_or(-1, |database| database.connection_limit))),
+            ("datfrozenxid", Datum::Oid(frozen)),
+            ("datminmxid", Datum::Oid(FIRST_MULTI_ID)),
             ("dattablespace", Datum::Oid(1663)),
             ("datcollate", Datum::text(locale.collate)),
             ("datctype", Datum::text(locale.ctype)),

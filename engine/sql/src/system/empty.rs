@@ -98,4 +98,87 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
          lockers_done int8, current_locker_pid int8, blocks_total int8, blocks_done int8, tuples_total int8, \
          tuples_done int8, partitions_total int8, partitions_done int8",
     ),
+    (1418, "pg_user_mapping", "oid oid, umuser oid, umserver oid, umoptions _text"),
+    (6000, "pg_replication_origin", "roident oid, roname text"),
+    (6102, "pg_subscription_rel", "srsubid oid, srrelid oid, srsubstate char, srsublsn pg_lsn"),
+    (
+        12_058,
+        "pg_stats_ext",
+        "schemaname name, tablename name, statistics_schemaname name, statistics_name name, statistics_owner name, \
+         attnames _name, exprs _text, kinds _char, inherited bool, n_distinct text, dependencies text, \
+         most_common_vals _text, most_common_val_nulls _bool, most_common_freqs _float8, most_common_base_freqs _float8",
+    ),
+    (
+        12_110,
+        "pg_file_settings",
+        "sourcefile text, sourceline int4, seqno int4, name text, setting text, applied bool, error text",
+    ),
+    (
+        12_118,
+        "pg_ident_file_mappings",
+        "line_number int4, map_name text, sys_name text, pg_username text, error text",
+    ),
+    (
+        12_232,
+        "pg_stat_slru",
+        "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, blks_exists int8, flushes int8, \
+         truncates int8, stats_reset timestamptz",
+    ),
+    (
+        12_244,
+        "pg_stat_subscription",
+        "subid oid, subname name, pid int4, relid oid, received_lsn pg_lsn, last_msg_send_time timestamptz, \
+         last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time timestamptz",
+    ),
+    (
+        12_262,
+        "pg_stat_replication_slots",
+        "slot_name text, spill_txns int8, spill_count int8, spill_bytes int8, stream_txns int8, stream_count int8, \
+         stream_bytes int8, total_txns int8, total_bytes int8, stats_reset timestamptz",
+    ),
+    (
+        12_280,
+        "pg_stat_xact_user_functions",
+        "funcid oid, schemaname name, funcname name, calls int8, total_time float8, self_time float8",
+    ),
+    (
+        12_297,
+        "pg_stat_progress_analyze",
+        "pid int4, datid oid, datname name, relid oid, phase text, sample_blks_total int8, sample_blks_scanned int8, \
+         ext_stats_total int8, ext_stats_computed int8, child_tables_total int8, child_tables_done int8, \
+         current_child_table_relid oid",
+    ),
+    (
+        12_307,
+        "pg_stat_progress_cluster",
+        "pid int4, datid oid, datname name, relid oid, command text, phase text, cluster_index_relid oid, \
+         heap_tuples_scanned int8, heap_tuples_written int8, heap_blks_total int8, heap_blks_scanned int8, \
+         index_rebuild_count int8",
+    ),
+    (
+        12_317,
+        "pg_stat_progress_basebackup",
+        "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, tablespaces_streamed int8",
+    ),
+    (
+        12_322,
+        "pg_stat_progress_copy",
+        "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, bytes_total int8, \
+         tuples_processed int8, tuples_excluded int8",
+    ),
+    (
+        12_327,
+        "pg_user_mappings",
+        "umid oid, srvid oid, srvname name, umuser oid, usename name, umoptions _text",
+    ),
+    (
+        12_332,
+        "pg_replication_origin_status",
+        "local_id oid, external_id text, remote_lsn pg_lsn, local_lsn pg_lsn",
+    ),
+    (
+        12_336,
+        "pg_stat_subscription_stats",
+        "subid oid, subname name, apply_error_count int8, sync_error_count int8, stats_reset timestamptz",
+    ),
 ];

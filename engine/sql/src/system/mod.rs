@@ -12,6 +12,7 @@
 //! | `dependencies` | what depends on what |
 //! | `extensions` | extensions |
 //! | `cluster` | databases, sessions, settings |
+//! | `connections` | how sessions are protected |
 //! | `host_rules` | who may log in from where |
 //! | `roles`, `policies` | roles, and which rows they see |
 //! | `ownership` | who owns what, and what was given on it |
@@ -19,12 +20,14 @@
 //! | `locks` | locks, and what statements took |
 //! | `search` | what text search is made of |
 //! | `statistics` | what PostgreSQL counts of tables |
-//! | `views`, `privilege_views` | what PostgreSQL defines as views |
+//! | `views` | what PostgreSQL defines as views |
+//! | `typed_views`, `privilege_views`, `usage_views` | more of information_schema: data types, rights, what uses what |
 //! | `empty` | what PostgreSQL has and Sextant has not |
 
 mod aggregates;
 mod casts;
 mod cluster;
+mod connections;
 mod dependencies;
 mod empty;
 mod events;
@@ -40,6 +43,7 @@ mod replication;
 mod roles;
 mod search;
 mod statistics;
+pub(crate) mod typed_views;
 mod types;
 pub(crate) mod usage_views;
 pub(crate) mod views;
@@ -87,6 +91,7 @@ static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| 
         procedures::ALL,
         aggregates::ALL,
         cluster::ALL,
+        connections::ALL,
         extensions::ALL,
         roles::ALL,
         policies::ALL,

@@ -15,6 +15,7 @@ use crate::catalog::{
     PUBLIC, PartitionBound, Place, Relation, TableInfo, from_kept, is_kept, is_shared, is_state,
 };
 use crate::context::TEMPORARY;
+use crate::expr::functions::{FIRST_MULTI_ID, frozen_id};
 use crate::kept::{self, to_stored};
 use crate::operators;
 
@@ -26,7 +27,7 @@ pub(super) const ALL: &[Definition] = &[
          reltablespace oid, relpages int4, reltuples float4, relallvisible int4, reltoastrelid oid, relhasindex bool, \
          relisshared bool, relpersistence char, relkind char, relnatts int2, relchecks int2, relhasrules bool, \
          relhastriggers bool, relhassubclass bool, relrowsecurity bool, relforcerowsecurity bool, relispopulated bool, \
-         relreplident char, relispartition bool, relrewrite oid, relfrozenxid oid, relminmxid oid, relacl _text, \
+         relreplident char, relispartition bool, relrewrite oid, relfrozenxid xid, relminmxid xid, relacl _text, \
          reloptions _text, relpartbound text",
         classes,
     ),
@@ -218,6 +219,13 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
             ("relreplident", char("n")),
         ])
     }));
+    let (frozen, kind) =
+        (frozen_id(seen.cx)?, relation.columns.iter().position(|(name, _)| *name == "relkind"));
+    for row in &mut rows {
+        let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
+        put(relation, row, "relfrozenxid", Datum::Oid(if has_rows { frozen } else { 0 }));
+        put(relation, row, "relminmxid", Datum::Oid(if has_rows { FIRST_MULTI_ID } else { 0 }));
+    }
     Ok(rows)
 }
 

@@ -16,6 +16,9 @@ const PAGES: &str = "relid oid, schemaname name, relname name, heap_blks_read in
                      idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, \
                      tidx_blks_read int8, tidx_blks_hit int8";
 
+const OF_TRANSACTION: &str = "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, \
+                              idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8";
+const SEQUENCES: &str = "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8";
 const INDEXES: &str = "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, idx_scan int8, \
                        idx_tup_read int8, idx_tup_fetch int8";
 const INDEX_PAGES: &str = "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, \
@@ -41,6 +44,16 @@ pub(super) const ALL: &[Definition] = &[
     (12_161, "pg_stat_user_tables", TABLES, tables),
     (12_170, "pg_statio_all_tables", PAGES, tables),
     (12_179, "pg_statio_user_tables", PAGES, tables),
+    (12_147, "pg_stat_xact_all_tables", OF_TRANSACTION, tables),
+    (12_166, "pg_stat_xact_user_tables", OF_TRANSACTION, tables),
+    (12_209, "pg_statio_all_sequences", SEQUENCES, sequences),
+    (12_218, "pg_statio_user_sequences", SEQUENCES, sequences),
+    (12_152, "pg_stat_sys_tables", TABLES, of_the_system),
+    (12_157, "pg_stat_xact_sys_tables", OF_TRANSACTION, of_the_system),
+    (12_175, "pg_statio_sys_tables", PAGES, of_the_system),
+    (12_188, "pg_stat_sys_indexes", INDEXES, of_the_system),
+    (12_201, "pg_statio_sys_indexes", INDEX_PAGES, of_the_system),
+    (12_214, "pg_statio_sys_sequences", SEQUENCES, of_the_system),
     (12_183, "pg_stat_all_indexes", INDEXES, indexes),
     (12_192, "pg_stat_user_indexes", INDEXES, indexes),
     (12_196, "pg_statio_all_indexes", INDEX_PAGES, indexes),
@@ -117,8 +130,13 @@ fn uncounted(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum
     Ok(vec![known(relation, Vec::new())])
 }
 
+/// The system's relations are made when they are read: there is nothing to count.
+fn of_the_system(_: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    Ok(Vec::new())
+}
+
 /// A row with its known columns first; the rest is not counted.
-fn known(relation: &SystemRelation, values: Vec<Datum>) -> Vec<Datum> {
+pub(super) fn known(relation: &SystemRelation, values: Vec<Datum>) -> Vec<Datum> {
     values.into_iter().chain(std::iter::repeat(Datum::Null)).take(relation.columns.len()).collect()
 }
 
@@ -207,6 +225,15 @@ fn indexes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
         let names = [name(&table.schema), name(&table.name), name(&index.name)];
         let oids = [Datum::Oid(table.oid), Datum::Oid(index.oid)];
         Some(known(relation, oids.into_iter().chain(names).collect()))
+    };
+    Ok(seen.view.relations().filter_map(row).collect())
+}
+
+fn sequences(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |of: &Relation| {
+        let (namespace, name) = of.name();
+        let schema = seen.view.namespace_name(namespace).filter(|_| matches!(of, Relation::Sequence(_)))?;
+        Some(known(relation, vec![Datum::Oid(of.oid()), Datum::text(schema), Datum::text(name)]))
     };
     Ok(seen.view.relations().filter_map(row).collect())
 }

@@ -1,8 +1,8 @@
-//! The views of information_schema that say what uses what.
+//! The views of information_schema that say what uses what, and the small ones.
 
 use super::views::{STANDARD, SystemView};
 
-/// They build on those of [`super::views`].
+/// They build on those of [`super::typed_views`].
 pub(crate) const ALL: &[SystemView] = &[
     (
         13_430,
@@ -55,5 +55,114 @@ pub(crate) const ALL: &[SystemView] = &[
         "SELECT NULL::name AS character_set_catalog, NULL::name AS character_set_schema, 'UTF8'::name AS character_set_name, \
          'UCS'::name AS character_repertoire, 'UTF8'::name AS form_of_use, current_database() AS default_collate_catalog, \
          NULL::name AS default_collate_schema, NULL::name AS default_collate_name",
+    ),
+    (
+        13_436,
+        STANDARD,
+        "domain_udt_usage",
+        "SELECT current_database() AS udt_catalog, nb.nspname AS udt_schema, b.typname AS udt_name, current_database() AS \
+         domain_catalog, n.nspname AS domain_schema, t.typname AS domain_name FROM pg_type t JOIN pg_namespace n ON n.oid = \
+         t.typnamespace JOIN pg_type b ON b.oid = t.typbasetype JOIN pg_namespace nb ON nb.oid = b.typnamespace WHERE t.typtype = 'd'",
+    ),
+    (
+        13_437,
+        STANDARD,
+        "domain_constraints",
+        "SELECT current_database() AS constraint_catalog, n.nspname AS constraint_schema, c.conname AS constraint_name, \
+         current_database() AS domain_catalog, n.nspname AS domain_schema, t.typname AS domain_name, 'NO'::varchar(3) AS \
+         is_deferrable, 'NO'::varchar(3) AS initially_deferred FROM pg_constraint c JOIN pg_type t ON t.oid = c.contypid JOIN \
+         pg_namespace n ON n.oid = t.typnamespace WHERE has_type_privilege(t.oid, 'USAGE')",
+    ),
+    (
+        13_438,
+        STANDARD,
+        "triggered_update_columns",
+        "SELECT current_database() AS trigger_catalog, n.nspname AS trigger_schema, t.tgname AS trigger_name, current_database() AS \
+         event_object_catalog, n.nspname AS event_object_schema, c.relname AS event_object_table, a.attname AS event_object_column \
+         FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON \
+         a.attrelid = c.oid AND a.attnum = ANY (t.tgattr) WHERE pg_has_role(c.relowner, 'USAGE') OR has_column_privilege(c.oid, \
+         a.attnum, 'INSERT, UPDATE, REFERENCES')",
+    ),
+    (
+        13_439,
+        STANDARD,
+        "collations",
+        "SELECT current_database() AS collation_catalog, n.nspname AS collation_schema, c.collname AS collation_name, \
+         'NO PAD'::varchar AS pad_attribute FROM pg_collation c JOIN pg_namespace n ON n.oid = c.collnamespace",
+    ),
+    (
+        13_440,
+        STANDARD,
+        "collation_character_set_applicability",
+        "SELECT current_database() AS collation_catalog, n.nspname AS collation_schema, c.collname AS collation_name, NULL::name AS \
+         character_set_catalog, NULL::name AS character_set_schema, 'UTF8'::name AS character_set_name FROM pg_collation c JOIN \
+         pg_namespace n ON n.oid = c.collnamespace",
+    ),
+    // There is no foreign data.
+    (
+        13_441,
+        STANDARD,
+        "foreign_data_wrappers",
+        "SELECT NULL::name AS foreign_data_wrapper_catalog, NULL::name AS foreign_data_wrapper_name, \
+         NULL::name AS authorization_identifier, NULL::varchar AS library_name, NULL::varchar AS foreign_data_wrapper_language \
+         WHERE false",
+    ),
+    (
+        13_442,
+        STANDARD,
+        "foreign_data_wrapper_options",
+        "SELECT NULL::name AS foreign_data_wrapper_catalog, NULL::name AS foreign_data_wrapper_name, NULL::name AS option_name, \
+         NULL::varchar AS option_value WHERE false",
+    ),
+    (
+        13_443,
+        STANDARD,
+        "foreign_servers",
+        "SELECT NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name, \
+         NULL::name AS foreign_data_wrapper_catalog, NULL::name AS foreign_data_wrapper_name, \
+         NULL::varchar AS foreign_server_type, NULL::varchar AS foreign_server_version, NULL::name AS authorization_identifier \
+         WHERE false",
+    ),
+    (
+        13_444,
+        STANDARD,
+        "foreign_server_options",
+        "SELECT NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name, NULL::name AS option_name, \
+         NULL::varchar AS option_value WHERE false",
+    ),
+    (
+        13_445,
+        STANDARD,
+        "foreign_tables",
+        "SELECT NULL::name AS foreign_table_catalog, NULL::name AS foreign_table_schema, NULL::name AS foreign_table_name, \
+         NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name WHERE false",
+    ),
+    (
+        13_446,
+        STANDARD,
+        "foreign_table_options",
+        "SELECT NULL::name AS foreign_table_catalog, NULL::name AS foreign_table_schema, NULL::name AS foreign_table_name, \
+         NULL::name AS option_name, NULL::varchar AS option_value WHERE false",
+    ),
+    (
+        13_447,
+        STANDARD,
+        "column_options",
+        "SELECT NULL::name AS table_catalog, NULL::name AS table_schema, NULL::name AS table_name, NULL::name AS column_name, \
+         NULL::name AS option_name, NULL::varchar AS option_value WHERE false",
+    ),
+    (
+        13_448,
+        STANDARD,
+        "user_mappings",
+        "SELECT NULL::name AS authorization_identifier, NULL::name AS foreign_server_catalog, NULL::name AS foreign_server_name \
+         WHERE false",
+    ),
+    (
+        13_449,
+        STANDARD,
+        "user_mapping_options",
+        "SELECT NULL::name AS authorization_identifier, NULL::name AS foreign_server_catalog, \
+         NULL::name AS foreign_server_name, NULL::name AS option_name, NULL::varchar AS option_value WHERE false",
     ),
 ];

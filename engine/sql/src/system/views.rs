@@ -108,6 +108,14 @@ pub(crate) const ALL: &[SystemView] = &[
          CASE WHEN has_sequence_privilege(c.oid, 'SELECT, USAGE') THEN pg_sequence_last_value(c.oid::regclass) END AS last_value \
          FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid LEFT JOIN pg_namespace n ON n.oid = c.relnamespace",
     ),
+    (
+        12_085,
+        PG,
+        "pg_available_extension_versions",
+        "SELECT name, default_version AS version, installed_version IS NOT NULL AS installed, true AS superuser, \
+         true AS trusted, name <> 'plpgsql' AS relocatable, (CASE name WHEN 'plpgsql' THEN 'pg_catalog' END)::name AS schema, \
+         NULL::name[] AS requires, comment FROM pg_available_extensions",
+    ),
     (13_212, STANDARD, "information_schema_catalog_name", "SELECT current_database() AS catalog_name"),
     (
         13_236,
@@ -154,58 +162,6 @@ pub(crate) const ALL: &[SystemView] = &[
          (CASE WHEN EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = c.oid AND tgtype & 69 = 69) \
          THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_trigger_insertable_into \
          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = 'v'",
-    ),
-    (
-        13_250,
-        STANDARD,
-        "columns",
-        "SELECT current_database() AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, \
-         a.attname AS column_name, a.attnum::int4 AS ordinal_position, \
-         (CASE WHEN a.attgenerated = '' THEN pg_get_expr(d.adbin, d.adrelid) END)::varchar AS column_default, \
-         (CASE WHEN a.attnotnull OR (t.typtype = 'd' AND t.typnotnull) THEN 'NO' ELSE 'YES' END)::varchar(3) AS is_nullable, \
-         (CASE WHEN b.typcategory = 'A' THEN 'ARRAY' WHEN b.typnamespace = 11 THEN format_type(b.oid, NULL) \
-         ELSE 'USER-DEFINED' END)::varchar AS data_type, \
-         (CASE WHEN b.oid IN (1042, 1043) AND m.typmod > 0 THEN m.typmod - 4 \
-         WHEN b.oid IN (1560, 1562) AND m.typmod > 0 THEN m.typmod END)::int4 AS character_maximum_length, \
-         (CASE WHEN b.oid IN (1042, 1043) AND m.typmod > 0 THEN (m.typmod - 4) * 4 \
-         WHEN b.oid IN (25, 1042, 1043) THEN 1073741824 END)::int4 AS character_octet_length, \
-         (CASE b.oid WHEN 21 THEN 16 WHEN 23 THEN 32 WHEN 20 THEN 64 WHEN 700 THEN 24 WHEN 701 THEN 53 \
-         WHEN 1700 THEN CASE WHEN m.typmod > 0 THEN ((m.typmod - 4) / 65536) & 65535 END END)::int4 AS numeric_precision, \
-         (CASE WHEN b.oid IN (21, 23, 20, 700, 701) THEN 2 WHEN b.oid = 1700 THEN 10 END)::int4 AS numeric_precision_radix, \
-         (CASE WHEN b.oid IN (21, 23, 20) THEN 0 WHEN b.oid = 1700 AND m.typmod > 0 THEN (m.typmod - 4) & 2047 END)::int4 \
-         AS numeric_scale, \
-         (CASE WHEN b.oid = 1082 THEN 0 WHEN b.oid IN (1083, 1114, 1184, 1266) THEN CASE WHEN m.typmod < 0 THEN 6 \
-         ELSE m.typmod END WHEN b.oid = 1186 THEN 6 END)::int4 AS datetime_precision, \
-         NULL::varchar AS interval_type, NULL::int4 AS interval_precision, NULL::name AS character_set_catalog, \
-         NULL::name AS character_set_schema, NULL::name AS character_set_name, NULL::name AS collation_catalog, \
-         NULL::name AS collation_schema, NULL::name AS collation_name, \
-         CASE WHEN t.typtype = 'd' THEN current_database() END AS domain_catalog, \
-         CASE WHEN t.typtype = 'd' THEN nt.nspname END AS domain_schema, \
-         CASE WHEN t.typtype = 'd' THEN t.typname END AS domain_name, \
-         current_database() AS udt_catalog, nb.nspname AS udt_schema, b.typname AS udt_name, \
-         NULL::name AS scope_catalog, NULL::name AS scope_schema, NULL::name AS scope_name, \
-         NULL::int4 AS maximum_cardinality, a.attnum::text::name AS dtd_identifier, \
-         'NO'::varchar(3) AS is_self_referencing, \
-         (CASE WHEN a.attidentity IN ('a', 'd') THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_identity, \
-         (CASE a.attidentity WHEN 'a' THEN 'ALWAYS' WHEN 'd' THEN 'BY DEFAULT' END)::varchar AS identity_generation, \
-         s.seqstart::varchar AS identity_start, s.seqincrement::varchar AS identity_increment, \
-         s.seqmax::varchar AS identity_maximum, s.seqmin::varchar AS identity_minimum, \
-         (CASE WHEN s.seqcycle THEN 'YES' ELSE 'NO' END)::varchar(3) AS identity_cycle, \
-         (CASE WHEN a.attgenerated <> '' THEN 'ALWAYS' ELSE 'NEVER' END)::varchar AS is_generated, \
-         (CASE WHEN a.attgenerated <> '' THEN pg_get_expr(d.adbin, d.adrelid) END)::varchar AS generation_expression, \
-         (CASE WHEN c.relkind IN ('r', 'p') OR c.relkind = 'v' AND pg_column_is_updatable(c.oid, a.attnum, false) \
-         THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_updatable \
-         FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
-         JOIN pg_type t ON t.oid = a.atttypid JOIN pg_namespace nt ON nt.oid = t.typnamespace \
-         JOIN pg_type b ON b.oid = CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END \
-         JOIN pg_namespace nb ON nb.oid = b.typnamespace \
-         JOIN (SELECT attrelid, attnum, atttypmod AS typmod FROM pg_attribute) m ON m.attrelid = a.attrelid AND m.attnum = a.attnum \
-         LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum \
-         LEFT JOIN pg_sequence s ON s.seqrelid = CASE WHEN a.attidentity IN ('a', 'd') THEN \
-         pg_get_serial_sequence(quote_ident(n.nspname) || '.' || quote_ident(c.relname), a.attname)::regclass::oid END \
-         WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'f', 'p') \
-         AND (pg_has_role(c.relowner, 'USAGE') \
-         OR has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_255,
@@ -298,50 +254,6 @@ pub(crate) const ALL: &[SystemView] = &[
          WHERE NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 1259 AND d.objid = c.oid AND d.deptype = 'i')",
     ),
     (
-        13_285,
-        STANDARD,
-        "domains",
-        "SELECT current_database() AS domain_catalog, n.nspname AS domain_schema, t.typname AS domain_name, \
-         format_type(t.typbasetype, NULL)::varchar AS data_type, t.typdefault::varchar AS domain_default, \
-         current_database() AS udt_catalog, nb.nspname AS udt_schema, b.typname AS udt_name \
-         FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace JOIN pg_type b ON b.oid = t.typbasetype \
-         JOIN pg_namespace nb ON nb.oid = b.typnamespace WHERE t.typtype = 'd'",
-    ),
-    (
-        13_290,
-        STANDARD,
-        "routines",
-        "SELECT current_database() AS specific_catalog, n.nspname AS specific_schema, \
-         (p.proname || '_' || p.oid::text)::name AS specific_name, current_database() AS routine_catalog, \
-         n.nspname AS routine_schema, p.proname AS routine_name, \
-         (CASE p.prokind WHEN 'f' THEN 'FUNCTION' WHEN 'p' THEN 'PROCEDURE' END)::varchar AS routine_type, \
-         (CASE WHEN p.prokind = 'p' THEN NULL WHEN t.typcategory = 'A' THEN 'ARRAY' \
-         WHEN t.typnamespace = 11 OR t.oid IS NULL THEN format_type(p.prorettype, NULL) ELSE 'USER-DEFINED' END)::varchar \
-         AS data_type, current_database() AS type_udt_catalog, nt.nspname AS type_udt_schema, t.typname AS type_udt_name, \
-         (CASE WHEN l.lanname = 'sql' THEN 'SQL' ELSE 'EXTERNAL' END)::varchar AS routine_body, \
-         p.prosrc::varchar AS routine_definition, NULL::varchar AS external_name, upper(l.lanname)::varchar AS external_language, \
-         'GENERAL'::varchar AS parameter_style, (CASE WHEN p.provolatile = 'i' THEN 'YES' ELSE 'NO' END)::varchar(3) \
-         AS is_deterministic, 'MODIFIES'::varchar AS sql_data_access, \
-         (CASE WHEN p.prokind <> 'p' THEN CASE WHEN p.proisstrict THEN 'YES' ELSE 'NO' END END)::varchar(3) AS is_null_call, \
-         (CASE WHEN p.prosecdef THEN 'DEFINER' ELSE 'INVOKER' END)::varchar AS security_type \
-         FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace JOIN pg_language l ON l.oid = p.prolang \
-         LEFT JOIN pg_type t ON t.oid = p.prorettype AND p.prokind <> 'p' LEFT JOIN pg_namespace nt ON nt.oid = t.typnamespace",
-    ),
-    (
-        13_292,
-        STANDARD,
-        "parameters",
-        "SELECT current_database() AS specific_catalog, n.nspname AS specific_schema, \
-         (p.proname || '_' || p.oid::text)::name AS specific_name, a.n::int4 AS ordinal_position, \
-         (CASE coalesce(p.proargmodes[a.n], 'i') WHEN 'i' THEN 'IN' WHEN 'o' THEN 'OUT' WHEN 'b' THEN 'INOUT' \
-         WHEN 'v' THEN 'IN' WHEN 't' THEN 'OUT' END)::varchar AS parameter_mode, 'NO'::varchar(3) AS is_result, \
-         'NO'::varchar(3) AS as_locator, nullif(p.proargnames[a.n], '')::name AS parameter_name, \
-         format_type(coalesce(p.proallargtypes[a.n], p.proargtypes[a.n - 1]), NULL)::varchar AS data_type, \
-         pg_get_function_arg_default(p.oid, a.n::int4)::varchar AS parameter_default \
-         FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace JOIN generate_series(1, 100) AS a(n) \
-         ON a.n <= coalesce(cardinality(p.proallargtypes), p.pronargs)",
-    ),
-    (
         13_295,
         STANDARD,
         "triggers",
@@ -355,7 +267,7 @@ pub(crate) const ALL: &[SystemView] = &[
          (CASE t.tgtype & 1 WHEN 1 THEN 'ROW' ELSE 'STATEMENT' END)::varchar AS action_orientation, \
          (CASE t.tgtype & 66 WHEN 2 THEN 'BEFORE' WHEN 64 THEN 'INSTEAD OF' ELSE 'AFTER' END)::varchar AS action_timing, \
          t.tgoldtable AS action_reference_old_table, t.tgnewtable AS action_reference_new_table, \
-         NULL::name AS action_reference_old_row, NULL::name AS action_reference_new_row \
+         NULL::name AS action_reference_old_row, NULL::name AS action_reference_new_row, NULL::timestamptz(2) AS created \
          FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
          JOIN (VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE')) AS e(mask, word) ON t.tgtype & e.mask > 0",
     ),

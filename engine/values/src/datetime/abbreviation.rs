@@ -80,6 +80,11 @@ const OF_ZONES: &[(&str, &str)] = &[
     ("Pacific/Rarotonga", "ckt"),
 ];
 
+/// Those of [`ABBREVIATIONS`] that are daylight saving time.
+const OF_SUMMER: &str = "acdt acsst adt aedt aesst akdt almst awsst azost bdst brst bst cadt cdt cest cetdst chadt clst edt eest \
+                         eetdst egst fjst fnst idt kdt kgst mdt mest mesz metdst msd must ndt nzdt pdt pkst pmdt pyst sadt ulast \
+                         uyst uzst wadt wdt wetdst wgst yekst";
+
 /// What an abbreviation stands for.
 pub(super) enum Meaning {
     /// Seconds east of UTC.
@@ -94,4 +99,15 @@ pub(super) fn meaning_of(abbreviation: &str) -> Option<Meaning> {
     let fixed = ABBREVIATIONS.iter().find(|(_, names)| has(names));
     let of_zone = || OF_ZONES.iter().find(|(_, names)| has(names));
     fixed.map(|(offset, _)| Meaning::Offset(*offset)).or_else(|| of_zone().map(|(zone, _)| Meaning::Of(zone)))
+}
+
+/// All of them, in lower case.
+pub(super) fn all() -> impl Iterator<Item = &'static str> {
+    let lists = ABBREVIATIONS.iter().map(|(_, names)| *names).chain(OF_ZONES.iter().map(|(_, names)| *names));
+    lists.flat_map(|names| names.split(' '))
+}
+
+/// Whether one with a fixed offset is daylight saving time, in any case.
+pub(super) fn is_of_summer(abbreviation: &str) -> bool {
+    OF_SUMMER.split(' ').any(|name| name.eq_ignore_ascii_case(abbreviation))
 }

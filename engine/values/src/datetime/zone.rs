@@ -139,11 +139,16 @@ impl TimeZone {
         TZ_VARIANTS.iter().map(|tz| TimeZone { name: tz.name().to_owned(), rule: Rule::Named(*tz) })
     }
 
+    /// Every abbreviation that is understood, as a zone of its name.
+    pub fn abbreviations() -> impl Iterator<Item = TimeZone> {
+        abbreviation::all().filter_map(|name| TimeZone::abbreviated(&name.to_ascii_uppercase()))
+    }
+
     /// Whether daylight saving is on at an instant.
     #[must_use]
     pub fn is_summer_at(&self, utc: i64) -> bool {
         match self.rule {
-            Rule::Fixed(_) => false,
+            Rule::Fixed(_) => abbreviation::is_of_summer(&self.name),
             Rule::Named(tz) | Rule::Abbreviated(tz) => {
                 !tz.offset_from_utc_datetime(&known_instant(utc).naive_utc()).dst_offset().is_zero()
             }

@@ -4,6 +4,7 @@
 mod advisory;
 mod assign;
 mod clock;
+mod counters;
 mod definitions;
 mod keywords;
 mod large_objects;
@@ -15,6 +16,7 @@ mod routines;
 mod sequences;
 mod server;
 mod session;
+mod standard;
 mod system;
 mod transactions;
 mod trigrams;
@@ -30,6 +32,8 @@ pub(crate) use sextant_values::cast::common_type;
 use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
 use sextant_values::functions::{self, Body, RowsFunction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, function, like, matches, oids, sqlstate};
+pub(crate) use standard::is_of_standard;
+pub(crate) use transactions::{FIRST_MULTI_ID, frozen_id};
 
 use super::EvalCx;
 
@@ -77,6 +81,8 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
         .chain(privileges::ABOUT.iter().chain(privileges::ABOUT_COLUMNS).flatten())
         .chain(replication::ALL)
         .chain(server::ALL)
+        .chain(counters::ALL)
+        .chain(standard::ALL)
         .chain(large_objects::ALL)
         .chain(transactions::ALL)
         .chain(trigrams::ALL)
@@ -94,10 +100,11 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
 pub(crate) fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Run>, Unresolved> {
     let named = || BY_NAME.get(name).into_iter().flatten();
     match resolve(named(), given) {
-        // Of two literals neither says that an extension is meant.
-        Err(Unresolved::Ambiguous) => {
-            resolve(named().filter(|f| f.args.iter().all(|ty| ty.oid != oids::HSTORE)), given)
-        }
+        // A literal does not say that an extension is meant, or a transaction.
+        Err(Unresolved::Ambiguous) => resolve(
+            named().filter(|f| f.args.iter().all(|ty| !matches!(ty.oid, oids::HSTORE | oids::XID))),
+            given,
+        ),
         found => found,
     }
 }

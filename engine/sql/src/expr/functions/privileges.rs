@@ -148,6 +148,26 @@ fn database(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Op
     }
 }
 
+/// Nothing can be granted on the two tablespaces that there are.
+fn has_on_tablespace(
+    cx: &EvalCx<'_>,
+    of: Option<&Datum>,
+    object: &Datum,
+    rights: &Datum,
+) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let role = role(cx, &view, of)?;
+    let is_there = match object {
+        Datum::Text(name) if !matches!(&**name, "pg_default" | "pg_global") => {
+            return Err(undefined("tablespace", name));
+        }
+        Datum::Text(_) => true,
+        number => matches!(oid(number), 1663 | 1664),
+    };
+    wanted(text(rights), Rights::CREATE)?;
+    Ok(if is_there { Datum::Bool(view.inherits(role, SUPERUSER)) } else { Datum::Null })
+}
+
 /// There is no object of these kinds.
 fn none(what: &'static str, object: &Datum) -> SqlResult<Option<Commented>> {
     match object {
@@ -333,6 +353,7 @@ pub(super) static ABOUT: &[[SessionFunction; 6]] = &[
         none("foreign-data wrapper", object)
     }),
     about!("has_any_column_privilege", has_on_any),
+    about!("has_tablespace_privilege", has_on_tablespace),
 ];
 
 /// A function about a column, by its name or number.

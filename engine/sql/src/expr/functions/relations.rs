@@ -57,6 +57,21 @@ fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<boo
     }
 }
 
+/// What an index can do as a whole, or with `of_method` all of its kind; `None` for what is no such property.
+fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<bool> {
+    use AccessMethod::{Brin, Btree, Gin, Gist, Hash, Spgist};
+    Some(match (property.to_ascii_lowercase().as_str(), of_method) {
+        ("clusterable", false) => matches!(method, Btree | Gist),
+        ("index_scan", false) | ("can_exclude", true) => !matches!(method, Gin | Brin),
+        ("bitmap_scan", false) => true,
+        ("backward_scan", false) => matches!(method, Btree | Hash),
+        ("can_order" | "can_unique", true) => method == Btree,
+        ("can_multi_col", true) => !matches!(method, Hash | Spgist),
+        ("can_include", true) => matches!(method, Btree | Gist | Spgist),
+        _ => return None,
+    })
+}
+
 /// An encoding's number, of those that a server can have; -1 for a name that none has.
 fn encoding(name: &str) -> i32 {
     let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
@@ -84,6 +99,30 @@ pub(super) static ALL: &[SessionFunction] = &[
         let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
         let has = column_property(index, a[1].as_i64().unwrap_or_default(), a[2].as_str().unwrap_or_default());
         Ok(has.map_or(Datum::Null, Datum::Bool))
+    }),
+    function!(stable "pg_index_has_property", [REGCLASS, TEXT] -> BOOL, |cx, a| {
+        let view = cx.view()?;
+        let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
+        Ok(property(index.shown_method(), a[1].as_str().unwrap_or_default(), false).map_or(Datum::Null, Datum::Bool))
+    }),
+    function!(stable "pg_indexam_has_property", [OID, TEXT] -> BOOL, |_, a| {
+        let method = AccessMethod::ALL.into_iter().find(|method| method.oid() == oid(&a[0]));
+        let has = method.and_then(|method| property(method, a[1].as_str().unwrap_or_default(), true));
+        Ok(has.map_or(Datum::Null, Datum::Bool))
+    }),
+    function!(stable "oidvectortypes", [OIDVECTOR] -> TEXT, |cx, a| {
+        let Datum::Array(types) = &a[0] else { return Ok(Datum::Null) };
+        let name = |ty: &Datum| cx.names.object_name(SqlType::REGTYPE, oid(ty)).unwrap_or_else(|| "???".to_owned());
+        Ok(Datum::text(types.items.iter().map(name).collect::<Vec<_>>().join(", ")))
+    }),
+    // Relations have pages of the volume, and no files.
+    function!(stable "pg_relation_filepath", [REGCLASS] -> TEXT, |_, _| Ok(Datum::Null)),
+    function!("pg_encoding_max_length", [INT4] -> INT4, |_, a| {
+        Ok(match a[0].as_i64() {
+            Some(6) => Datum::Int4(4),
+            Some(0 | 8) => Datum::Int4(1),
+            _ => Datum::Null,
+        })
     }),
     function!(stable "pg_char_to_encoding", [NAME] -> INT4, |_, a| {
         Ok(Datum::Int4(encoding(a[0].as_str().unwrap_or_default())))

@@ -18,6 +18,15 @@ fn end(cx: &EvalCx<'_>, of_replica: bool) -> SqlResult<Datum> {
     Ok(end.map_or(Datum::Null, |end| lsn(end.0)))
 }
 
+/// A replica cannot be told to pause.
+fn is_paused(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    if cx.ctx.session().in_recovery {
+        return Ok(Datum::Bool(false));
+    }
+    Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, "recovery is not in progress")
+        .hint("Recovery control functions can only be executed during recovery."))
+}
+
 /// When what a replica shows was committed, at the latest.
 fn shown_at(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let state = cx.db()?.replication().and_then(|others| others.receiver());
@@ -30,6 +39,9 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(if lsn == Lsn::ZERO { Datum::Null } else { Datum::Int8(lsn.0.cast_signed()) })
     }),
     function!(volatile "pg_current_wal_lsn", [] -> PG_LSN, |cx, _| end(cx, false)),
+    function!(volatile "pg_current_wal_insert_lsn", [] -> PG_LSN, |cx, _| end(cx, false)),
+    function!(volatile "pg_current_wal_flush_lsn", [] -> PG_LSN, |cx, _| end(cx, false)),
+    function!(volatile "pg_is_wal_replay_paused", [] -> BOOL, |cx, _| is_paused(cx)),
     function!(volatile "pg_last_wal_receive_lsn", [] -> PG_LSN, |cx, _| end(cx, true)),
     function!(volatile "pg_last_wal_replay_lsn", [] -> PG_LSN, |cx, _| end(cx, true)),
     function!(volatile "pg_last_xact_replay_timestamp", [] -> TIMESTAMPTZ, |cx, _| shown_at(cx)),

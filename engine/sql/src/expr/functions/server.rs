@@ -35,8 +35,9 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(own(cx).and_then(|own| own.query).map_or(Datum::Null, Datum::text))
     }),
     function!(stable "pg_trigger_depth", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.trigger_depth() as i32))),
-    // Nothing is counted by table.
-    function!(volatile "pg_stat_reset", [] -> VOID, |_, _| Ok(Datum::text(""))),
+    function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),
+    // The log goes to standard error.
+    function!(volatile "pg_current_logfile", [] -> TEXT, |_, _| Ok(Datum::Null)),
     // Every text has the same.
     Function {
         strict: false,

@@ -8,7 +8,7 @@ use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
 
 use super::SessionFunction;
-use crate::catalog::{Commented, FIRST_USER_OID, Relation, Rights, hash_seeded};
+use crate::catalog::{Commented, FIRST_USER_OID, Relation, Rights, folded, hash_seeded};
 use crate::databases::undefined_database;
 use crate::expr::{EvalCx, drawn};
 
@@ -26,6 +26,12 @@ fn text(datum: &Datum) -> &str {
 
 fn oid(datum: &Datum) -> u32 {
     datum.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+/// Equal integers have the same one, whatever their size.
+fn hash_of_integer(integer: &Datum) -> Datum {
+    let folded = folded(integer.as_i64().unwrap_or_default());
+    Datum::Int4(hash_seeded(&folded.to_le_bytes(), 0) as u32 as i32)
 }
 
 fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum> {
@@ -167,6 +173,9 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!("hashtext", [TEXT] -> INT4, |_, a| {
         Ok(Datum::Int4(hash_seeded(text(&a[0]).as_bytes(), 0) as u32 as i32))
     }),
+    function!("hashint2", [INT2] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashint4", [INT4] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashint8", [INT8] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
     function!("hashtextextended", [TEXT, INT8] -> INT8, |_, a| {
         let seed = a[1].as_i64().unwrap_or_default() as u64;
         Ok(Datum::Int8(hash_seeded(text(&a[0]).as_bytes(), seed) as i64))

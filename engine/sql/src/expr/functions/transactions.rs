@@ -7,6 +7,22 @@ use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 use super::SessionFunction;
 use crate::expr::{EvalCx, drawn};
 
+/// Lower ids have a meaning of their own in PostgreSQL, and the highest age.
+const FIRST_ID: u32 = 3;
+/// Rows are locked in memory, so no id for several transactions is ever taken.
+pub(crate) const FIRST_MULTI_ID: u32 = 1;
+
+/// What `relfrozenxid` shows. Ids have 64 bits and never come round, so nothing waits to be frozen and watchers of its age see 0.
+pub(crate) fn frozen_id(cx: &EvalCx<'_>) -> SqlResult<u32> {
+    Ok((cx.db()?.txns.next_id() as u32).max(FIRST_ID))
+}
+
+/// How many ids lie between `id` and `newest`.
+fn age(id: &Datum, first: u32, newest: u32) -> Datum {
+    let id = id.as_i64().unwrap_or_default() as u32;
+    Datum::Int4(if id < first { i32::MAX } else { newest.wrapping_sub(id).cast_signed() })
+}
+
 /// The transaction's id as a `bigint`.
 fn as_integer(id: &Datum) -> Datum {
     id.as_i64().map_or(Datum::Null, |id| Datum::Int8(number(id) as i64))
@@ -43,6 +59,8 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "pg_xact_status", [XID8] -> TEXT, |cx, a| {
         status(cx, number(a[0].as_i64().unwrap_or_default()))
     }),
+    function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
+    function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTI_ID, FIRST_MULTI_ID))),
     function!(stable "txid_current", [] -> INT8, |cx, _| drawn::transaction_id(cx).map(Datum::Int8)),
     function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&drawn::known_id(cx)?))),
     function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),

@@ -1,0 +1,37 @@
+//! The functions behind PostgreSQL's statistics of tables, which tools for administration call. What is not counted is NULL, as in the
+//! views (`system::statistics`).
+
+use sextant_values::{Datum, SqlResult, function};
+
+use super::SessionFunction;
+use crate::expr::EvalCx;
+
+fn uncounted(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
+    Ok(Datum::Null)
+}
+
+/// Nothing is kept that could be reset or flushed.
+fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
+    Ok(Datum::text(""))
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "pg_stat_get_live_tuples", [OID] -> INT8, |cx, a| {
+        let (view, table) = (cx.view()?, a[0].as_i64().unwrap_or_default() as u32);
+        Ok(Datum::Int8(view.table(table).map_or(0, |table| table.rows_about() as i64)))
+    }),
+    function!(stable "pg_stat_get_dead_tuples", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_numscans", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_tuples_returned", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_tuples_fetched", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_tuples_inserted", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_tuples_updated", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_tuples_hot_updated", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_tuples_deleted", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_blocks_fetched", [OID] -> INT8, uncounted),
+    function!(stable "pg_stat_get_blocks_hit", [OID] -> INT8, uncounted),
+    function!(volatile "pg_stat_reset", [] -> VOID, done),
+    function!(volatile "pg_stat_reset_single_table_counters", [OID] -> VOID, done),
+    function!(volatile "pg_stat_clear_snapshot", [] -> VOID, done),
+    function!(volatile "pg_stat_force_next_flush", [] -> VOID, done),
+];
