@@ -12,6 +12,7 @@ use sextant_tables::txn::{Owner, SessionLocks};
 use sextant_values::{
     EnumType, Formatting, RowShape, SqlError, SqlResult, SqlType, Styles, TypeCatalog, now_micros, sqlstate,
 };
+use sextant_volume::BoxFuture;
 
 use crate::Identity;
 use crate::Notice;
@@ -48,6 +49,9 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
 
     /// Who the session is when `role` or `session_authorization` are set to this name from now on.
     fn know_role(&self, name: &str, identity: Identity);
+
+    /// A procedure ends its transaction: what SET gave stays if that has committed, and the rest is taken back.
+    fn end_transaction(&self, committed: bool);
 
     /// `pg_settings`: those that SHOW ALL lists, by name.
     fn all(&self) -> Vec<SettingInfo>;
@@ -154,6 +158,21 @@ pub trait Channels: std::fmt::Debug + Send + Sync {
     /// # Errors
     /// 22023 for a channel or payload that is too long.
     fn notify(&self, channel: &str, payload: &str) -> SqlResult<()>;
+
+    /// LISTEN, from the commit on.
+    fn listen(&self, channel: &str);
+
+    /// UNLISTEN; `None` for all.
+    fn unlisten(&self, channel: Option<&str>);
+
+    /// What the transaction wishes so far, for a savepoint.
+    fn mark(&self) -> usize;
+
+    /// Takes back what was wished since; all with 0.
+    fn rollback_to(&self, mark: usize);
+
+    /// Waits for a procedure's commit, and does what was wished once that has succeeded.
+    fn with_commit<'a>(&'a self, commit: BoxFuture<'a, SqlResult<Lsn>>) -> BoxFuture<'a, SqlResult<Lsn>>;
 }
 
 /// A cursor with the columns of `pg_cursors`, and the row that it is on.

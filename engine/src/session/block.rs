@@ -10,7 +10,7 @@
 use std::pin::pin;
 use std::time::Instant;
 
-use sextant_sql::{IsolationLevel, TransactionModes};
+use sextant_sql::{Channels, IsolationLevel, TransactionModes};
 use sextant_tables::txn::{Isolation, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -9,8 +9,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
+use sextant_redo::Lsn;
 use sextant_sql::Channels;
 use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::BoxFuture;
 use tokio::sync::{Notify, OwnedMutexGuard};
 
 /// Bytes of notifications that wait, in all sessions together.
@@ -101,26 +103,6 @@ impl Mailbox {
     /// Whether it listens to any channel.
     pub(super) fn listens(&self) -> bool {
         !self.listens.lock().is_empty()
-    }
-
-    /// LISTEN, from the commit on.
-    pub(super) fn listen(&self, channel: &str) {
-        self.wishes.lock().push(Wish::Listen(channel.to_owned()));
-    }
-
-    /// UNLISTEN; `None` for all.
-    pub(super) fn unlisten(&self, channel: Option<&str>) {
-        self.wishes.lock().push(Wish::Unlisten(channel.map(str::to_owned)));
-    }
-
-    /// What the transaction wishes so far, for a savepoint.
-    pub(super) fn mark(&self) -> usize {
-        self.wishes.lock().len()
-    }
-
-    /// Takes back what was wished since; all with 0.
-    pub(super) fn rollback_to(&self, mark: usize) {
-        self.wishes.lock().truncate(mark);
     }
 
     /// Makes ready what the transaction notifies, before it commits; `None` when that is nothing.
@@ -225,6 +207,29 @@ impl Channels for Mailbox {
         }
         wishes.push(Wish::Notify(channel.to_owned(), payload.to_owned()));
         Ok(())
+    }
+
+    fn listen(&self, channel: &str) {
+        self.wishes.lock().push(Wish::Listen(channel.to_owned()));
+    }
+
+    fn unlisten(&self, channel: Option<&str>) {
+        self.wishes.lock().push(Wish::Unlisten(channel.map(str::to_owned)));
+    }
+
+    fn mark(&self) -> usize {
+        self.wishes.lock().len()
+    }
+
+    fn rollback_to(&self, mark: usize) {
+        self.wishes.lock().truncate(mark);
+    }
+
+    fn with_commit<'a>(&'a self, commit: BoxFuture<'a, SqlResult<Lsn>>) -> BoxFuture<'a, SqlResult<Lsn>> {
+        Box::pin(async move {
+            let outgoing = self.prepare().await?;
+            commit.await.inspect(|_| self.committed(outgoing))
+        })
     }
 }
 

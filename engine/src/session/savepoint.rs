@@ -3,6 +3,7 @@
 //! What must hold: the n-th name here is savepoint n there. What a client may have back at a savepoint is all that it
 //! changed behind it: rows, locks, catalog, settings, cursors.
 
+use sextant_sql::Channels;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::block::State;

@@ -62,3 +62,23 @@ async fn what_a_deferred_trigger_says_is_heard() {
     let said = in_time(listener.next()).await.expect("a message");
     assert_eq!(heard(&[said]), ["jobs 7"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_a_routine_says_is_heard_only_where_its_work_is_committed() {
+    let front = Front::start().await;
+    let (mut listener, _) = Raw::session(front.addr, &[]).await;
+    let (mut speaker, _) = Raw::session(front.addr, &[]).await;
+    listener.ask(&query("do $$ begin listen jobs; listen other; execute 'unlisten other'; end $$")).await;
+    for block in [
+        "notify jobs, 'before'; begin notify jobs, 'caught'; raise 'no'; exception when others then notify jobs, 'handled'; end",
+        "notify jobs, 'rolled back'; rollback; notify other; notify jobs, 'committed'; commit; notify jobs, 'failed'; raise 'no'",
+        "notify jobs, 'last'",
+    ] {
+        speaker.ask(&query(&format!("do $$ begin {block}; end $$"))).await;
+    }
+    let mut said = Vec::new();
+    while heard(&said).last().is_none_or(|last| last != "jobs last") {
+        said.extend(in_time(listener.next()).await);
+    }
+    assert_eq!(heard(&said), ["jobs before", "jobs handled", "jobs committed", "jobs last"]);
+}

@@ -100,13 +100,15 @@ impl Reader<'_> {
                 self.semicolon()?;
                 Ok(StatementKind::Close(cursor))
             }
+            "null" => self.semicolon().map(|()| StatementKind::Null),
             word => {
+                // A procedure's transactions all have the same modes, chained or not.
+                if self.eat("and") {
+                    self.eat("no");
+                    self.expect("chain")?;
+                }
                 self.semicolon()?;
-                Ok(match word {
-                    "null" => StatementKind::Null,
-                    "commit" => StatementKind::Commit,
-                    _ => StatementKind::Rollback,
-                })
+                Ok(if word == "commit" { StatementKind::Commit } else { StatementKind::Rollback })
             }
         }
     }

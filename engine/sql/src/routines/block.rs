@@ -10,6 +10,7 @@ use super::conditions::catches;
 use super::frame::{Holds, Slot};
 use super::runner::Runner;
 use super::statement::Flow;
+use crate::Channels;
 
 impl Runner<'_> {
     /// Runs a block. An EXIT with its label ends it.
@@ -39,6 +40,7 @@ impl Runner<'_> {
         let here = (self.frame.scopes.len(), self.frame.slots.len());
         let savepoint = self.txn.set_savepoint();
         let around = self.mark_settings();
+        let wishes = self.ctx.channels().map_or(0, Channels::mark);
         let result = self.statements(&block.body).await;
         self.release_settings(around, result.is_err());
         let error = match result {
@@ -52,6 +54,7 @@ impl Runner<'_> {
         let Some(handler) = handler else { return Err(error) };
         self.txn.rollback_to_savepoint(savepoint);
         self.txn.release_savepoint(savepoint);
+        self.ctx.channels().inspect(|channels| channels.rollback_to(wishes));
         self.is_placed = false;
         // What the failed part had opened is gone.
         self.frame.close(here);

@@ -24,11 +24,17 @@ impl Runner<'_> {
         let next = self.txn.successor();
         let ended = std::mem::replace(self.txn, next);
         if commit {
-            let lsn = ended.commit().await?;
+            let committed = Box::pin(async { Ok(ended.commit().await?) });
+            let lsn = match self.ctx.channels() {
+                Some(channels) => channels.with_commit(committed).await?,
+                None => committed.await?,
+            };
             self.ctx.committed(lsn);
         } else {
             ended.rollback();
+            self.ctx.channels().inspect(|channels| channels.rollback_to(0));
         }
+        self.end_settings(commit);
         self.ctx.start_transaction();
         self.txn.begin_statement();
         Ok(())

@@ -9,10 +9,10 @@ use super::plans::{Planned, What};
 use super::runner::Runner;
 use super::{procedure, refused};
 use crate::bind::Use;
-use crate::exec::set_constraints;
+use crate::exec::{set_constraints, vacuum};
 use crate::parse::parse;
 use crate::prepare::{Execution, execute, prepare};
-use crate::{Column, ParsedStatement, Prepared, StatementKind};
+use crate::{Column, ParsedStatement, Prepared, Reindexed, StatementKind, checkpoint, reindex};
 
 /// The columns of a result as those of a row.
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
@@ -32,7 +32,7 @@ fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
 }
 
 /// Why a statement is not run, if it is not.
-fn not_here(kind: &StatementKind) -> Option<SqlError> {
+pub(super) fn not_here(kind: &StatementKind) -> Option<SqlError> {
     use StatementKind as K;
     let message = match kind {
         K::Commit { .. }
@@ -305,8 +305,32 @@ impl Runner<'_> {
             StatementKind::SetConstraints(settings) => {
                 set_constraints(self.db, &self.ctx, self.txn, settings).await
             }
-            // There is nothing to count of a table.
-            StatementKind::Vacuum(spec) if !spec.vacuum => Ok(()),
+            StatementKind::Notify { channel, payload } => {
+                self.ctx.channels().map_or(Ok(()), |channels| channels.notify(channel, payload))
+            }
+            StatementKind::Listen(channel) => {
+                self.ctx.channels().inspect(|channels| channels.listen(channel));
+                Ok(())
+            }
+            StatementKind::Unlisten(channel) => {
+                self.ctx
+                    .channels()
+                    .inspect(|channels| channels.unlisten((channel != "*").then_some(channel)));
+                Ok(())
+            }
+            // A replica has the statistics of its writer.
+            StatementKind::Vacuum(spec) if !spec.vacuum && self.db.is_replica() => Ok(()),
+            StatementKind::Vacuum(spec) if !spec.vacuum => {
+                vacuum(self.db, &self.ctx, Some(self.txn), spec).await.map(drop)
+            }
+            StatementKind::Reindex(spec)
+                if matches!(spec.of, Reindexed::Index | Reindexed::Table) && !spec.concurrently =>
+            {
+                let notices = reindex(self.db, &self.ctx, self.txn, spec).await?;
+                notices.into_iter().for_each(|notice| self.ctx.tell(notice));
+                Ok(())
+            }
+            StatementKind::Checkpoint => checkpoint(self.db, &self.ctx),
             kind => Err(match kind.own_transactions() {
                 Some(what) => {
                     let message = format!("{what} cannot be executed from a function");

@@ -17,6 +17,11 @@ use crate::catalog::{CatalogView, RoutineInfo};
 const PATH: &str = "search_path";
 const ROLE: &str = "role";
 
+/// The settings that statements are run by.
+fn followed() -> impl Iterator<Item = &'static str> {
+    Styles::SETTINGS.into_iter().chain([PATH, ROLE])
+}
+
 /// What a session's statements have changed of the settings that they are run by.
 #[derive(Debug, Default)]
 pub(crate) struct ChangedSettings {
@@ -33,8 +38,7 @@ impl ChangedSettings {
 
     /// A setting has a new value; most are of no concern here.
     pub(crate) fn note(&self, name: &str, value: &str) {
-        let mut known = Styles::SETTINGS.into_iter().chain([PATH, ROLE]);
-        if let Some(name) = known.find(|known| known.eq_ignore_ascii_case(name)) {
+        if let Some(name) = followed().find(|known| known.eq_ignore_ascii_case(name)) {
             let n = self.count.fetch_add(1, Ordering::Relaxed) + 1;
             self.last.lock().insert(name, (n, value.to_owned()));
         }
@@ -83,6 +87,19 @@ impl Runner<'_> {
             return Ok(());
         }
         follow(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))
+    }
+
+    /// The transaction has ended, and with it what was set for it alone.
+    pub(super) fn end_settings(&self, committed: bool) {
+        let Some(settings) = self.ctx.settings() else { return };
+        let values = || followed().map(|name| settings.show(name).unwrap_or_default()).collect::<Vec<_>>();
+        let before = values();
+        settings.end_transaction(committed);
+        for ((name, before), now) in followed().zip(before).zip(values()) {
+            if now != before {
+                self.ctx.changed_settings().note(name, &now);
+            }
+        }
     }
 
     /// A block with EXCEPTION begins; what the one around it has to take back.

@@ -7,7 +7,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlsta
 use super::evaluate::fit;
 use super::frame::Slot;
 use super::plans::What;
-use super::queries::shape_of;
+use super::queries::{not_here, shape_of};
 use super::runner::Runner;
 use crate::bind::Variables;
 use crate::catalog::{Names, RoutineInfo};
@@ -52,20 +52,15 @@ impl Runner<'_> {
         is_last: bool,
     ) -> SqlResult<()> {
         self.follow_settings()?;
-        if matches!(
-            statement.kind,
-            StatementKind::Set { .. } | StatementKind::Reset(Some(_)) | StatementKind::SetConstraints(_)
-        ) {
-            if self.seen.is_some() {
-                let message = "SET is not allowed in a non-volatile function";
-                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-            }
-            return self.steer(statement).await;
-        }
-        if !statement.kind.is_executed() || matches!(statement.kind, StatementKind::CopyTo(_)) {
+        let refused = |place: &str| {
             let word = statement.text.split_whitespace().next().unwrap_or_default().to_ascii_uppercase();
-            let message = format!("{word} is not allowed in an SQL function");
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("{word} is not allowed in {place}")))
+        };
+        match &statement.kind {
+            kind if not_here(kind).is_some() => return refused("an SQL function"),
+            kind if kind.is_executed() => {}
+            _ if self.seen.is_some() => return refused("a non-volatile function"),
+            _ => return self.steer(statement).await,
         }
         let planned = match self.kept(n) {
             Some(kept) => kept,

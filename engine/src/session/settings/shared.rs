@@ -45,6 +45,10 @@ impl SessionSettings for SharedSettings {
         self.lock().know_role(name, identity);
     }
 
+    fn end_transaction(&self, committed: bool) {
+        self.lock().end_transaction(committed);
+    }
+
     fn all(&self) -> Vec<SettingInfo> {
         self.lock().all().collect()
     }
