@@ -30,6 +30,7 @@ mod extension;
 mod family;
 mod firing;
 mod following;
+mod in_use;
 mod index;
 mod inherit;
 mod inverted;

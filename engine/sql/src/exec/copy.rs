@@ -420,6 +420,9 @@ impl CopyIn {
         if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
             triggers.statement(Firing::After, Events::INSERT, None, moved.as_deref(), &mut cx).await?;
         }
+        if let Some(view) = self.ctx.view() {
+            self.db.catalog.refuse_remade(txn, view, std::iter::once(self.table.oid))?;
+        }
         Ok(self.count)
     }
 }

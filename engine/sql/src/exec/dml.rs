@@ -353,14 +353,16 @@ impl Change {
             Kind::Update(rows, _) | Kind::Delete(rows) => rows,
             Kind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
         };
+        let (event, verb) = match self.kind {
+            Kind::Update(..) => (Events::UPDATE, "updated"),
+            _ => (Events::DELETE, "deleted"),
+        };
         let mut finder = rows.find(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let Some(at) = *id else { continue };
-                let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows, id: at.1, seen };
-                let event =
-                    if matches!(self.kind, Kind::Update(..)) { Events::UPDATE } else { Events::DELETE };
+                let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows, id: at.1, seen, verb };
                 if let Some(triggers) = self.before(at.0, event) {
                     let triggers = triggers.clone();
                     Box::pin(self.change_triggered(&triggers, at, &target, cx, changed)).await?;
@@ -395,7 +397,7 @@ impl Change {
             let before = target.as_it_is(cx).await?;
             let own = target.leaf.whole(at.1, &old[..self.table.columns.len()], cx).await?;
             if triggers.before_row(Events::DELETE, Some(&own), None, None, cx).await?.is_some() {
-                target.must_be(&before, "deleted", cx).await?;
+                target.must_be(&before, cx).await?;
                 drop(own);
                 self.remove(at, old, cx, changed).await?;
             }
@@ -404,7 +406,7 @@ impl Change {
         let Some(old) = target.lock(RowLock::NoKeyUpdate, &mut bytes, cx).await? else { return Ok(()) };
         let before = target.as_it_is(cx).await?;
         let Some(new) = self.triggered_row(triggers, at, sets, &old, cx).await? else { return Ok(()) };
-        target.must_be(&before, "updated", cx).await?;
+        target.must_be(&before, cx).await?;
         let stronger = self.lock_for(sets, target.leaf, &old, &new);
         if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut bytes, cx).await?.is_none() {
             return Ok(());

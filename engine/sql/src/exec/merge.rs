@@ -19,6 +19,9 @@ use crate::catalog::{Events, TableInfo, relation};
 use crate::expr::Expr;
 use crate::plan::Watch;
 
+/// What is to become of a row that MERGE has matched.
+const VERB: &str = "updated or deleted";
+
 /// A planned MERGE.
 #[derive(Debug)]
 pub(crate) struct Merge {
@@ -145,8 +148,14 @@ impl Change {
             };
             // A row that is held stays as it is.
             if held != Some(RowLock::Update) && held != Some(lock) {
-                let target =
-                    Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen: &row };
+                let target = Target {
+                    at: at.0,
+                    leaf: self.leaves.get(at.0),
+                    rows: &merge.rows,
+                    id: at.1,
+                    seen: &row,
+                    verb: VERB,
+                };
                 match target.lock_version(lock, &mut Vec::new(), cx).await? {
                     Version::Seen => {}
                     Version::Newest(newest) if held.is_none() => {
@@ -176,7 +185,8 @@ impl Change {
         cx: &mut Cx<'_>,
         changed: &mut Progress,
     ) -> SqlResult<bool> {
-        let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen };
+        let target =
+            Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen, verb: VERB };
         let (row, action) = match target.lock_version(RowLock::Update, &mut Vec::new(), cx).await? {
             Version::Seen => (seen.to_vec(), action),
             Version::Newest(newest) => {

@@ -118,6 +118,8 @@ pub(crate) struct Cx<'a> {
     pub(crate) spill: &'a Arc<Spill>,
     /// Rows that stand for whole tables while a row that somebody changed is judged again.
     pub(crate) instead: &'a [Instead],
+    /// Its WITH changes rows, which other parts of it may meet again.
+    pub(crate) changes_in_with: bool,
 }
 
 /// What stands for all rows of that name in FROM.
@@ -160,6 +162,7 @@ impl<'a> Cx<'a> {
             remembered: None,
             spill: &db.spill,
             instead: &[],
+            changes_in_with: false,
         }
     }
 
@@ -176,6 +179,7 @@ impl<'a> Cx<'a> {
             remembered: self.remembered,
             spill: self.spill,
             instead: self.instead,
+            changes_in_with: self.changes_in_with,
         }
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Cx;
 use super::leaves::{Leaf, Leaves};
@@ -24,9 +24,17 @@ pub(crate) enum Rows {
     Scan(Arc<Scan>),
     /// Of the same only the row that a cursor is on.
     Current(Arc<Scan>, String),
-    /// The table's columns, the row's id, if the last is true the table that it is in, then columns of others; the condition on all of
-    /// them.
-    Joined(Plan, Option<Expr>, bool),
+    /// The table's columns, the row's id, then what is beside them; the condition on all of that.
+    Joined(Plan, Option<Expr>, Beside),
+}
+
+/// What is found beside a row and its id.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Beside {
+    /// The partition or heir that it is in.
+    table: bool,
+    /// Rows of FROM or USING.
+    others: bool,
 }
 
 /// Rows being found.
@@ -55,9 +63,15 @@ impl Rows {
                 let last = own + usize::from(divided);
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
                 let needed = (0..rel.width()).map(needed).collect();
-                Rows::Joined(plan::plan_columns(rel, needed), condition, divided)
+                let beside = Beside { table: divided, others: rel.width() > last + 1 };
+                Rows::Joined(plan::plan_columns(rel, needed), condition, beside)
             }
         }
+    }
+
+    /// Whether a row may be found more than once.
+    fn may_repeat(&self) -> bool {
+        matches!(self, Rows::Joined(_, _, beside) if beside.others)
     }
 
     pub(super) fn find(&self, table: &TableInfo, watch: Option<&Watch>) -> Finder {
@@ -67,8 +81,8 @@ impl Rows {
                 Finder::Scan(Box::new(Scanner::new(scan.clone())), seen)
             }
             Rows::Current(scan, cursor) => Finder::Current(scan.clone(), Some(cursor.clone())),
-            Rows::Joined(plan, _, divided) => {
-                Finder::Joined(Node::watched(plan, watch), table.columns.len(), *divided)
+            Rows::Joined(plan, _, beside) => {
+                Finder::Joined(Node::watched(plan, watch), table.columns.len(), beside.table)
             }
         }
     }
@@ -174,6 +188,8 @@ pub(super) struct Target<'a> {
     pub(super) id: RowId,
     /// As the snapshot sees it, with what was found beside it.
     pub(super) seen: &'a [Datum],
+    /// What is to become of it, for errors: `updated`.
+    pub(super) verb: &'static str,
 }
 
 /// Which version of it is there to be changed.
@@ -192,6 +208,14 @@ pub(super) fn lock_for(keys: &[usize], old: &[Datum], new: &[Datum]) -> RowLock 
     if moves { RowLock::Update } else { RowLock::NoKeyUpdate }
 }
 
+fn triggered_change(verb: &str) -> SqlError {
+    let message =
+        format!("tuple to be {verb} was already modified by an operation triggered by the current command");
+    SqlError::new(sqlstate::TRIGGERED_DATA_CHANGE, message).hint(
+        "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.",
+    )
+}
+
 impl Target<'_> {
     /// Locks the row. The version to change; `None` when there is none.
     pub(super) async fn lock(
@@ -203,8 +227,15 @@ impl Target<'_> {
         Ok(match self.lock_version(lock, bytes, cx).await? {
             Version::Seen => Some(self.seen.to_vec()),
             Version::Newest(row) => Some(row),
+            Version::Changed if self.is_changed_by_routine(cx) => return Err(triggered_change(self.verb)),
             Version::Gone | Version::Changed => None,
         })
+    }
+
+    /// Whether a row that this statement has changed cannot be one that it meets for the second time. To leave it out would lose a change.
+    fn is_changed_by_routine(&self, cx: &mut Cx<'_>) -> bool {
+        let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
+        has_run_others && !cx.changes_in_with && !self.rows.may_repeat()
     }
 
     /// The row's bytes by now, this statement's triggers included; `None` when it is gone.
@@ -215,22 +246,8 @@ impl Target<'_> {
     }
 
     /// `27000` when a trigger has changed the row that it fires for.
-    pub(super) async fn must_be(
-        &self,
-        before: &Option<Vec<u8>>,
-        verb: &str,
-        cx: &mut Cx<'_>,
-    ) -> SqlResult<()> {
-        const TRIGGERED_DATA_CHANGE: &str = "27000";
-        if self.as_it_is(cx).await? == *before {
-            return Ok(());
-        }
-        let message = format!(
-            "tuple to be {verb} was already modified by an operation triggered by the current command"
-        );
-        Err(SqlError::new(TRIGGERED_DATA_CHANGE, message).hint(
-            "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.",
-        ))
+    pub(super) async fn must_be(&self, before: &Option<Vec<u8>>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        if self.as_it_is(cx).await? == *before { Ok(()) } else { Err(triggered_change(self.verb)) }
     }
 
     pub(super) async fn lock_version(

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sextant_tables::txn::{LockWait, Snapshot, Transaction, TxnError};
+use sextant_tables::txn::{LockWait, Snapshot, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -177,7 +177,14 @@ impl Execution {
                 self.state = State::Query(Node::new(plan));
                 Ok(None)
             }
-            _ => Box::pin(self.run_task(&prepared, txn)).await,
+            task => {
+                let batch = Box::pin(self.run_task(&prepared, txn)).await?;
+                if matches!(task, Task::Change(_)) || prepared.changes_rows() {
+                    let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
+                    self.db.catalog.refuse_remade(txn, &prepared.view, written.map(|(oid, _)| *oid))?;
+                }
+                Ok(batch)
+            }
         }
     }
 
@@ -199,6 +206,7 @@ impl Execution {
         }
         let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
         let mut cx = Cx { params: &self.params, ..Cx::plain(&self.db, &self.ctx, txn, &snapshot) };
+        cx.changes_in_with = prepared.changes_rows();
         if let Task::Explain(explain) = &prepared.task {
             return Box::pin(explain.rows(&prepared.before, &mut cx)).await.map(Some);
         }
