@@ -1,17 +1,20 @@
 //! Sub-queries in expressions.
 //!
-//! One that looks at nothing around it is run once, before its statement ([`Before`]). Any other is a [`SubPlan`]: what it looks at
-//! are its arguments, and it is run for their values, when an expression asks for it
-//! ([`Wanted::Subquery`](super::expr::Wanted)).
+//! One that looks at nothing around it is run once, before its statement ([`Before`]); an error of its values waits until somebody asks.
+//! Any other is a [`SubPlan`]: what it looks at are its arguments, and it is run for their values, when an expression asks for it
+//! ([`Wanted::Subquery`](super::expr::Wanted)). So is a volatile one in CASE or COALESCE, which may never be asked for.
 
 use std::sync::{Arc, OnceLock};
 
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::bind::{BoundChange, CommonQuery, Subquery, SubqueryKind, WorkingTable};
-use super::exec::{Change, Cx, Node, hash_budget};
+use super::exec::{Change, Cx, Node, Remembered, hash_budget};
 use super::expr::{Answer, Expr, ListBuilder};
 use super::plan::{self, Plan, Shown, Watch};
+
+/// The class of SQLSTATEs for values that are wrong.
+const DATA_EXCEPTION: &str = "22";
 
 /// A planned one.
 #[derive(Debug)]
@@ -20,6 +23,7 @@ pub(crate) struct PlannedSubquery {
     kind: SubqueryKind,
     /// The type of its column.
     ty: SqlType,
+    is_volatile: bool,
 }
 
 /// One that looks at the row around it, with what it looks at.
@@ -53,7 +57,8 @@ impl OuterSubquery {
 
 impl PlannedSubquery {
     pub(crate) fn new(bound: Subquery) -> PlannedSubquery {
-        PlannedSubquery { plan: plan::plan(bound.rel), kind: bound.kind, ty: bound.ty }
+        let is_volatile = bound.rel.is_volatile();
+        PlannedSubquery { plan: plan::plan(bound.rel), kind: bound.kind, ty: bound.ty, is_volatile }
     }
 
     /// As EXPLAIN shows it.
@@ -85,6 +90,14 @@ impl PlannedSubquery {
             }
         }
         Ok(Answer::List(list.finish().await?))
+    }
+
+    /// Whether the statement can go on although this has failed so: by its values or their number, and with nothing half done, as a query
+    /// of WITH would be that others read, too.
+    fn may_fail_unasked(&self, error: &SqlError, cx: &Cx<'_>) -> bool {
+        let is_of_values =
+            error.sqlstate == sqlstate::CARDINALITY_VIOLATION || error.sqlstate.starts_with(DATA_EXCEPTION);
+        is_of_values && !self.is_volatile && !cx.remembered.is_some_and(Remembered::has_common_rows)
     }
 
     /// What it comes to as one value.
@@ -170,7 +183,10 @@ impl Before {
                 continue;
             }
             let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok(answers) };
-            let answer = subquery.answer(&mut cx, watch).await?;
+            let answer = match subquery.answer(&mut cx, watch).await {
+                Err(error) if subquery.may_fail_unasked(&error, &cx) => Answer::Failed(Box::new(error)),
+                answer => answer?,
+            };
             answers.push(answer);
         }
     }

@@ -263,3 +263,34 @@ async fn plain_strings_have_escapes_when_a_session_says_so() {
     raw.ask(&query("set standard_conforming_strings = on")).await;
     assert_eq!(values(&mut raw, r"select 'a\b'").await, [r"a\b"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_a_procedure_sets_ends_with_its_transaction() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let block = "do $$ begin
+        create role other; commit;
+        set local role other; set local timezone = 'Asia/Tokyo'; set work_mem = '9MB'; commit;
+        set work_mem = '10MB'; rollback;
+        raise '% % %', current_user = session_user, timestamptz '2024-01-01 00:00+00', current_setting('work_mem');
+    end $$";
+    assert_eq!(told(&raw.ask(&query(block)).await.1).1, "t 2024-01-01 00:00:00+00 9MB");
+    assert_eq!(&raw.ask(&query("show work_mem")).await.1[1].body[6..], b"9MB");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_queue_locks_no_more_rows_than_it_takes() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    for statement in [
+        "create table jobs as select generate_series(1, 50) as id",
+        "with queue as materialized (select id from jobs order by id) select id from queue where pg_try_advisory_lock(id) limit 1",
+        "select id from jobs where pg_try_advisory_lock(id) and id > 2 limit 2",
+    ] {
+        let tags = raw.ask(&query(statement)).await.0;
+        assert!(!tags.contains('E'), "{statement}: {tags}");
+    }
+    let locks =
+        "select string_agg(objid::text, ' ' order by objid) from pg_locks where locktype = 'advisory'";
+    assert_eq!(&raw.ask(&query(locks)).await.1[1].body[6..], b"1 3 4");
+}

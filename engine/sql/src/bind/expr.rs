@@ -3,6 +3,7 @@
 use sextant_parser::ast::{self, ExprKind, KeywordValue, Literal};
 use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
 
+use super::rel::Rel;
 use super::{Binder, Scope, Subquery, SubqueryKind, Typed};
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Comparison, Expr, Switch};
@@ -43,19 +44,27 @@ impl Binder<'_> {
             ExprKind::ArrayQuery(query) => self.array_of_query(query, scope),
             ExprKind::Exists(query) => {
                 let (bound, args) = self.subquery(query, scope)?;
-                let exists = Subquery { rel: bound.rel, kind: SubqueryKind::Exists, ty: SqlType::BOOL };
+                // What the rows have does not matter, and is not computed.
+                let rel = match bound.rel {
+                    Rel::Project(rows, _) => Rel::Project(rows, Vec::new()),
+                    rows => rows,
+                };
+                let exists = Subquery { rel, kind: SubqueryKind::Exists, ty: SqlType::BOOL };
                 Ok(Typed::new(self.place_subquery(exists, args), SqlType::BOOL))
             }
             ExprKind::Case { operand, whens, otherwise } => {
                 let why = "set-returning functions are not allowed in CASE";
                 self.without_sets(why, |binder| {
-                    binder.case(operand.as_deref(), whens, otherwise.as_deref(), scope)
+                    binder.conditionally(|binder| {
+                        binder.case(operand.as_deref(), whens, otherwise.as_deref(), scope)
+                    })
                 })
             }
             ExprKind::Collate { arg, collation } => self.collate((arg, expr.at), collation, scope),
             ExprKind::Coalesce(args) => {
                 let why = "set-returning functions are not allowed in COALESCE";
-                let args = self.without_sets(why, |binder| binder.exprs(args, scope))?;
+                let args = self
+                    .without_sets(why, |binder| binder.conditionally(|binder| binder.exprs(args, scope)))?;
                 self.coalesce(args)
             }
             ExprKind::Greatest(args) | ExprKind::Least(args) => {

@@ -220,6 +220,8 @@ pub(crate) struct Binder<'a> {
     from_base: usize,
     /// How many sub-queries of expressions are around.
     within_expressions: usize,
+    /// What is bound now lies in CASE or COALESCE, and may never be evaluated.
+    is_conditional: bool,
     /// Changes of rows in WITH, in order, and how many sub-queries come before each.
     pub(crate) changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
     /// Queries of WITH that can be named here, the innermost last.
@@ -303,6 +305,7 @@ impl<'a> Binder<'a> {
             around: Vec::new(),
             from_base: 0,
             within_expressions: 0,
+            is_conditional: false,
             changes: Vec::new(),
             common: Vec::new(),
             aggregates: None,

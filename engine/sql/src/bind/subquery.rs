@@ -27,11 +27,21 @@ impl Binder<'_> {
     /// What stands for a sub-query in an expression. One that looks at nothing is run before the statement.
     pub(super) fn place_subquery(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
         let is_list = subquery.kind == SubqueryKind::List;
-        if args.is_empty() && (is_list || subquery.rel.working_tables().is_empty()) {
+        let waits =
+            || !subquery.rel.working_tables().is_empty() || self.is_conditional && subquery.rel.is_volatile();
+        if args.is_empty() && (is_list || !waits()) {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
         }
         Expr::SubPlan(Box::new(SubPlan { query: Arc::new(OuterSubquery::new(subquery)), args }))
+    }
+
+    /// Binds what may never be evaluated.
+    pub(super) fn conditionally<T>(&mut self, bind: impl FnOnce(&mut Self) -> T) -> T {
+        let before = std::mem::replace(&mut self.is_conditional, true);
+        let bound = bind(self);
+        self.is_conditional = before;
+        bound
     }
 
     /// `(SELECT ...)`.

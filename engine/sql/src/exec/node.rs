@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_tables::turn::{self, Pace};
+use sextant_values::functions::Volatility;
 use sextant_values::key::{self, KeyOrder};
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
@@ -29,7 +30,7 @@ use super::watched::WatchedNode;
 use super::window::WindowNode;
 use crate::RowBatch;
 use crate::bind::SortKey;
-use crate::expr::{EvalCx, Expr};
+use crate::expr::{EvalCx, Expr, RoutineCall};
 use crate::plan::{Plan, Pruning, Watch};
 use crate::statement::Sifted;
 use crate::system::SystemRelation;
@@ -63,6 +64,8 @@ pub(crate) enum Node {
     Working(Box<WorkingNode>),
     /// Rows that were read ahead, and the node that gives those behind them.
     Ahead(VecDeque<RowBatch>, Option<Box<Node>>),
+    /// The rows of a node, each as a batch of its own; those that are at hand, the next one last.
+    Singly(Box<Node>, Vec<Vec<Datum>>),
     /// Rows of a join's right side that were read by columns, and are needed by rows.
     Held(Box<HeldRows>),
     /// Rows of a change that was made.
@@ -196,13 +199,25 @@ impl Node {
         }
     }
 
-    /// Tells a scan that one row is most likely enough.
+    /// Tells it that one row is most likely enough.
     pub(crate) fn want_one(&mut self) {
+        self.want_few(true);
+    }
+
+    /// Tells it that not all of its rows will be taken, or only one. A condition with an effect is then asked of no row behind the last that
+    /// is: a queue's `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock.
+    pub(super) fn want_few(&mut self, is_one: bool) {
         match self {
-            Node::Scan(scanner) => scanner.want_one(),
-            Node::Project(projection) => projection.input.want_one(),
-            Node::Filter(input, _) => input.want_one(),
-            Node::Watched(watched) => watched.want_one(),
+            Node::Scan(scanner) if is_one => scanner.want_one(),
+            Node::Project(projection) => projection.input.want_few(is_one),
+            Node::Filter(input, filter) => {
+                input.want_few(is_one);
+                if filter.has_effect() {
+                    let rows = std::mem::replace(&mut **input, Node::One(true));
+                    **input = Node::Singly(Box::new(rows), Vec::new());
+                }
+            }
+            Node::Watched(watched) => watched.want_few(is_one),
             _ => {}
         }
     }
@@ -295,6 +310,7 @@ impl Node {
                     (None, Some(rest)) => rest.next_boxed(cx).await,
                     (None, None) => Ok(None),
                 },
+                Node::Singly(input, rows) => singly(input, rows, cx).await,
                 Node::Aggregate(aggregate) => aggregate.next(cx).await,
                 Node::Window(window) => window.next(cx).await,
                 Node::Sort(sort) => sort.next(cx, None).await,
@@ -386,10 +402,12 @@ pub(super) async fn project(
 ) -> SqlResult<RowBatch> {
     let mut out = RowBatch::new(exprs.len());
     let mut bytes = 0;
+    let end =
+        if batch.len() > 1 && sees_rows_before(exprs) { batch.len().min(*done + 1) } else { batch.len() };
     cx.compute(&mut |eval| {
         let mut pace = Pace::default();
         // A row whose sequence ran dry is begun again.
-        while *done < batch.len() && bytes < BATCH_BYTES && !pace.is_over() {
+        while *done < end && bytes < BATCH_BYTES && !pace.is_over() {
             let row = batch.row(*done);
             out.push_with(|data| made(exprs, row, eval, data, &mut bytes))?;
             *done += 1;
@@ -398,10 +416,16 @@ pub(super) async fn project(
         Ok(())
     })
     .await?;
-    if *done < batch.len() {
+    if *done < end {
         turn::give_way().await;
     }
     Ok(out)
+}
+
+/// Whether a row has to be handed on before the next one is made: a volatile routine sees what the statement has inserted so far.
+fn sees_rows_before(exprs: &[Expr]) -> bool {
+    let looks = |call: &RoutineCall| call.callee.waits && call.volatility() == Volatility::Volatile;
+    exprs.iter().any(|expr| expr.any(&mut |part| matches!(part, Expr::Routine(call) if looks(call))))
 }
 
 /// Keeps the rows for which `keep` answers true.
@@ -443,6 +467,23 @@ fn made(
     Ok(true)
 }
 
+async fn singly(
+    input: &mut Node,
+    rows: &mut Vec<Vec<Datum>>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    while rows.is_empty() {
+        let Some(batch) = input.next_boxed(cx).await? else { break };
+        rows.extend(batch.into_rows());
+        rows.reverse();
+    }
+    Ok(rows.pop().map(|row| {
+        let mut one = RowBatch::new(row.len());
+        one.push(row);
+        one
+    }))
+}
+
 fn system_rows(
     relation: &SystemRelation,
     rows: &mut Option<std::vec::IntoIter<Vec<Datum>>>,
@@ -469,6 +510,9 @@ async fn values(
         let mut pace = Pace::default();
         while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.is_over() {
             let exprs = &part[out.len()];
+            if !out.is_empty() && sees_rows_before(exprs) {
+                break;
+            }
             out.push_with(|data| made(exprs, &[], eval, data, &mut bytes))?;
             eval.row_done();
         }
@@ -484,6 +528,7 @@ impl Limit {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
             None => {
+                self.input.want_few(false);
                 let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
                 cx.compute(&mut |eval| {
                     let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;

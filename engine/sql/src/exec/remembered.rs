@@ -83,7 +83,8 @@ impl Remembered {
         let key = (place(query), self.key(args, &query.working));
         let answers = self.answers.lock();
         let answer = answers.known.get(&key)?;
-        let is_fresh = !query.is_volatile || answer.row == self.row.load(Ordering::Relaxed);
+        let is_fresh =
+            !query.is_volatile || args.is_empty() || answer.row == self.row.load(Ordering::Relaxed);
         is_fresh.then(|| answer.value.clone())
     }
 
@@ -94,8 +95,8 @@ impl Remembered {
         let held = held.get_or_insert_with(|| budget(cx));
         let row = self.row.load(Ordering::Relaxed);
         if held.is_full() {
-            known.retain(|_, answer| {
-                let is_needed = answer.row == row;
+            known.retain(|(_, args), answer| {
+                let is_needed = answer.row == row || args.is_empty();
                 if !is_needed {
                     held.give(answer.bytes);
                 }
@@ -117,6 +118,11 @@ impl Remembered {
             key.extend(number.to_le_bytes());
         }
         key
+    }
+
+    /// Whether a WITH query has begun to give rows.
+    pub(crate) fn has_common_rows(&self) -> bool {
+        !self.common.lock().is_empty()
     }
 
     /// The rows of a WITH query for these values; `new` makes them if it did not run for them last.

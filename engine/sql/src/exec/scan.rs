@@ -264,7 +264,10 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
     let Some(access) = scan.index(few) else {
         return Ok(State::Table(Reading::new(TableScan::new(cx.snapshot.clone()))));
     };
-    let ranges = ranges(access, &cx.eval())?;
+    let ranges = match ranges(access, &cx.eval()) {
+        Err(_) if is_ruled_out(scan, cx) => return Ok(State::Done),
+        ranges => ranges?,
+    };
     Ok(State::Index(Box::new(IndexState {
         few,
         ranges: ranges.into_iter(),
@@ -275,6 +278,14 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
         near: Near::default(),
         rows: first_rows,
     })))
+}
+
+/// Whether a condition that looks at no row leaves none. It may guard the value that is looked up: `$1 ~ '^\d+$' AND id = $1::int`.
+#[cold]
+fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
+    let mut conditions = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut conditions));
+    conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval()), Ok(false)))
 }
 
 /// Whether the values that may be looked up in an index are so few that this is the shorter way.

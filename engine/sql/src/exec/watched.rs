@@ -21,9 +21,9 @@ impl WatchedNode {
         WatchedNode { node, seen }
     }
 
-    /// See [`Node::want_one`].
-    pub(super) fn want_one(&mut self) {
-        self.node.want_one();
+    /// See [`Node::want_few`].
+    pub(super) fn want_few(&mut self, is_one: bool) {
+        self.node.want_few(is_one);
     }
 
     /// The next rows. `keep`: of a sort, how many are wanted at all.

@@ -1,7 +1,7 @@
 //! What the sub-queries of a statement came to. They do not depend on its rows, and are run before it.
 
 use sextant_tables::spill::{Budget, Inserted, KeySet, SetBuilder};
-use sextant_values::{Datum, SqlResult, SqlType, key};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, key};
 
 /// So many values at most are kept as they are, to be looked up in an index.
 const FEW: usize = 10_000;
@@ -15,6 +15,8 @@ const OVERHEAD: usize = size_of::<Datum>();
 pub(crate) enum Answer {
     Value(Datum),
     List(ValueList),
+    /// For who asks for it: a CASE may guard against just this.
+    Failed(Box<SqlError>),
 }
 
 /// The values of `IN (SELECT ...)` as they come.

@@ -248,6 +248,7 @@ impl<'a> EvalCx<'a> {
     pub(crate) fn list(&self, n: usize) -> SqlResult<&'a ValueList> {
         match self.subqueries.get(n) {
             Some(Answer::List(list)) => Ok(list),
+            Some(Answer::Failed(error)) => Err(SqlError::clone(error)),
             _ => Err(not_run()),
         }
     }
@@ -286,6 +287,7 @@ impl Expr {
             Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(not_run),
             Expr::Subquery(n) => match cx.subqueries.get(*n) {
                 Some(Answer::Value(value)) => borrowed(value),
+                Some(Answer::Failed(error)) => Err(SqlError::clone(error)),
                 _ => Err(not_run()),
             },
             Expr::Unary(f, arg) => match arg.eval(row, cx)?.as_ref() {

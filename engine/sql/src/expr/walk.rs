@@ -27,6 +27,8 @@ const WAITING: &[&str] = &[
     "lo_put",
     "lo_unlink",
 ];
+/// Volatile functions of conditions that leave nothing behind.
+const LOOKING: &[&str] = &["random", "clock_timestamp"];
 
 impl Expr {
     /// How many levels it has.
@@ -206,6 +208,19 @@ impl Expr {
             Expr::Routine(call) => call.volatility() == Volatility::Volatile,
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
             Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
+            _ => false,
+        })
+    }
+
+    /// True when it matters for how many rows it is computed: it takes a lock, draws from a sequence, or may write.
+    pub(crate) fn has_effect(&self) -> bool {
+        self.any(&mut |part| match part {
+            Expr::NextVal(_) => true,
+            Expr::SubPlan(plan) => plan.query.is_volatile,
+            Expr::Routine(call) => call.volatility() == Volatility::Volatile,
+            Expr::Call(call) => {
+                call.function.volatility == Volatility::Volatile && !LOOKING.contains(&call.function.name)
+            }
             _ => false,
         })
     }

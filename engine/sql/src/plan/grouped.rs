@@ -97,6 +97,9 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
     result.substitute(&columns);
     let mut condition = condition.clone();
     put(&mut condition, &result);
+    if calls.iter().flat_map(AggregateCall::exprs).chain([&condition]).any(may_fail) {
+        return None;
+    }
     // Without rows a comparison is not true: then a row around that finds none is not wanted.
     let is_strict = match &condition {
         Expr::Compare(_, _, pair) => is_strict(&pair.0, width) || is_strict(&pair.1, width),
@@ -110,6 +113,15 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
     let keys: Vec<(Expr, SqlType)> = keys;
     let right = Rel::Aggregate { input: Box::new(input), keys, calls: calls.clone(), always: Vec::new() };
     Some(Grouped { right, on, condition, kind })
+}
+
+/// Whether everyday values make it fail. All groups are computed, those too that the query has taken care not to ask for.
+fn may_fail(expr: &Expr) -> bool {
+    expr.any(&mut |part| match part {
+        Expr::Binary(operator, pair) => matches!(operator.name, "/" | "%") && !pair.1.is_stable(),
+        Expr::Cast(cast) => cast.explicit && cast.from.is_string(),
+        _ => false,
+    })
 }
 
 fn subplans<'e>(expr: &'e Expr, out: &mut Vec<&'e SubPlan>) {

@@ -346,8 +346,11 @@ fn build_moved(rel: Rel, request: Request) -> Moved {
 fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
     let width = input.width();
     request.mark(width, &condition);
+    // Its own come first: they may guard those from further out.
+    let outer = std::mem::take(&mut request.filters);
     if !condition.has_subplan() {
         condition.conjuncts(&mut request.filters);
+        request.filters.extend(outer);
         return build_moved(input, request);
     }
     let (mut conditions, mut plain, mut rel) = (Vec::new(), Vec::new(), input);
@@ -363,7 +366,7 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
             },
         }
     }
-    request.filters.extend(plain);
+    request.filters.extend(plain.into_iter().chain(outer));
     build_moved(rel, request)
 }
 
@@ -434,7 +437,8 @@ fn scan(
     };
     // A row is asked before its id is behind it.
     let names_id = |filter: &Expr| with_id && filter.any(&mut |part| *part == Expr::Column(width));
-    let is_above = |filter: &Expr| filter.has_subplan() || names_id(filter);
+    let is_above =
+        |filter: &Expr| filter.has_subplan() || names_id(filter) || locking.is_none() && filter.has_effect();
     let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
     let access = access::choose(&table, &filters, &request.order);
     // An entry is checked against its row's key.
