@@ -162,9 +162,9 @@ impl Binder<'_> {
             }
             Wanted::Rows(own) => own,
         };
-        let wanted: Vec<Expr> = target.of_views().into_iter().chain(own).collect();
-        let filter = Expr::and(target.seen.iter().chain(&wanted).cloned().collect());
-        let wanted = Expr::and(wanted);
+        let filter = Expr::and(target.conditions().into_iter().chain(own.clone()).collect());
+        let of_views = target.of_views().filter(|_| !target.is_behind_barrier());
+        let wanted = Expr::and(of_views.into_iter().chain(own).collect());
         let rel = match others {
             None if target.parts.is_none()
                 && !self.names_places
@@ -187,7 +187,9 @@ impl Binder<'_> {
     /// The rows that a statement may change.
     pub(super) fn rows_to_change(&mut self, target: &Target) -> Rel {
         let rows = self.with_ids(target);
-        match Expr::and(target.seen.clone()) {
+        let seen =
+            if target.is_behind_barrier() { target.conditions() } else { Expr::and(target.seen.clone()) };
+        match seen {
             Some(seen) => Rel::Secured(Box::new(rows), seen),
             None => rows,
         }

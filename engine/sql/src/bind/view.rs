@@ -87,6 +87,8 @@ struct Through {
     exprs: Vec<Expr>,
     /// What they choose its rows by.
     filter: Option<Expr>,
+    /// One of them is a `security_barrier`.
+    is_barrier: bool,
     /// What their check options want of new rows, the innermost first.
     checks: Vec<Check>,
     /// What is behind the outermost.
@@ -142,6 +144,11 @@ impl Target {
     /// What the views that it is behind choose its rows by.
     pub(super) fn of_views(&self) -> Option<Expr> {
         self.through.as_ref()?.filter.clone()
+    }
+
+    /// Whether what they leave out has to stay as hidden as what policies do.
+    pub(super) fn is_behind_barrier(&self) -> bool {
+        self.through.as_ref().is_some_and(|through| through.is_barrier)
     }
 
     /// What WITH CHECK OPTION wants of the table's new rows.
@@ -522,7 +529,8 @@ impl Binder<'_> {
                 defaults.retain(|(known, _)| known != n);
                 defaults.push((*n, binder.unused(|binder| binder.default_of(column))?));
             }
-            Ok((target.table, Through { exprs, filter, checks, way, whose, defaults }))
+            let is_barrier = view.is_barrier() || target.is_behind_barrier();
+            Ok((target.table, Through { exprs, filter, is_barrier, checks, way, whose, defaults }))
         })?;
         if verb != Verb::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
             let why = "Views that have no updatable columns are not automatically updatable.";

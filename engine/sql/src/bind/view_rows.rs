@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast::{self, Alias};
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::from::{aliased, of_columns};
 use super::locking::{Locks, is_hidden};
@@ -41,7 +41,8 @@ impl Binder<'_> {
                 "A type or function that it uses was changed. Make the view again: CREATE OR REPLACE VIEW.";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message).hint(hint));
         }
-        Ok((rel, scope))
+        let shown = Expr::Const(Datum::Bool(true));
+        Ok((if view.is_barrier() { Rel::Secured(Box::new(rel), shown) } else { rel }, scope))
     }
 
     /// The rows of a view, as they are now.

@@ -49,7 +49,17 @@ impl ViewInfo {
     /// `security_invoker`: what it shows is read with the rights of who reads it, not of its owner.
     #[must_use]
     pub fn is_invoker(&self) -> bool {
-        let value = self.options.iter().find_map(|option| option.strip_prefix("security_invoker="));
+        self.is_on("security_invoker=")
+    }
+
+    /// `security_barrier`: nothing that could tell of a row is asked of those that it does not show.
+    #[must_use]
+    pub fn is_barrier(&self) -> bool {
+        self.is_on("security_barrier=")
+    }
+
+    fn is_on(&self, option: &str) -> bool {
+        let value = self.options.iter().find_map(|given| given.strip_prefix(option));
         value.is_some_and(|value| matches!(value.to_ascii_lowercase().as_str(), "true" | "on" | "yes" | "1"))
     }
 

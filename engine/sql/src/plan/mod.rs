@@ -375,11 +375,15 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     let width = input.width();
     let asked = std::mem::take(&mut request.filters);
     asked.iter().chain([&condition]).for_each(|filter| request.mark(width, filter));
-    condition.conjuncts(&mut request.filters);
+    // A view that is a barrier has chosen its rows itself, anywhere in its query.
+    let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
+    let is_barrier = !is_table && condition == Expr::Const(Datum::Bool(true));
+    if !is_barrier {
+        condition.conjuncts(&mut request.filters);
+    }
     // Those with sub-queries are asked above the scan, and so are others then. What an index may answer tells nothing.
-    let is_late = request.filters.iter().any(Expr::has_subplan);
-    let is_plain =
-        |part: &Expr| matches!(part, Expr::Column(_) | Expr::Const(_) | Expr::Param(_) | Expr::Outer(_));
+    let is_late = is_barrier || request.filters.iter().any(Expr::has_subplan);
+    let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_stable();
     let is_silent = |filter: &Expr| match filter {
         Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
         _ => false,

@@ -288,3 +288,36 @@ select bool_and(there) from with_places;
 
 drop table shelf cascade;
 --> DROP TABLE
+
+create table secret (owner int, word int);
+--> CREATE TABLE
+
+insert into secret values (1, 1), (2, 2);
+--> INSERT 0 2
+
+create table allowed (owner int, least int);
+--> CREATE TABLE
+
+insert into allowed values (1, 0);
+--> INSERT 0 1
+
+create view joined with (security_barrier) as select word from secret join allowed using (owner);
+--> CREATE VIEW
+
+create view asked with (security_barrier) as select word from secret where (select count(*) from allowed where allowed.owner <= secret.owner and least + 2 > secret.owner) > 0;
+--> CREATE VIEW
+
+select * from joined where 1 / (word - 2) < 0;
+--> 1
+
+select * from asked where 1 / (word - 2) < 0;
+--> 1
+
+select * from asked, allowed where 1 / (word - 2) < 0 and word = 1;
+--> 1|1|0
+
+update asked set word = word where 1 / (word - 2) < 0 returning word;
+--> 1
+
+delete from asked using allowed where 1 / (word - 2) < 0 returning word;
+--> 1
