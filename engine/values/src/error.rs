@@ -100,6 +100,13 @@ impl SqlError {
         self
     }
 
+    /// The same without its detail.
+    #[must_use]
+    pub fn without_detail(mut self) -> SqlError {
+        self.0.detail = None;
+        self
+    }
+
     /// `0A000`.
     pub fn unsupported(what: impl std::fmt::Display) -> SqlError {
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("{what} is not supported"))

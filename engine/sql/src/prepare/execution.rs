@@ -178,7 +178,9 @@ impl Execution {
                 Ok(None)
             }
             task => {
-                let batch = Box::pin(self.run_task(&prepared, txn)).await?;
+                let batch = Box::pin(self.run_task(&prepared, txn))
+                    .await
+                    .map_err(|error| prepared.censored(error))?;
                 if matches!(task, Task::Change(_)) || prepared.changes_rows() {
                     let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
                     self.db.catalog.refuse_remade(txn, &prepared.view, written.map(|(oid, _)| *oid))?;

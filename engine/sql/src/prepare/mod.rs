@@ -12,6 +12,7 @@ mod apart;
 mod copied;
 mod execution;
 mod lock;
+mod secret;
 mod task;
 
 use std::sync::Arc;
