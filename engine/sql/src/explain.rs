@@ -132,15 +132,15 @@ impl Explain {
     }
 
     async fn run(&self, before: &Before, cx: &mut Cx<'_>, watch: &Watch) -> SqlResult<()> {
-        let answers = before.run(cx, Some(watch)).await?;
+        let (answers, made) = before.begin(cx, Some(watch)).await?;
         let mut cx = Cx { subqueries: &answers, ..cx.part() };
         match &self.explained {
             Explained::Query(plan) => {
                 let mut node = Node::watched(plan, Some(watch));
                 while node.next(&mut cx).await?.is_some() {}
-                Ok(())
+                made.settle(&mut cx).await
             }
-            Explained::Change(change) => change.run_watched(&mut cx, watch).await,
+            Explained::Change(change) => change.run_watched(&mut cx, watch, made).await,
         }
     }
 }

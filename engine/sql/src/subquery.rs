@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::bind::{BoundChange, CommonQuery, Subquery, SubqueryKind, WorkingTable};
-use super::exec::{Change, Cx, Node, Remembered, hash_budget};
+use super::exec::{Change, Cx, Node, Remembered, Unsettled, hash_budget};
 use super::expr::{Answer, Expr, ListBuilder};
 use super::plan::{self, Plan, Shown, Watch};
 
@@ -160,10 +160,10 @@ impl EarlyChange {
         EarlyChange { reader, change: Change::of(bound), subqueries }
     }
 
-    /// Makes all of the change. The statement does not see what it did, but for the rows of RETURNING.
-    async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let changed = self.change.run(cx, None).await?;
-        cx.put_rows(&self.reader, changed.returned)
+    /// Changes all of its rows. The statement does not see what it did, but for the rows of RETURNING.
+    async fn run<'c>(&'c self, made: &mut Unsettled<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let returned = made.make(&self.change, cx).await?;
+        cx.put_rows(&self.reader, returned)
     }
 }
 
@@ -172,17 +172,27 @@ impl Before {
         self.subqueries.is_empty() && self.changes.is_empty()
     }
 
-    /// Runs all of it; what the sub-queries came to.
+    /// Runs all of it, before a statement that changes no rows itself; what the sub-queries came to.
     pub(crate) async fn run(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Vec<Answer>> {
-        let mut answers = Vec::with_capacity(self.subqueries.len());
+        let (answers, made) = self.begin(cx, watch).await?;
+        made.settle(cx).await.map(|()| answers)
+    }
+
+    /// The same before one that does.
+    pub(crate) async fn begin(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: Option<&Watch>,
+    ) -> SqlResult<(Vec<Answer>, Unsettled<'_>)> {
+        let (mut answers, mut made) = (Vec::with_capacity(self.subqueries.len()), Unsettled::default());
         let mut changes = self.changes.iter().peekable();
         loop {
             let mut cx = Cx { subqueries: &answers, ..cx.part() };
             if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
-                Box::pin(change.run(&mut cx)).await?;
+                Box::pin(change.run(&mut made, &mut cx)).await?;
                 continue;
             }
-            let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok(answers) };
+            let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok((answers, made)) };
             let answer = match subquery.answer(&mut cx, watch).await {
                 Err(error) if subquery.may_fail_unasked(&error, &cx) => Answer::Failed(Box::new(error)),
                 answer => answer?,

@@ -93,6 +93,29 @@ pub(super) struct Progress {
     keys: Changes,
 }
 
+/// Changes in WITH whose rows are changed. Keys are asked, and triggers fire, when the whole statement has changed its rows: one part may
+/// delete the parents and another their children.
+#[derive(Default)]
+#[must_use]
+pub(crate) struct Unsettled<'c>(Vec<(&'c Change, Changes)>);
+
+impl<'c> Unsettled<'c> {
+    /// Makes one more; its rows of RETURNING.
+    pub(crate) async fn make(&mut self, change: &'c Change, cx: &mut Cx<'_>) -> SqlResult<ReturnedRows> {
+        let (changed, keys) = change.make(cx, None).await?;
+        self.0.push((change, keys));
+        Ok(changed.returned)
+    }
+
+    /// Sees to what all of them have left.
+    pub(crate) async fn settle(self, cx: &mut Cx<'_>) -> SqlResult<()> {
+        for (change, keys) in self.0 {
+            Box::pin(change.settle(keys, cx)).await?;
+        }
+        Ok(())
+    }
+}
+
 impl Sets {
     pub(super) fn new(table: &TableInfo, values: Vec<(usize, Expr)>) -> Sets {
         let of_key =
@@ -103,8 +126,8 @@ impl Sets {
     }
 
     /// The columns that get new values.
-    pub(super) fn columns_set(&self) -> Arc<[usize]> {
-        self.values.iter().map(|(column, _)| *column).collect()
+    pub(super) fn set(&self) -> impl Iterator<Item = usize> {
+        self.values.iter().map(|(column, _)| *column)
     }
 
     /// The columns that new values are made of.
@@ -222,16 +245,31 @@ impl Change {
         std::ptr::from_ref(&self.table).addr()
     }
 
-    /// Does it, all of it, and what foreign keys want to be done.
-    pub(crate) async fn run(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Changed> {
-        let returned = Returned::new(self.returning.len());
-        let triggers = self.referential.triggers.get(&self.table.oid);
-        // Triggers alone ask for them.
-        let set = if self.referential.triggers.is_empty() { None } else { self.set_columns() };
-        let mut changed = Progress { count: 0, returned, keys: Changes::setting(set) };
-        changed.keys.is_divided = self.leaves.is_divided();
+    /// Does it, all of it, and what foreign keys want to be done: for the changes of its WITH, too, which have come `before`.
+    pub(crate) async fn run(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: Option<&Watch>,
+        before: Unsettled<'_>,
+    ) -> SqlResult<Changed> {
+        let (changed, keys) = self.make(cx, watch).await?;
         // What few statements have is in boxes: the state of all others is copied less.
-        if let Some(triggers) = triggers {
+        if !before.0.is_empty() {
+            Box::pin(before.settle(cx)).await?;
+        }
+        if !keys.is_empty() || !self.referential.triggers.is_empty() || deferred::has_checks(cx.txn) {
+            Box::pin(self.settle(keys, cx)).await?;
+        }
+        Ok(changed)
+    }
+
+    /// Changes the rows. What foreign keys and triggers want behind that is left.
+    async fn make(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<(Changed, Changes)> {
+        let returned = Returned::new(self.returning.len());
+        let mut changed = Progress { count: 0, returned, keys: Changes::default() };
+        changed.keys.is_divided = self.leaves.is_divided();
+        if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
+            changed.keys.statement = Some((self.table.oid, self.events()));
             Box::pin(self.fire_statement(triggers, Firing::Before, None, cx)).await?;
         }
         self.change_rows(cx, watch, &mut changed).await?;
@@ -241,18 +279,19 @@ impl Change {
             let each = changed.count.div_ceil(leaves.len().max(1) as u64);
             leaves.iter().for_each(|leaf| leaf.table.activity.changed(each));
         }
-        let moved = changed.keys.moved.clone().unwrap_or_default();
-        if !changed.keys.is_empty() || deferred::has_checks(cx.txn) {
-            Box::pin(end_statement(changed.keys, &self.referential, cx)).await?;
-        }
-        if let Some(triggers) = triggers {
-            Box::pin(self.fire_statement(triggers, Firing::After, Some(&moved), cx)).await?;
-        }
         let returned = match self.returning.is_empty() {
             true => ReturnedRows::none(),
             false => Box::pin(changed.returned.finish()).await?,
         };
-        Ok(Changed { count: changed.count, returned })
+        Ok((Changed { count: changed.count, returned }, changed.keys))
+    }
+
+    /// Sees to what is left.
+    async fn settle(&self, keys: Changes, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let moved = keys.moved.clone().unwrap_or_default();
+        end_statement(keys, &self.referential, cx).await?;
+        let Some(triggers) = self.referential.triggers.get(&self.table.oid) else { return Ok(()) };
+        self.fire_statement(triggers, Firing::After, Some(&moved), cx).await
     }
 
     /// What it does, for triggers.
@@ -266,14 +305,14 @@ impl Change {
         }
     }
 
-    /// The columns that UPDATE sets, where the table's own rows change.
-    fn set_columns(&self) -> Option<Arc<[usize]>> {
+    /// The columns that it sets, if it updates rows.
+    fn set_columns(&self) -> Vec<usize> {
         match &self.kind {
-            Kind::Update(_, sets) if !self.leaves.is_divided() => Some(sets.columns_set()),
-            Kind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) if !self.leaves.is_divided() => {
-                Some(sets.columns_set())
+            Kind::Update(_, sets) | Kind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
+                sets.set().collect()
             }
-            _ => None,
+            Kind::Merge(merge) => merge.updates().flat_map(Sets::set).collect(),
+            Kind::Insert(..) | Kind::Delete(_) => Vec::new(),
         }
     }
 
@@ -286,8 +325,12 @@ impl Change {
         cx: &mut Cx<'_>,
     ) -> SqlResult<()> {
         let set = self.set_columns();
-        for event in self.events() {
-            triggers.statement(time, *event, set.as_deref(), moved, cx).await?;
+        let mut events = self.events().to_vec();
+        if time == Firing::After {
+            events.reverse();
+        }
+        for event in &events {
+            triggers.statement(time, *event, Some(&set), moved, cx).await?;
         }
         Ok(())
     }
@@ -326,11 +369,16 @@ impl Change {
     }
 
     /// The same under EXPLAIN ANALYZE.
-    pub(crate) async fn run_watched(&self, cx: &mut Cx<'_>, watch: &Watch) -> SqlResult<()> {
+    pub(crate) async fn run_watched(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: &Watch,
+        before: Unsettled<'_>,
+    ) -> SqlResult<()> {
         let seen = watch.of(self.place());
         let mut cx = Cx { spill: seen.spill(), ..cx.part() };
         let began = seen.begin();
-        let changed = self.run(&mut cx, Some(watch)).await?;
+        let changed = self.run(&mut cx, Some(watch), before).await?;
         let given = if self.returning.is_empty() { 0 } else { changed.count };
         seen.end(began, usize::try_from(given).unwrap_or(usize::MAX));
         Ok(())
@@ -426,9 +474,9 @@ impl Change {
         let new = self.set_row(sets, old, cx).await?;
         let leaf = self.leaves.get(from.0);
         let own = leaf.whole(from.1, &old[..self.table.columns.len()], cx).await?;
-        let set = if self.leaves.is_divided() { None } else { Some(sets.columns_set()) };
+        let set = leaf.set_by(&self.set_columns());
         let new = leaf.whole(from.1, &new, cx).await?.into_owned();
-        let row = triggers.before_row(Events::UPDATE, Some(&own), Some(new), set.as_deref(), cx).await?;
+        let row = triggers.before_row(Events::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
         let finished = match row {
             Some(row) if leaf.has_more() => {
                 self.leaves.finish_own(from.0, row, &self.guards.updated, cx).await
@@ -454,6 +502,10 @@ impl Change {
         let mut place = None;
         if from == to {
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
+            // Triggers alone ask for them.
+            if !self.referential.triggers.is_empty() {
+                changed.keys.set = Some(leaf.set_by(&self.set_columns()));
+            }
             self.note(from, changed, Some(&old), Some(&new))?;
         } else {
             let there = self.leaves.get(to);
@@ -656,6 +708,7 @@ impl Change {
             for (column, value) in &sets.values {
                 new[*column] = value.eval(old, eval)?.into_owned();
             }
+            eval.row_done();
             Ok(())
         })
         .await?;

@@ -11,6 +11,7 @@ use super::policies::{Asked, ask_policies};
 use crate::RowBatch;
 use crate::bind::{self, PolicyCheck, Rules};
 use crate::catalog::{Partitions, TableInfo, same_columns, stored};
+use crate::expr::Expr;
 
 /// A table that has rows of its own.
 #[derive(Debug)]
@@ -71,6 +72,16 @@ impl Leaf {
             Ok(Cow::Owned(own))
         })
         .await
+    }
+
+    /// Its columns that get new values when these of the statement's table are set: the same, and those that are generated of them.
+    pub(super) fn set_by(&self, set: &[usize]) -> Arc<[usize]> {
+        let own = |n: usize| self.columns.as_ref().map_or(Some(n), |columns| columns[n]);
+        let set: Vec<usize> = set.iter().copied().filter_map(own).collect();
+        let follows =
+            |value: &Expr| value.any(&mut |part| matches!(part, Expr::Column(n) if set.contains(n)));
+        let generated = self.rules.generated.iter().filter(|(_, value)| follows(value)).map(|(n, _)| *n);
+        set.iter().copied().chain(generated).collect()
     }
 
     /// A row of this one as the statement's table has it.

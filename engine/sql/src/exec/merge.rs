@@ -51,6 +51,13 @@ impl Merge {
         Merge { rows: Rows::new(table, found, None), whens: whens.collect() }
     }
 
+    /// What its updates set.
+    pub(super) fn updates(&self) -> impl Iterator<Item = &Sets> {
+        self.whens
+            .iter()
+            .filter_map(|(.., action)| if let Action::Update(sets) = action { Some(sets) } else { None })
+    }
+
     /// What it may do, for triggers.
     pub(super) fn events(&self) -> &'static [Events] {
         let has = |wanted: fn(&Action) -> bool| self.whens.iter().any(|(.., action)| wanted(action));

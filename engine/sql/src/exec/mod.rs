@@ -81,7 +81,7 @@ use sextant_volume::BoxFuture;
 pub use columns::allow_processors;
 pub use copy::{CopyIn, CopyPlace};
 pub use deferred::{set_constraints, settle};
-pub(crate) use dml::Change;
+pub(crate) use dml::{Change, Unsettled};
 pub(crate) use foreign::{is_there, key_to_ask, must_not_be_needed};
 pub(crate) use instead::InsteadOf;
 pub use kept_rows::{Keeping, KeptRows};

@@ -13,7 +13,7 @@ use super::task::Task;
 use super::{Prepared, prepare};
 use crate::catalog::conflict;
 use crate::ddl::{Given, run as run_ddl};
-use crate::exec::{Cx, Node, Remembered, ReturnedRows};
+use crate::exec::{Cx, Node, Remembered, ReturnedRows, Unsettled};
 use crate::expr::Answer;
 use crate::routines::{rows, run_block};
 use crate::{Database, Notice, RowBatch, SessionContext, StatementKind};
@@ -213,18 +213,20 @@ impl Execution {
             return Box::pin(explain.rows(&prepared.before, &mut cx)).await.map(Some);
         }
         cx.remembered = Some(&self.remembered);
+        let mut made = Unsettled::default();
         if !prepared.before.is_empty() {
-            self.subqueries = Box::pin(prepared.before.run(&mut cx, None)).await?;
+            (self.subqueries, made) = Box::pin(prepared.before.begin(&mut cx, None)).await?;
         }
         match &prepared.task {
             Task::Query(plan) => {
+                made.settle(&mut cx).await?;
                 self.state = State::Query(Node::new(plan));
                 self.snapshot = Some(snapshot);
                 Ok(None)
             }
             Task::Change(change) => {
                 let mut cx = Cx { subqueries: &self.subqueries, ..cx.part() };
-                let changed = change.run(&mut cx, None).await?;
+                let changed = change.run(&mut cx, None, made).await?;
                 self.rows = changed.count;
                 self.state = State::Returned(changed.returned);
                 Ok(None)
@@ -232,6 +234,7 @@ impl Execution {
             Task::Instead(change) => {
                 let mut cx = Cx { subqueries: &self.subqueries, ..cx.part() };
                 let changed = Box::pin(change.run(&mut cx)).await?;
+                made.settle(&mut cx).await?;
                 self.rows = changed.count;
                 self.state = State::Returned(changed.returned);
                 Ok(None)

@@ -12,11 +12,13 @@
 //! | --- | --- |
 //! | `check` | whether a key is there, and whether one is still referred to |
 //! | `act` | CASCADE, SET NULL, SET DEFAULT |
+//! | `followers` | triggers of whole statements, on the tables that actions change |
 //! | `rows` | the rows at both ends of a key |
 //! | `waiting` | rows that wait for triggers, when there are many |
 
 mod act;
 mod check;
+mod followers;
 mod rows;
 mod waiting;
 
@@ -30,13 +32,14 @@ use super::Cx;
 use super::leaves::Leaves;
 use super::triggers::{ChangedRow, Moved};
 use crate::bind::{Link, Linked, Referential, Triggers};
-use crate::catalog::ForeignAction;
+use crate::catalog::{Events, ForeignAction};
 use crate::deferred::{Check, Deferred};
 use act::act;
 use check::must_be_there;
 pub(super) use check::must_be_there_if_needed;
 pub(crate) use check::must_not_be_needed;
 pub(crate) use check::{is_there, key_to_ask};
+use followers::Followers;
 use rows::{encoded, same_key};
 use waiting::Waiting;
 
@@ -61,22 +64,19 @@ pub(crate) struct Changes {
     todo: Vec<Todo>,
     /// Keys that are asked for already, by constraint.
     asked: BTreeSet<(u32, Vec<u8>)>,
-    /// The columns that an UPDATE sets.
+    /// The columns that were set of the updated rows that are noted next.
     pub(crate) set: Option<Arc<[usize]>>,
     /// The statement's rows, where triggers want them.
     pub(crate) moved: Option<Arc<Moved>>,
     /// Its rows lie in several tables: [`Changes::note_shared`] gets them, too.
     pub(crate) is_divided: bool,
+    /// The statement's table and events, where that has triggers.
+    pub(crate) statement: Option<(u32, &'static [Events])>,
     /// What does not fit into memory.
     waiting: Waiting,
 }
 
 impl Changes {
-    /// Of an UPDATE that sets these columns.
-    pub(crate) fn setting(set: Option<Arc<[usize]>>) -> Changes {
-        Changes { set, ..Changes::default() }
-    }
-
     /// A row was inserted (no `old`), updated or deleted (no `new`).
     pub(crate) fn note(
         &mut self,
@@ -181,11 +181,12 @@ impl Changes {
 
     /// Sees to all of it.
     pub(crate) async fn settle(self, referential: &Referential, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let (mut stack, moved, set) = (self.todo, self.moved, self.set);
+        let (mut stack, moved) = (self.todo, self.moved);
         let mut stored = self.waiting.read().await?;
         stack.reverse();
         // Triggers of rows that other rows took along fire behind those of these.
         let mut behind = VecDeque::new();
+        let mut followers = Followers::new(self.statement, moved.clone());
         while let Some(todo) = stack.pop().or_else(|| behind.pop_front()) {
             turn::give_way().await;
             // What was changed so far is seen, and can be changed again.
@@ -197,7 +198,10 @@ impl Changes {
                 }
                 Todo::Refers(link, key) => must_be_there(&link, &key, cx).await?,
                 Todo::Gone { link, old, new, action } if action.changes() => {
-                    let mut made = Changes::default();
+                    let deletes = action == ForeignAction::Cascade && new.is_none();
+                    let moved = followers.begin(&link, deletes, referential, cx).await?;
+                    let mut made =
+                        Changes { moved, set: Some(link.key.columns[..].into()), ..Changes::default() };
                     act(&link, &old, new.as_deref(), action, referential, &mut made, cx).await?;
                     if action == ForeignAction::SetDefault {
                         made.todo.push(Todo::StillNeeded(link, old));
@@ -207,12 +211,15 @@ impl Changes {
                     behind.extend(fired);
                     stack.extend(made.into_iter().rev());
                 }
-                Todo::Fire(row) => row.fire(moved.as_deref(), cx).await?,
+                Todo::Fire(row) => {
+                    let moved = followers.moved_with(&row).or(moved.as_deref());
+                    row.fire(moved, cx).await?;
+                }
                 Todo::FireStored(count) => {
                     if count > 1 {
                         stack.push(Todo::FireStored(count - 1));
                     }
-                    let row = stored.next(referential, set.as_ref()).await?;
+                    let row = stored.next(referential).await?;
                     row.fire(moved.as_deref(), cx).await?;
                 }
                 Todo::StillNeeded(link, old) => {
@@ -226,7 +233,7 @@ impl Changes {
                 Todo::Gone { link, old, action, .. } => must_not_be_needed(&link, &old, action, cx).await?,
             }
         }
-        Ok(())
+        followers.end(cx).await
     }
 }
 

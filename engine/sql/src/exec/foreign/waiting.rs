@@ -1,9 +1,7 @@
 //! Rows that wait for the triggers behind them: in memory as far as `work_mem` goes, then in a file. They are fired for in their order, so
 //! what was stored is read once, from its beginning.
 
-use std::sync::Arc;
-
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
 use super::{Changes, Todo};
 use crate::bind::Referential;
@@ -66,10 +64,14 @@ impl Changes {
     }
 }
 
-/// Table, event, how long the old row is, both rows.
+/// Table, event, how long the old row is, the columns that were set, both rows.
 fn record(row: ChangedRow) -> Vec<Datum> {
     let old = row.old.as_ref().map_or(-1, |old| old.len() as i32);
-    let mut all = vec![Datum::Oid(row.triggers.relation.2), Datum::Int2(row.event.0), Datum::Int4(old)];
+    let set = |set: &[usize]| {
+        Datum::array(Array::of(SqlType::INT4, set.iter().map(|n| Datum::Int4(*n as i32)).collect()))
+    };
+    let set = row.set.as_deref().map_or(Datum::Null, set);
+    let mut all = vec![Datum::Oid(row.triggers.relation.2), Datum::Int2(row.event.0), Datum::Int4(old), set];
     all.extend(row.old.into_iter().flatten());
     all.extend(row.new.into_iter().flatten());
     all
@@ -79,21 +81,19 @@ fn record(row: ChangedRow) -> Vec<Datum> {
 pub(super) struct Read(Option<StoredRows>);
 
 impl Read {
-    pub(super) async fn next(
-        &mut self,
-        referential: &Referential,
-        set: Option<&Arc<[usize]>>,
-    ) -> SqlResult<ChangedRow> {
+    pub(super) async fn next(&mut self, referential: &Referential) -> SqlResult<ChangedRow> {
         let lost = || SqlError::internal("a row that waited for a trigger is gone");
         let mut row = match &mut self.0 {
             Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
             None => return Err(lost()),
         };
-        let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ..] = &row[..] else {
+        let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ref set, ..] = &row[..] else {
             return Err(lost());
         };
         let triggers = referential.triggers.get(&table).cloned().ok_or_else(lost)?;
-        let mut values = row.split_off(3);
+        let set =
+            set.as_array().map(|set| set.items.iter().filter_map(|n| Some(n.as_i64()? as usize)).collect());
+        let mut values = row.split_off(4);
         let new = values.split_off(usize::try_from(old).unwrap_or(0));
         let event = Events(event);
         Ok(ChangedRow {
@@ -101,7 +101,7 @@ impl Read {
             event,
             old: (old >= 0).then_some(values),
             new: (event != Events::DELETE).then_some(new),
-            set: set.cloned(),
+            set,
         })
     }
 }
