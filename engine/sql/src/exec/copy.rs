@@ -9,11 +9,11 @@ use sextant_values::{
 use sextant_volume::BoxFuture;
 
 use super::Cx;
-use super::dml::end_statement;
 use super::foreign::Changes;
 use super::leaves::{Leaf, Leaves};
 use super::loading;
 use super::rules::check_not_null;
+use super::statement::end_statement;
 use crate::bind::{Binder, Referential, Rules, Scope, columns_named};
 use crate::catalog::{Events, Firing, Names, TableInfo};
 use crate::context::TEMPORARY;

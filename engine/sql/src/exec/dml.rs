@@ -19,8 +19,7 @@ use super::node::{Node, project};
 use super::returned::{Returned, ReturnedRows};
 use super::rules::check_views;
 use super::target::{Rows, Target, Version, lock_for};
-use super::triggers::Moved;
-use super::{Cx, deferred, loading};
+use super::{Cx, Unsettled, loading};
 use crate::RowBatch;
 use crate::bind::{
     BoundChange, BoundDelete, BoundInsert, BoundMerge, BoundUpdate, Check, Guards, OnConflict, Referential,
@@ -38,7 +37,7 @@ pub(crate) struct Change {
     /// Where its rows lie.
     pub(super) leaves: Leaves,
     /// What foreign keys want of it.
-    referential: Referential,
+    pub(super) referential: Referential,
     /// RETURNING, over the table's row and what was found beside it; none when there is none.
     pub(crate) returning: Vec<Expr>,
     /// The same for rows that ON CONFLICT updated, where that tells them from those that were inserted: `xmax`.
@@ -91,29 +90,6 @@ pub(super) struct Progress {
     count: u64,
     returned: Returned,
     keys: Changes,
-}
-
-/// Changes in WITH whose rows are changed. Keys are asked, and triggers fire, when the whole statement has changed its rows: one part may
-/// delete the parents and another their children.
-#[derive(Default)]
-#[must_use]
-pub(crate) struct Unsettled<'c>(Vec<(&'c Change, Changes)>);
-
-impl<'c> Unsettled<'c> {
-    /// Makes one more; its rows of RETURNING.
-    pub(crate) async fn make(&mut self, change: &'c Change, cx: &mut Cx<'_>) -> SqlResult<ReturnedRows> {
-        let (changed, keys) = change.make(cx, None).await?;
-        self.0.push((change, keys));
-        Ok(changed.returned)
-    }
-
-    /// Sees to what all of them have left.
-    pub(crate) async fn settle(self, cx: &mut Cx<'_>) -> SqlResult<()> {
-        for (change, keys) in self.0 {
-            Box::pin(change.settle(keys, cx)).await?;
-        }
-        Ok(())
-    }
 }
 
 impl Sets {
@@ -245,26 +221,8 @@ impl Change {
         std::ptr::from_ref(&self.table).addr()
     }
 
-    /// Does it, all of it, and what foreign keys want to be done: for the changes of its WITH, too, which have come `before`.
-    pub(crate) async fn run(
-        &self,
-        cx: &mut Cx<'_>,
-        watch: Option<&Watch>,
-        before: Unsettled<'_>,
-    ) -> SqlResult<Changed> {
-        let (changed, keys) = self.make(cx, watch).await?;
-        // What few statements have is in boxes: the state of all others is copied less.
-        if !before.0.is_empty() {
-            Box::pin(before.settle(cx)).await?;
-        }
-        if !keys.is_empty() || !self.referential.triggers.is_empty() || deferred::has_checks(cx.txn) {
-            Box::pin(self.settle(keys, cx)).await?;
-        }
-        Ok(changed)
-    }
-
     /// Changes the rows. What foreign keys and triggers want behind that is left.
-    async fn make(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<(Changed, Changes)> {
+    pub(super) async fn make(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<(Changed, Changes)> {
         let returned = Returned::new(self.returning.len());
         let mut changed = Progress { count: 0, returned, keys: Changes::default() };
         changed.keys.is_divided = self.leaves.is_divided();
@@ -286,27 +244,8 @@ impl Change {
         Ok((Changed { count: changed.count, returned }, changed.keys))
     }
 
-    /// Sees to what is left.
-    async fn settle(&self, keys: Changes, cx: &mut Cx<'_>) -> SqlResult<()> {
-        let moved = keys.moved.clone().unwrap_or_default();
-        end_statement(keys, &self.referential, cx).await?;
-        let Some(triggers) = self.referential.triggers.get(&self.table.oid) else { return Ok(()) };
-        self.fire_statement(triggers, Firing::After, Some(&moved), cx).await
-    }
-
-    /// What it does, for triggers.
-    fn events(&self) -> &'static [Events] {
-        match &self.kind {
-            Kind::Insert(_, Some(Conflict { update: Some(_), .. })) => &[Events::INSERT, Events::UPDATE],
-            Kind::Insert(..) => &[Events::INSERT],
-            Kind::Update(..) => &[Events::UPDATE],
-            Kind::Delete(_) => &[Events::DELETE],
-            Kind::Merge(merge) => merge.events(),
-        }
-    }
-
     /// The columns that it sets, if it updates rows.
-    fn set_columns(&self) -> Vec<usize> {
+    pub(super) fn set_columns(&self) -> Vec<usize> {
         match &self.kind {
             Kind::Update(_, sets) | Kind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
                 sets.set().collect()
@@ -314,25 +253,6 @@ impl Change {
             Kind::Merge(merge) => merge.updates().flat_map(Sets::set).collect(),
             Kind::Insert(..) | Kind::Delete(_) => Vec::new(),
         }
-    }
-
-    /// Fires the triggers of the statement as a whole.
-    async fn fire_statement(
-        &self,
-        triggers: &Triggers,
-        time: Firing,
-        moved: Option<&Moved>,
-        cx: &mut Cx<'_>,
-    ) -> SqlResult<()> {
-        let set = self.set_columns();
-        let mut events = self.events().to_vec();
-        if time == Firing::After {
-            events.reverse();
-        }
-        for event in &events {
-            triggers.statement(time, *event, Some(&set), moved, cx).await?;
-        }
-        Ok(())
     }
 
     /// The triggers of one of its tables that come before a row changes.
@@ -762,21 +682,6 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
     let mut replaced = returning.to_vec();
     replaced.iter_mut().for_each(replace);
     replaced
-}
-
-/// What constraints want at the end of a statement: unique keys first, for foreign keys look them up.
-pub(super) async fn end_statement(
-    keys: Changes,
-    referential: &Referential,
-    cx: &mut Cx<'_>,
-) -> SqlResult<()> {
-    deferred::end_statement(cx).await?;
-    if !keys.is_empty() {
-        keys.settle(referential, cx).await?;
-        // What actions changed has keys, too.
-        deferred::end_statement(cx).await?;
-    }
-    Ok(())
 }
 
 /// Whether triggers look at whole rows.

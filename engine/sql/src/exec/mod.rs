@@ -17,6 +17,7 @@
 //! | `join`, `aggregate`, `window`, `distinct`, `sort`, `few`, `set` | what has to remember rows |
 //! | `spill`, `kept_rows` | rows that do not fit `work_mem`; those that a cursor may go back to |
 //! | `dml`, `conflict`, `merge`, `copy`, `refresh`, `returned` | changes of rows |
+//! | `statement` | what comes around and behind all of them |
 //! | `target`, `leaves`, `moving` | the rows that are changed, and where new ones go |
 //! | `loading` | index entries of many new rows |
 //! | `rules`, `foreign`, `deferred` | what a table's constraints want of them |
@@ -59,6 +60,7 @@ mod scan;
 mod set;
 mod sort;
 mod spill;
+mod statement;
 mod target;
 mod ties;
 mod triggers;
@@ -81,7 +83,7 @@ use sextant_volume::BoxFuture;
 pub use columns::allow_processors;
 pub use copy::{CopyIn, CopyPlace};
 pub use deferred::{set_constraints, settle};
-pub(crate) use dml::{Change, Unsettled};
+pub(crate) use dml::Change;
 pub(crate) use foreign::{is_there, key_to_ask, must_not_be_needed};
 pub(crate) use instead::InsteadOf;
 pub use kept_rows::{Keeping, KeptRows};
@@ -91,6 +93,7 @@ pub(crate) use remembered::{Remembered, bytes_of};
 pub(crate) use returned::{Returned, ReturnedRows};
 pub(crate) use rules::check_row;
 pub(crate) use spill::hash_budget;
+pub(crate) use statement::Unsettled;
 pub(crate) use triggers::ChangedRow;
 pub use vacuum::vacuum;
 

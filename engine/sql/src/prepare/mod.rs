@@ -6,6 +6,7 @@
 //! | `copied` | COPY TO: the rows that it writes |
 //! | `lock` | what is locked before anything is read |
 //! | `execution` | one run |
+//! | `secret` | what its errors must not show |
 //! | `apart` | statements that have transactions of their own |
 
 mod apart;
