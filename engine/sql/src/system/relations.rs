@@ -1,7 +1,10 @@
 //! Tables, columns, indexes and constraints.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use sextant_parser::ast::{ExprKind, Literal};
 use sextant_values::types::ROW_OF;
 use sextant_values::{Array, Datum, SqlResult, SqlType};
@@ -11,8 +14,9 @@ use super::{Definition, Seen, SystemRelation, all, char};
 use crate::bind::{Binder, Scope, figured_name};
 use crate::catalog::rows::{self, Row};
 use crate::catalog::{
-    AccessMethod, Commented, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION, PG_STATISTIC_EXT, PLPGSQL,
-    PUBLIC, PartitionBound, Place, Relation, TableInfo, from_kept, is_kept, is_shared, is_state,
+    AccessMethod, Commented, FIRST_USER_OID, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION,
+    PG_STATISTIC_EXT, PLPGSQL, PUBLIC, PartitionBound, Place, Relation, TableInfo, ViewInfo, from_kept,
+    is_kept, is_shared, is_state,
 };
 use crate::context::TEMPORARY;
 use crate::expr::functions::{FIRST_MULTI_ID, frozen_id};
@@ -90,7 +94,7 @@ pub(super) const ALL: &[Definition] = &[
     }),
 ];
 
-/// The rows that describe all relations, as the catalog keeps them.
+/// The rows that describe the relations and types of users, as the catalog keeps them.
 fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
     let of = |relation: &Relation| match relation {
         Relation::Table(table) => {
@@ -106,6 +110,7 @@ fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
     // The system's own tables are shown as PostgreSQL has them.
     let is_own = |relation: &&Relation| match relation {
         Relation::Table(table) => table.namespace != PG_CATALOG,
+        Relation::View(view) => view.oid >= FIRST_USER_OID,
         _ => true,
     };
     let relations = seen.view.relations().filter(is_own).flat_map(of);
@@ -114,8 +119,36 @@ fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
 }
 
 fn stored(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let of_relation = described(seen).filter(|(table, _)| table.oid == relation.oid);
-    of_relation.map(|(table, row)| relation.shown(table.columns, &row)).collect()
+    let mut rows = Vec::new();
+    for of in seen.view.relations() {
+        if let Relation::View(view) = of
+            && view.oid < FIRST_USER_OID
+        {
+            rows.extend(of_system_view(relation, view)?.iter().cloned());
+        }
+    }
+    rows.extend(among(relation, described(seen))?);
+    Ok(rows)
+}
+
+/// Those of some rows that are a relation's, as it shows them.
+fn among(relation: &SystemRelation, rows: impl Iterator<Item = Row>) -> SqlResult<Vec<Vec<Datum>>> {
+    rows.filter(|(table, _)| table.oid == relation.oid)
+        .map(|(table, row)| relation.shown(table.columns, &row))
+        .collect()
+}
+
+/// What a relation has about one of the system's views. They have more columns than many a database, and never change.
+fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[Vec<Datum>]>> {
+    /// By the OIDs of the relation, the view and its schema.
+    type Made = BTreeMap<[u32; 3], Arc<[Vec<Datum>]>>;
+    static MADE: Mutex<Made> = Mutex::new(BTreeMap::new());
+    Ok(match MADE.lock().entry([relation.oid, view.oid, view.namespace]) {
+        Entry::Occupied(known) => known.get().clone(),
+        Entry::Vacant(place) => {
+            place.insert(among(relation, rows::of_view(view).into_iter())?.into()).clone()
+        }
+    })
 }
 
 /// Changes a column of a row.
