@@ -202,25 +202,24 @@ impl Expr {
 
     /// True when it may be another each time that it is computed from the same row.
     pub(crate) fn is_volatile(&self) -> bool {
-        self.any(&mut |part| match part {
-            Expr::NextVal(_) => true,
-            Expr::SubPlan(plan) => plan.query.is_volatile,
-            Expr::Routine(call) => call.volatility() == Volatility::Volatile,
-            Expr::Call(call) => call.function.volatility == Volatility::Volatile,
-            Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
-            _ => false,
-        })
+        self.is_volatile_beside(&[])
     }
 
     /// True when it matters for how many rows it is computed: it takes a lock, draws from a sequence, or may write.
     pub(crate) fn has_effect(&self) -> bool {
+        self.is_volatile_beside(LOOKING)
+    }
+
+    /// Whether it is volatile by anything but these functions.
+    fn is_volatile_beside(&self, functions: &[&str]) -> bool {
         self.any(&mut |part| match part {
             Expr::NextVal(_) => true,
             Expr::SubPlan(plan) => plan.query.is_volatile,
             Expr::Routine(call) => call.volatility() == Volatility::Volatile,
             Expr::Call(call) => {
-                call.function.volatility == Volatility::Volatile && !LOOKING.contains(&call.function.name)
+                call.function.volatility == Volatility::Volatile && !functions.contains(&call.function.name)
             }
+            Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
             _ => false,
         })
     }

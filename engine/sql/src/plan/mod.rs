@@ -27,7 +27,6 @@ mod window;
 
 use std::sync::Arc;
 
-use sextant_values::functions::Volatility;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, TextOrder};
 
@@ -508,13 +507,7 @@ fn project_set(input: Rel, sets: Vec<RowsItem>, request: Request) -> Plan {
 }
 
 fn has_only_columns(expr: &Expr) -> bool {
-    !expr.any(&mut |part| match part {
-        Expr::Aggregate(_) | Expr::NextVal(_) => true,
-        Expr::SubPlan(plan) => plan.query.is_volatile,
-        Expr::Routine(call) => call.volatility() == Volatility::Volatile,
-        Expr::Call(call) => call.function.volatility == Volatility::Volatile,
-        _ => false,
-    })
+    !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
 }
 
 fn aggregate(input: Rel, mut of: Aggregation, request: Request) -> Plan {
