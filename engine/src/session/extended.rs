@@ -111,7 +111,7 @@ impl Session {
         Ok(())
     }
 
-    /// The statement with a plan that fits the catalog of now. A client knows the columns it was told: they must not
+    /// The statement with a plan that fits the catalog and the settings of now. A client knows the columns it was told: they must not
     /// change.
     pub(super) async fn fresh(
         &mut self,

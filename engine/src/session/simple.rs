@@ -78,9 +78,9 @@ impl Session {
         Some(statement)
     }
 
-    /// True when the catalog has changed since the plan was made.
+    /// True when the catalog has changed since the plan was made, or what it is read by.
     pub(super) fn is_stale(&self, plan: &Arc<Prepared>) -> bool {
-        plan.is_stale(&self.db, self.block.txn.as_ref())
+        plan.is_stale(&self.db, self.block.txn.as_ref()) || plan.is_of_other_settings(&self.context)
     }
 
     /// A statement with its plan, if it takes one.

@@ -275,7 +275,7 @@ async fn what_a_procedure_sets_ends_with_its_transaction() {
         raise '% % %', current_user = session_user, timestamptz '2024-01-01 00:00+00', current_setting('work_mem');
     end $$";
     assert_eq!(told(&raw.ask(&query(block)).await.1).1, "t 2024-01-01 00:00:00+00 9MB");
-    assert_eq!(&raw.ask(&query("show work_mem")).await.1[1].body[6..], b"9MB");
+    assert_eq!(values(&mut raw, "show work_mem").await, ["9MB"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -292,5 +292,28 @@ async fn a_queue_locks_no_more_rows_than_it_takes() {
     }
     let locks =
         "select string_agg(objid::text, ' ' order by objid) from pg_locks where locktype = 'advisory'";
-    assert_eq!(&raw.ask(&query(locks)).await.1[1].body[6..], b"1 3 4");
+    assert_eq!(values(&mut raw, locks).await, ["1 3 4"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn prepared_statements_follow_the_search_path_and_the_time_zone() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let made = "create schema one; create table one.t as select 'of one' as a;
+        create schema two; create table two.t as select 'of two' as a; set search_path = one";
+    raw.ask(&query(made)).await;
+    raw.ask(&query("prepare asked as select a from t")).await;
+    raw.ask(&[parse("changed", "update t set a = a || '!'"), sync()].concat()).await;
+    raw.ask(&query("set search_path = two")).await;
+    let (tags, _) = raw.ask(&[bind("", "changed", &[]), execute("", 0), sync()].concat()).await;
+    assert_eq!(tags, "2CZ");
+    assert_eq!(values(&mut raw, "execute asked").await, ["of two!"]);
+    assert_eq!(
+        values(&mut raw, "begin; set local search_path = one; execute asked; commit").await,
+        ["of one"]
+    );
+    assert_eq!(values(&mut raw, "execute asked").await, ["of two!"]);
+    raw.ask(&query("prepare noon as select (timestamp '2024-01-01 12:00')::timestamptz::text")).await;
+    let noon = values(&mut raw, "set timezone = 'Asia/Tokyo'; execute noon").await;
+    assert_eq!(noon, ["2024-01-01 12:00:00+09"]);
 }

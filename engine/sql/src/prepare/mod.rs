@@ -29,7 +29,7 @@ use crate::plan;
 use crate::rules::{self, Parameters, Steps};
 use crate::statements::Tally;
 use crate::subquery::{Before, EarlyChange, PlannedSubquery};
-use crate::{Column, Database, ParsedStatement, RowPlace, SessionContext, StatementKind};
+use crate::{Column, Database, ParsedStatement, RowPlace, SessionContext, SessionInfo, StatementKind};
 
 pub use apart::{change_databases, create_database, index_concurrently, rename_database};
 pub use execution::{Execution, execute};
@@ -57,6 +57,8 @@ pub struct Prepared {
     tally: Option<Arc<Tally>>,
     /// The catalog that it was made for.
     view: Arc<CatalogView>,
+    /// The session as it was then.
+    session: Arc<SessionInfo>,
     statement: ParsedStatement,
     /// The variables that its parameters stand for, in a routine.
     pub(crate) used: Vec<Use>,
@@ -144,6 +146,13 @@ impl Prepared {
         !matches!(self.task, Task::Ddl) && db.catalog.version(txn) != self.view.version
     }
 
+    /// True when the session had other settings when it was made: its names may mean other tables now, and its constants other times.
+    #[must_use]
+    pub fn is_of_other_settings(&self, ctx: &SessionContext) -> bool {
+        let (then, now) = (&self.session, ctx.shared_session());
+        !Arc::ptr_eq(then, now) && (then.search_path != now.search_path || then.styles != now.styles)
+    }
+
     /// Makes sure that a newer plan of the same statement gives what clients were told of this one: columns of these names and
     /// types.
     ///
@@ -177,6 +186,7 @@ impl Prepared {
             wait: LockWait::Block,
             tally: None,
             view,
+            session: ctx.shared_session().clone(),
             statement: statement.clone(),
             used: parameters.used,
             role: ctx.role(),
@@ -257,6 +267,7 @@ pub async fn prepare(
         tables,
         wait,
         view,
+        session: ctx.shared_session().clone(),
         statement: statement.clone(),
         used,
         role: ctx.role(),
