@@ -700,6 +700,12 @@ impl SessionContext {
         values.logged = values.logged.max(logged);
     }
 
+    /// DISCARD SEQUENCES: `currval` and `lastval` know nothing any more.
+    pub fn forget_values(&self) {
+        let mut values = self.own.sequences.lock();
+        *values = LastValues { logged: values.logged, ..LastValues::default() };
+    }
+
     /// A sequence was changed by what is logged there.
     pub(crate) fn gave(&self, logged: Lsn) {
         let mut values = self.own.sequences.lock();

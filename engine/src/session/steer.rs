@@ -270,11 +270,12 @@ impl Session {
                     locks.unlock_all();
                 }
                 self.mailbox.unlisten(None);
+                self.context.forget_values();
                 sextant_sql::drop_temporary(&self.db, &self.context).await?;
                 return Ok(Cow::Borrowed("DISCARD ALL"));
             }
             "PLANS" => self.plans.clear(),
-            // Sequences cache nothing in a session.
+            "SEQUENCES" => self.context.forget_values(),
             _ => {}
         }
         Ok(format!("DISCARD {what}").into())

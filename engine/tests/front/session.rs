@@ -317,3 +317,15 @@ async fn prepared_statements_follow_the_search_path_and_the_time_zone() {
     let noon = values(&mut raw, "set timezone = 'Asia/Tokyo'; execute noon").await;
     assert_eq!(noon, ["2024-01-01 12:00:00+09"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_that_is_discarded_tells_no_values_of_sequences() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    raw.ask(&query("create sequence s")).await;
+    for discard in ["discard sequences", "discard all"] {
+        assert_eq!(values(&mut raw, "select nextval('s') = lastval()").await, ["t"]);
+        raw.ask(&query(discard)).await;
+        assert_eq!(told(&raw.ask(&query("select lastval()")).await.1).0, "55000", "{discard}");
+    }
+}
