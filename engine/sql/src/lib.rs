@@ -41,6 +41,7 @@ mod function_call;
 mod kept;
 mod large_objects;
 mod limits;
+mod modes;
 mod names;
 mod operators;
 mod parse;
@@ -76,6 +77,7 @@ pub use formula::Formula;
 pub(crate) use formula::view_columns;
 pub use function_call::call_of;
 pub use limits::STACK_BYTES;
+pub use modes::{IsolationLevel, TransactionModes};
 pub(crate) use names::quoted;
 pub use parse::{ExecutedWithin, parse, parse_with_backslashes};
 pub use password::set_first_password;
@@ -87,8 +89,8 @@ pub use reach::{checkpoint, may_connect};
 pub use replication::{FollowerState, ReceiverState, Replication};
 pub use roles::{Identity, Login, identity, login};
 pub use statement::{
-    Column, ConstraintSettings, CopyFormat, CopySpec, CursorOptions, IsolationLevel, Notice, ParsedStatement,
-    ReindexSpec, Reindexed, RowBatch, StatementKind, TransactionModes, VacuumSpec,
+    Column, ConstraintSettings, CopyFormat, CopySpec, CursorOptions, Notice, ParsedStatement, ReindexSpec,
+    Reindexed, RowBatch, StatementKind, VacuumSpec,
 };
 pub use statements::Statements;
 pub use system::{HostRule, HostRuleColumns};

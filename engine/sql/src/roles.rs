@@ -254,7 +254,15 @@ impl SessionContext {
             undone.note(self, name, local);
         }
         let new = match self.settings() {
-            Some(settings) => settings.set(name, value, local)?,
+            Some(settings) => {
+                let before = settings.show(name).unwrap_or_default();
+                let new = settings.set(name, value, local)?;
+                if let Some(message) = crate::modes::too_late(name, &before, &new) {
+                    settings.set(name, Some(&before), local)?;
+                    return Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, message));
+                }
+                new
+            }
             None => value.unwrap_or_default().to_owned(),
         };
         self.changed_settings().note(name, &new);

@@ -8,6 +8,7 @@ use sextant_values::{SqlError, SqlType};
 
 use crate::bind::Variables;
 use crate::encoding::CopyEncoding;
+use crate::modes::TransactionModes;
 use crate::parse::ExecutedWithin;
 use crate::rules::Fired;
 
@@ -191,6 +192,20 @@ pub enum StatementKind {
 }
 
 impl StatementKind {
+    /// What errors call it if it writes, whatever its plan is.
+    #[must_use]
+    pub fn writing(&self) -> Option<&'static str> {
+        match self {
+            StatementKind::Insert => Some("INSERT"),
+            StatementKind::Update => Some("UPDATE"),
+            StatementKind::Delete => Some("DELETE"),
+            StatementKind::Merge => Some("MERGE"),
+            StatementKind::Ddl => Some("a statement that changes the catalog"),
+            StatementKind::Explain(Some(runs)) => runs.writing(),
+            _ => None,
+        }
+    }
+
     /// True for what [`super::prepare`] and [`super::execute`] run.
     #[must_use]
     pub fn is_executed(&self) -> bool {
@@ -250,30 +265,6 @@ pub struct ConstraintSettings {
     pub names: Vec<(Option<String>, String)>,
     /// DEFERRED or IMMEDIATE.
     pub deferred: bool,
-}
-
-/// Transaction modes that were named; `None` where not.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct TransactionModes {
-    /// ISOLATION LEVEL.
-    pub isolation: Option<IsolationLevel>,
-    /// READ ONLY (true) or READ WRITE.
-    pub read_only: Option<bool>,
-    /// DEFERRABLE (true) or NOT DEFERRABLE.
-    pub deferrable: Option<bool>,
-}
-
-/// The isolation levels of SQL, as asked for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum IsolationLevel {
-    /// Runs as READ COMMITTED, as in PostgreSQL.
-    ReadUncommitted,
-    /// The default.
-    ReadCommitted,
-    /// One snapshot for the transaction.
-    RepeatableRead,
-    /// Serializable snapshots.
-    Serializable,
 }
 
 /// VACUUM or ANALYZE.

@@ -11,7 +11,7 @@ use std::pin::pin;
 use std::time::Instant;
 
 use sextant_sql::{Channels, IsolationLevel, TransactionModes};
-use sextant_tables::txn::{Isolation, Transaction};
+use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::channels::Outgoing;
@@ -41,6 +41,8 @@ pub(super) struct Block {
     deferrable: Option<bool>,
     /// A statement has run: the isolation level stands.
     pub(super) used: bool,
+    /// Its statements come in one query string.
+    pub(super) is_of_several: bool,
     /// The outermost first; each has its number in the transaction below.
     pub(super) savepoints: Vec<Savepoint>,
     /// Savepoints set so far: what is made behind one has a higher number than it.
@@ -80,6 +82,11 @@ impl Session {
         self.warn(sqlstate::NO_ACTIVE_TRANSACTION, "there is no transaction in progress", wire);
     }
 
+    /// Whether the transaction lasts beyond the statement: behind BEGIN, or in a query string of several.
+    pub(super) fn is_in_block(&self) -> bool {
+        self.block.is_explicit() || self.block.is_of_several
+    }
+
     /// Warns that `what` does nothing outside a block.
     pub(super) fn warn_no_block(&self, what: &str, wire: &mut Wire) {
         let message = format!("{what} can only be used in transaction blocks");
@@ -101,27 +108,30 @@ impl Session {
     }
 
     fn start_transaction(&mut self) {
-        let isolation = match self.isolation() {
-            IsolationLevel::RepeatableRead => Isolation::RepeatableRead,
-            IsolationLevel::ReadUncommitted | IsolationLevel::ReadCommitted => Isolation::ReadCommitted,
-            IsolationLevel::Serializable => Isolation::Serializable,
-        };
-        let mut txn = match self.context.shared_locks() {
+        // Defaults that are set meanwhile count for the next one.
+        let modes = self.modes();
+        (self.block.isolation, self.block.read_only) = (modes.isolation, modes.read_only);
+        self.block.deferrable = modes.deferrable;
+        self.block.txn = Some(modes.begin(|isolation| match self.context.shared_locks() {
             Some(locks) => self.db.txns.begin_in(locks, isolation),
             None => self.db.txns.begin(isolation),
-        };
-        // Defaults that are set meanwhile count for the next one.
-        let (read_only, deferrable) = (self.read_only(), self.deferrable());
-        (self.block.isolation, self.block.read_only) = (Some(self.isolation()), Some(read_only));
-        self.block.deferrable = Some(deferrable);
-        if read_only {
-            txn.declare_read_only();
-        }
-        if deferrable {
-            txn.declare_deferrable();
-        }
-        self.block.txn = Some(txn);
+        }));
+        self.show_modes();
         self.context.start_transaction();
+    }
+
+    /// Those of this transaction, or of the next when there is none.
+    fn modes(&self) -> TransactionModes {
+        TransactionModes {
+            isolation: Some(self.isolation()),
+            read_only: Some(self.read_only()),
+            deferrable: Some(self.deferrable()),
+        }
+    }
+
+    /// Lets the settings say what the modes are, for SHOW and `current_setting`.
+    pub(super) fn show_modes(&self) {
+        self.settings.lock().show_modes(self.modes());
     }
 
     /// The level of this transaction, or of the next when there is none.
@@ -186,10 +196,11 @@ impl Session {
         if let Some(read_only) = modes.read_only {
             let fixed = self.block.used || !self.block.savepoints.is_empty();
             if fixed && self.read_only() && !read_only {
-                return Err(SqlError::new(
-                    sqlstate::ACTIVE_TRANSACTION,
-                    "cannot set transaction read-write mode inside a read-only transaction",
-                ));
+                let message = match self.block.savepoints.is_empty() {
+                    true => "transaction read-write mode must be set before any query",
+                    false => "cannot set transaction read-write mode inside a read-only transaction",
+                };
+                return Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, message));
             }
             self.block.read_only = Some(read_only);
         }
@@ -203,6 +214,7 @@ impl Session {
             }
             self.start_transaction();
         }
+        self.show_modes();
         Ok(())
     }
 
@@ -296,11 +308,7 @@ impl Session {
                 "AND CHAIN can only be used in transaction blocks",
             ));
         }
-        Ok(chain.then(|| TransactionModes {
-            isolation: Some(self.isolation()),
-            read_only: Some(self.read_only()),
-            deferrable: Some(self.deferrable()),
-        }))
+        Ok(chain.then(|| self.modes()))
     }
 
     fn chain(&mut self, modes: Option<TransactionModes>, wire: &mut Wire) -> SqlResult<()> {
@@ -419,29 +427,7 @@ impl Session {
         self.mailbox.rollback_to(0);
         if self.block.state != State::Idle {
             self.settings.lock().end_transaction(committed);
-            self.block = Block::default();
         }
+        self.block = Block::default();
     }
-}
-
-/// A level as SHOW spells it.
-pub(super) fn level_name(level: IsolationLevel) -> &'static str {
-    match level {
-        IsolationLevel::ReadUncommitted => "read uncommitted",
-        IsolationLevel::ReadCommitted => "read committed",
-        IsolationLevel::RepeatableRead => "repeatable read",
-        IsolationLevel::Serializable => "serializable",
-    }
-}
-
-/// The level that a setting's value spells.
-pub(super) fn level_of(name: &str) -> Option<IsolationLevel> {
-    [
-        IsolationLevel::ReadUncommitted,
-        IsolationLevel::ReadCommitted,
-        IsolationLevel::RepeatableRead,
-        IsolationLevel::Serializable,
-    ]
-    .into_iter()
-    .find(|level| level_name(*level).eq_ignore_ascii_case(name.trim()))
 }

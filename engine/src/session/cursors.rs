@@ -81,7 +81,7 @@ impl Session {
         outer: &Portal,
         wire: &Wire,
     ) -> Result<Tag, Failure> {
-        if !options.hold && !self.block.is_explicit() {
+        if !options.hold && !self.is_in_block() {
             let message = "DECLARE CURSOR can only be used in transaction blocks";
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message).into());
         }

@@ -140,10 +140,8 @@ impl Session {
         let settings = Arc::<SharedSettings>::default();
         settings.lock().fix("session_authorization", user);
         if db.is_replica() {
-            // By these clients tell a replica from the writer.
-            ["in_hot_standby", "transaction_read_only"]
-                .iter()
-                .for_each(|name| settings.lock().fix(name, "on"));
+            // By this clients tell a replica from the writer.
+            settings.lock().fix("in_hot_standby", "on");
         }
         context.set_settings(settings.clone());
         let derived = Derived::of(&settings.lock());

@@ -9,7 +9,6 @@ use sextant_sql::{CopyEncoding, IsolationLevel, ParsedStatement, Prepared, RowBa
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlError, SqlResult, Styles, sqlstate};
 
-use super::block::level_of;
 use super::consistency::Consistency;
 use super::encoding::encode_row;
 use super::portal::{Portal, Progress, Running};
@@ -53,7 +52,7 @@ pub(super) struct Derived {
 impl Derived {
     pub(super) fn of(settings: &super::Settings) -> Derived {
         Derived {
-            isolation: level_of(settings.get("default_transaction_isolation"))
+            isolation: IsolationLevel::named(settings.get("default_transaction_isolation"))
                 .unwrap_or(IsolationLevel::ReadCommitted),
             read_only: settings.get("default_transaction_read_only") == "on",
             deferrable: settings.get("default_transaction_deferrable") == "on",
@@ -92,6 +91,10 @@ impl Session {
         self.settings_in_context = settings.generation();
         self.derived = Derived::of(&settings);
         self.stopwatch.limit = settings.threshold("log_min_duration_statement");
+        if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
+            // A function may have said so.
+            self.block.read_only = Some(true);
+        }
         drop(settings);
         self.share_settings();
     }
@@ -102,16 +105,21 @@ impl Session {
     }
 
     fn begin_planned(&mut self, kind: &StatementKind, plan: Option<&Prepared>) -> SqlResult<()> {
-        if matches!(kind, StatementKind::Lock) && !self.block.is_explicit() {
+        if matches!(kind, StatementKind::Lock) && !self.is_in_block() {
             let message = "LOCK TABLE can only be used in transaction blocks";
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message));
         }
+        // The first one begins when its transaction does.
+        if self.block.txn.is_some() {
+            self.context.start_statement();
+        }
         self.ensure_transaction()?;
         if self.read_only() && (self.db.is_replica() || !plan.is_some_and(Prepared::changes_own_tables)) {
-            refuse_write(kind)?;
+            let what = plan.and_then(Prepared::writing).or_else(|| kind.writing().map(str::to_owned));
+            what.map_or(Ok(()), |what| Err(read_only(&what)))?;
         }
         let is_routine = matches!(kind, StatementKind::Call | StatementKind::Do);
-        self.context.let_end(is_routine && !self.block.is_explicit() && !self.block.used);
+        self.context.let_end(is_routine && !self.is_in_block() && !self.block.used);
         self.block.used = true;
         let mut cursors = self.portals.cursors();
         cursors.extend(self.block.txn.iter().flat_map(sextant_sql::routine_cursors));
@@ -121,7 +129,6 @@ impl Session {
             // Statements within functions ask for themselves.
             self.context.change(|session| session.read_only = read_only);
         }
-        self.context.start_statement();
         if let Some(txn) = self.block.txn.as_mut() {
             txn.set_lock_timeout(self.derived.lock_timeout);
         }
@@ -152,10 +159,6 @@ impl Session {
         parameters: Vec<Datum>,
     ) -> SqlResult<Running> {
         self.begin_planned(kind, Some(plan))?;
-        if self.read_only() && !plan.changes_own_tables() {
-            let writes = plan.changes_rows().then_some("SELECT").or(plan.writing_clause());
-            writes.map_or(Ok(()), |clause| Err(read_only(clause)))?;
-        }
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
         Ok(Running {
             execution: sextant_sql::execute(&self.db, &self.context, txn, plan, parameters),
@@ -303,19 +306,6 @@ fn finished(portal: &Portal) -> SqlResult<Tag> {
 
 fn no_transaction() -> SqlError {
     SqlError::internal("a statement without plan or transaction")
-}
-
-fn refuse_write(kind: &StatementKind) -> SqlResult<()> {
-    let name = match kind {
-        StatementKind::Insert => "INSERT",
-        StatementKind::Update => "UPDATE",
-        StatementKind::Delete => "DELETE",
-        StatementKind::Merge => "MERGE",
-        StatementKind::Ddl => "a statement that changes the catalog",
-        StatementKind::Explain(Some(runs)) => return refuse_write(runs),
-        _ => return Ok(()),
-    };
-    Err(read_only(name))
 }
 
 fn read_only(name: &str) -> SqlError {

@@ -46,7 +46,10 @@ impl Session {
         if let Some(txn) = self.block.txn.as_mut() {
             txn.release_savepoint(number);
         }
+        // READ ONLY lasts no longer than the savepoint within which it was said.
+        self.block.read_only = self.block.savepoints[number].read_only;
         self.block.savepoints.truncate(number);
+        self.show_modes();
         Ok(())
     }
 
@@ -69,6 +72,7 @@ impl Session {
         self.settings.lock().rollback_to(to.settings);
         self.mailbox.rollback_to(to.wishes);
         self.block.read_only = to.read_only;
+        self.show_modes();
         if let Some(txn) = self.block.txn.as_mut() {
             txn.rollback_to_savepoint(number);
             txn.end_statement();

@@ -55,6 +55,7 @@ impl Session {
             }
             if count > 1 {
                 refuse_in_string(statement.kind())?;
+                self.block.is_of_several = true;
             }
             self.run_one(&statement, n + 1 == count, wire).await?;
         }

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::Names;
 use sextant_sql::{
-    Channels, Column, ExecutedWithin, ParsedStatement, Reindexed, StatementKind, TransactionModes,
+    Channels, Column, ExecutedWithin, IsolationLevel, ParsedStatement, Reindexed, StatementKind,
+    TransactionModes,
 };
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
 
-use super::block::{State, level_name, level_of};
+use super::block::State;
 use super::portal::{Portal, Statement};
 use super::rows::{self, Formats};
 use super::run::{Ran, Tag};
@@ -140,7 +141,7 @@ impl Session {
                 Ok("SET")
             }
             StatementKind::SetSnapshot(name) => {
-                if !self.block.is_explicit() {
+                if !self.is_in_block() {
                     self.warn_no_block("SET TRANSACTION", wire);
                 }
                 self.import_snapshot(name)?;
@@ -152,23 +153,15 @@ impl Session {
 
     fn set_transaction(&mut self, session: bool, modes: TransactionModes, wire: &mut Wire) -> SqlResult<()> {
         if !session {
-            if !self.block.is_explicit() {
+            if !self.is_in_block() {
                 self.warn_no_block("SET TRANSACTION", wire);
             }
             return self.set_modes(modes);
         }
         let mut settings = self.settings.lock();
-        let on = |on| Some(if on { "on" } else { "off" });
-        if let Some(level) = modes.isolation {
-            settings.set("default_transaction_isolation", Some(level_name(level)), false)?;
-        }
-        if let Some(read_only) = modes.read_only {
-            settings.set("default_transaction_read_only", on(read_only), false)?;
-        }
-        if let Some(deferrable) = modes.deferrable {
-            settings.set("default_transaction_deferrable", on(deferrable), false)?;
-        }
-        Ok(())
+        modes
+            .settings()
+            .try_for_each(|(name, value)| settings.set(&format!("default_{name}"), Some(value), false))
     }
 
     async fn set_constraints(
@@ -176,7 +169,7 @@ impl Session {
         settings: &sextant_sql::ConstraintSettings,
         wire: &mut Wire,
     ) -> Result<Tag, Failure> {
-        if !self.block.is_explicit() {
+        if !self.is_in_block() {
             self.warn_no_block("SET CONSTRAINTS", wire);
         }
         self.ensure_transaction()?;
@@ -187,12 +180,12 @@ impl Session {
     }
 
     fn set(&mut self, name: &str, value: Option<&str>, local: bool, wire: &mut Wire) -> SqlResult<Tag> {
-        if local && !self.block.is_explicit() {
+        if local && !self.is_in_block() {
             self.warn_no_block("SET LOCAL", wire);
         }
         match (name, value) {
             ("transaction_isolation", Some(value)) => {
-                let isolation = level_of(value);
+                let isolation = IsolationLevel::named(value);
                 if isolation.is_none() {
                     self.settings.lock().set(name, Some(value), true)?;
                 }
@@ -236,6 +229,7 @@ impl Session {
             rows::describe(&mut wire.out, &columns, &Formats::Text);
         }
         let plain = &Formatting::default();
+        self.show_modes();
         let settings = self.settings.lock();
         if name == "all" {
             for setting in settings.all() {
@@ -243,14 +237,7 @@ impl Session {
                 rows::write(&mut wire.out, &row, &columns, &portal.formats, plain);
             }
         } else {
-            let value = match name {
-                "transaction_isolation" => level_name(self.isolation()),
-                "transaction_read_only" if self.read_only() => "on",
-                "transaction_read_only" => "off",
-                "transaction_deferrable" if self.deferrable() => "on",
-                "transaction_deferrable" => "off",
-                name => settings.show(name)?,
-            };
+            let value = settings.show(name)?;
             rows::write(&mut wire.out, &[Datum::text(value)], &columns, &portal.formats, plain);
         }
         Ok(Cow::Borrowed("SHOW"))

@@ -80,10 +80,7 @@ impl Session {
         self.context.set_locks(database.txns.session());
         let follows = database.is_replica();
         self.context.change(|session| session.in_recovery = follows);
-        let is_on = if follows { "on" } else { "off" };
-        let mut settings = self.settings.lock();
-        ["in_hot_standby", "transaction_read_only"].iter().for_each(|name| settings.fix(name, is_on));
-        drop(settings);
+        self.settings.lock().fix("in_hot_standby", if follows { "on" } else { "off" });
         self.plans.clear();
         self.db = database;
     }

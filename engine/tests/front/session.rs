@@ -319,6 +319,74 @@ async fn prepared_statements_follow_the_search_path_and_the_time_zone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_modes_of_a_transaction_are_the_same_to_all_who_ask_or_set_them() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let made = "create table t (a serial); create temp sequence own;
+        create function modes() returns text language sql
+        return current_setting('transaction_isolation') || ', ' || current_setting('transaction_read_only')";
+    raw.ask(&query(made)).await;
+    let refused = |what| format!("cannot execute {what} in a read-only transaction");
+    for (sql, answer) in [
+        ("begin isolation level repeatable read read only; select modes()", "repeatable read, on"),
+        ("select modes()", "read committed, off"),
+        ("begin; savepoint s; set transaction read only; release s; select modes()", "read committed, off"),
+        ("begin read only; select nextval('own')", "1"),
+        ("begin read only; select nextval('t_a_seq')", &refused("nextval()")),
+        ("begin read only; select setval('t_a_seq', 5)", &refused("setval()")),
+        ("begin read only; select * from (select * from t for update) s", &refused("SELECT FOR UPDATE")),
+        ("begin read only; truncate t", &refused("TRUNCATE TABLE")),
+        ("begin; select set_config('transaction_read_only', 'on', true); delete from t", &refused("DELETE")),
+        ("do $$ begin set transaction read only; delete from t; end $$", &refused("DELETE")),
+        (
+            "begin read only; select set_config('transaction_read_only', 'off', true)",
+            "transaction read-write mode must be set before any query",
+        ),
+        (
+            "do $$ begin set transaction isolation level serializable; end $$",
+            "SET TRANSACTION ISOLATION LEVEL must be called before any query",
+        ),
+        (
+            "do $$ declare chained text; begin
+                commit; set transaction isolation level serializable; set transaction read only;
+                commit and chain; chained := modes();
+                commit; delete from t; raise '%; %', chained, modes();
+            end $$",
+            "serializable, on; read committed, off",
+        ),
+        (
+            "do $$ begin set default_transaction_read_only = on; commit; delete from t; end $$",
+            &refused("DELETE"),
+        ),
+    ] {
+        let (tags, said) = raw.ask(&query(sql)).await;
+        let row = || said.iter().find(|m| m.tag == 'D').map(|m| String::from_utf8_lossy(&m.body[6..]).into());
+        assert_eq!(
+            if tags.contains('E') { Some(told(&said).1) } else { row() }.as_deref(),
+            Some(answer),
+            "{sql}"
+        );
+        raw.ask(&query("rollback")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn statements_of_one_string_are_a_block() {
+    let front = Front::start().await;
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    raw.ask(&query("create table t as select 1 as a")).await;
+    let script = "lock table t; set local work_mem = '9MB'; declare c cursor for table t; fetch c";
+    assert_eq!(raw.ask(&query(script)).await.0, "CCCTDCZ");
+    assert_eq!(told(&raw.ask(&query("lock table t")).await.1).0, "25P01");
+    let ending = "do $$ begin delete from t; commit; end $$; select 1";
+    assert_eq!(told(&raw.ask(&query(ending)).await.1).0, "2D000");
+    assert_eq!(
+        values(&mut raw, "select a || ' ' || (now() = statement_timestamp()) from t").await,
+        ["1 true"]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_session_that_is_discarded_tells_no_values_of_sequences() {
     let front = Front::start().await;
     let (mut raw, _) = Raw::session(front.addr, &[]).await;

@@ -102,13 +102,17 @@ impl Reader<'_> {
             }
             "null" => self.semicolon().map(|()| StatementKind::Null),
             word => {
-                // A procedure's transactions all have the same modes, chained or not.
+                let mut chain = false;
                 if self.eat("and") {
-                    self.eat("no");
+                    chain = !self.eat("no");
                     self.expect("chain")?;
                 }
                 self.semicolon()?;
-                Ok(if word == "commit" { StatementKind::Commit } else { StatementKind::Rollback })
+                Ok(if word == "commit" {
+                    StatementKind::Commit { chain }
+                } else {
+                    StatementKind::Rollback { chain }
+                })
             }
         }
     }

@@ -248,8 +248,12 @@ pub enum StatementKind {
     },
     Close(String),
     Null,
-    Commit,
-    Rollback,
+    Commit {
+        chain: bool,
+    },
+    Rollback {
+        chain: bool,
+    },
 }
 
 /// What OPEN opens.
@@ -360,8 +364,8 @@ impl StatementKind {
             K::Fetch { .. } => "FETCH",
             K::Close(_) => "CLOSE",
             K::Null => "NULL",
-            K::Commit => "COMMIT",
-            K::Rollback => "ROLLBACK",
+            K::Commit { .. } => "COMMIT",
+            K::Rollback { .. } => "ROLLBACK",
         }
     }
 }

@@ -151,11 +151,7 @@ fn tags_of(create: &CreateEventTrigger) -> SqlResult<Vec<String>> {
         }
         for value in values {
             let tag = value.to_uppercase();
-            let is_known = match tag.split_once(' ') {
-                Some(("CREATE" | "ALTER" | "DROP", kind)) => ObjectKind::all().any(|of| of.words() == kind),
-                _ => false,
-            };
-            if !is_known && !OTHERS.contains(&&*tag) {
+            if !is_known(&tag) {
                 let message = format!("filter value \"{value}\" not recognized for filter variable \"tag\"");
                 return Err(SqlError::syntax(message));
             }
@@ -186,7 +182,7 @@ pub(super) async fn begin(
     let before = db.catalog.view(Some(txn));
     let mut triggers = before.event_triggers();
     triggers.retain(|one| crate::catalog::fires(&one.state, ctx.is_replica()));
-    let Some(tag) = tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
+    let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
     let watched = Watched { triggers, tag, before };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
     watched.fire(event, db, ctx, txn).await?;
@@ -264,55 +260,17 @@ impl Watched {
     }
 }
 
-/// What PostgreSQL calls a statement that is watched.
-fn tag(statement: &Statement) -> Option<String> {
-    use Statement as S;
-    let words = match statement {
-        S::CreateTable(_) => "CREATE TABLE",
-        S::CreateTableAs(create) if create.materialized_view => "CREATE MATERIALIZED VIEW",
-        S::CreateTableAs(_) => "CREATE TABLE AS",
-        S::CreateIndex(_) => "CREATE INDEX",
-        S::CreateSequence(_) => "CREATE SEQUENCE",
-        S::AlterSequence(_) => "ALTER SEQUENCE",
-        S::CreateSchema(_) => "CREATE SCHEMA",
-        S::CreateView(_) => "CREATE VIEW",
-        S::CreateFunction(create) if create.procedure => "CREATE PROCEDURE",
-        S::CreateFunction(_) => "CREATE FUNCTION",
-        S::AlterFunction(_) => "ALTER FUNCTION",
-        S::CreateAggregate(_) => "CREATE AGGREGATE",
-        S::CreateOperator(_) => "CREATE OPERATOR",
-        S::AlterOperator(_) => "ALTER OPERATOR",
-        S::CreateCast(_) => "CREATE CAST",
-        S::CreateRule(_) => "CREATE RULE",
-        S::CreateTrigger(_) => "CREATE TRIGGER",
-        S::CreateType(_) => "CREATE TYPE",
-        S::AlterEnum(_) | S::AlterCompositeType(_) => "ALTER TYPE",
-        S::CreateDomain(_) => "CREATE DOMAIN",
-        S::AlterDomain(_) => "ALTER DOMAIN",
-        S::CreatePolicy(_) => "CREATE POLICY",
-        S::AlterPolicy(_) => "ALTER POLICY",
-        S::CreateExtension(_) => "CREATE EXTENSION",
-        S::AlterExtension(_) => "ALTER EXTENSION",
-        S::CreateStatistics(_) => "CREATE STATISTICS",
-        S::AlterStatistics(_) => "ALTER STATISTICS",
-        S::CreateCollation(_) => "CREATE COLLATION",
-        S::RefreshMaterializedView(_) => "REFRESH MATERIALIZED VIEW",
-        S::AlterDefaultPrivileges(_) => "ALTER DEFAULT PRIVILEGES",
-        S::Comment(_) => "COMMENT",
-        S::Grant(grant) if grant.grant => "GRANT",
-        S::Grant(_) => "REVOKE",
-        S::DropOwned(_) => "DROP OWNED",
-        S::AlterTable(alter) => return of_kind("ALTER", alter.kind),
-        S::Rename(rename) => return of_kind("ALTER", rename.of),
-        S::SetSchema(set) => return of_kind("ALTER", set.kind),
-        S::SetOwner(set) => return of_kind("ALTER", set.kind),
-        S::Drop(drop) => return of_kind("DROP", drop.kind),
-        _ => return None,
-    };
-    Some(words.to_owned())
+/// The tag of a statement that is watched.
+fn watched_tag(statement: &Statement) -> Option<String> {
+    let is_watched = |tag: &String| is_known(tag) && !APART.iter().any(|kind| tag.ends_with(kind));
+    super::tag(statement).filter(is_watched)
 }
 
-fn of_kind(verb: &str, kind: ObjectKind) -> Option<String> {
-    let tag = format!("{verb} {}", kind.words());
-    (!APART.iter().any(|kind| tag.ends_with(kind))).then_some(tag)
+/// Whether WHEN TAG IN may name it.
+fn is_known(tag: &str) -> bool {
+    let of_kind = match tag.split_once(' ') {
+        Some(("CREATE" | "ALTER" | "DROP", kind)) => ObjectKind::all().any(|of| of.words() == kind),
+        _ => false,
+    };
+    of_kind || OTHERS.contains(&tag)
 }

@@ -146,8 +146,17 @@ impl Drawn {
     }
 }
 
+/// A read-only transaction may move the session's temporary sequences alone.
+fn may_move(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResult<()> {
+    match cx.ctx.session().read_only && !crate::ddl::is_temporary(&*cx.view()?, sequence.oid) {
+        true => cx.ctx.refuse_if_read_only(function),
+        false => Ok(()),
+    }
+}
+
 /// `nextval`.
 pub(crate) fn next_value(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<i64> {
+    may_move(cx, sequence, "nextval()")?;
     let mut drawn = cx.drawn.borrow_mut();
     let call = Call::Next(sequence.oid);
     if let Some(value) = drawn.all().sequences.again(&call) {
@@ -186,6 +195,7 @@ pub(crate) fn set_value(
     value: i64,
     is_called: bool,
 ) -> SqlResult<i64> {
+    may_move(cx, sequence, "setval()")?;
     if let Some(value) = cx.drawn.borrow_mut().all().sequences.again(&Call::Set(sequence.oid)) {
         if is_called {
             cx.ctx.set_value(sequence.oid, value);

@@ -10,10 +10,11 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::{ExecutedWithin, copy, executed, statement, tag};
 use crate::bind::spelled_lock;
 use crate::explain::ExplainOptions;
+use crate::modes::{IsolationLevel, TransactionModes};
 use crate::names::{qualified, quoted};
 use crate::statement::{
-    ConstraintSettings, CursorOptions, IsolationLevel, ParsedStatement, ReindexSpec, Reindexed,
-    StatementKind as Kind, TransactionModes, VacuumSpec,
+    ConstraintSettings, CursorOptions, ParsedStatement, ReindexSpec, Reindexed, StatementKind as Kind,
+    VacuumSpec,
 };
 
 /// The kind, and the tree if the planner or DDL needs it.

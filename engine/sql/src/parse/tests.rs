@@ -1,7 +1,8 @@
 use sextant_values::sqlstate;
 
 use super::*;
-use crate::statement::{CopyFormat, CursorOptions, IsolationLevel, StatementKind};
+use crate::modes::IsolationLevel;
+use crate::statement::{CopyFormat, CursorOptions, StatementKind};
 
 fn kind(sql: &str) -> StatementKind {
     let mut all = parse(sql).unwrap_or_else(|e| panic!("{sql}: {e}"));

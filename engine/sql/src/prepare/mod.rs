@@ -24,7 +24,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use crate::bind::{Binder, Use};
 use crate::catalog::{CatalogView, Names, RoutineInfo};
-use crate::ddl::is_temporary;
+use crate::ddl::{self, is_temporary};
 use crate::plan;
 use crate::rules::{self, Parameters, Steps};
 use crate::statements::Tally;
@@ -120,15 +120,38 @@ impl Prepared {
         changed.peek().is_some() && changed.all(|(oid, _)| is_temporary(&self.view, *oid))
     }
 
-    /// What a query does that takes more than reading, as errors name it: `SELECT FOR UPDATE`.
+    /// What errors call it if it takes more than reading: `CREATE TABLE`, `SELECT FOR UPDATE`.
     #[must_use]
-    pub fn writing_clause(&self) -> Option<&'static str> {
-        let Some(ast::Statement::Query(query)) = self.statement.tree.as_deref() else { return None };
-        query.locking.first().map(|clause| match clause.strength {
-            ast::LockStrength::KeyShare => "SELECT FOR KEY SHARE",
-            ast::LockStrength::Share => "SELECT FOR SHARE",
-            ast::LockStrength::NoKeyUpdate => "SELECT FOR NO KEY UPDATE",
-            ast::LockStrength::Update => "SELECT FOR UPDATE",
+    pub fn writing(&self) -> Option<String> {
+        let tag = match self.kind {
+            StatementKind::Ddl => self.statement.tree.as_deref().and_then(ddl::tag),
+            _ => None,
+        };
+        let of_query = || self.changes_rows().then_some("SELECT").or(self.locking_clause());
+        tag.or_else(|| self.kind.writing().or_else(of_query).map(str::to_owned))
+    }
+
+    /// How a query that runs locks rows, wherever it says so.
+    fn locking_clause(&self) -> Option<&'static str> {
+        use ast::LockStrength as S;
+        let runs = matches!(
+            self.kind,
+            StatementKind::Query | StatementKind::CopyTo(_) | StatementKind::Explain(Some(_))
+        );
+        let locks =
+            |(oid, lock): &(u32, TableLock)| *lock == TableLock::RowShare && !is_temporary(&self.view, *oid);
+        if !runs || !self.tables.iter().any(locks) {
+            return None;
+        }
+        let outermost = match self.statement.tree.as_deref() {
+            Some(ast::Statement::Query(query)) => query.locking.first().map(|clause| clause.strength),
+            _ => None,
+        };
+        Some(match outermost {
+            Some(S::KeyShare) => "SELECT FOR KEY SHARE",
+            Some(S::Share) => "SELECT FOR SHARE",
+            Some(S::NoKeyUpdate) => "SELECT FOR NO KEY UPDATE",
+            Some(S::Update) | None => "SELECT FOR UPDATE",
         })
     }
 

@@ -18,7 +18,7 @@
 //! | `evaluate` | expressions and queries over variables |
 //! | `block`, `statement`, `loops`, `queries`, `cursor` | PL/pgSQL |
 //! | `settings` | SET of a routine, and within one |
-//! | `ending` | COMMIT and ROLLBACK |
+//! | `ending` | COMMIT, ROLLBACK and SET TRANSACTION |
 //! | `raise`, `conditions` | errors that are raised and caught |
 //! | `procedure` | where CALL puts what it gives |
 //! | `trigger` | calls of trigger functions |

@@ -50,21 +50,15 @@ pub(super) fn not_here(kind: &StatementKind) -> Option<SqlError> {
 impl Runner<'_> {
     /// Starts a planned statement, which may only read if the function may.
     pub(super) fn execution(&mut self, prepared: &Arc<Prepared>, params: Vec<Datum>) -> SqlResult<Execution> {
-        let word = match &prepared.kind {
-            StatementKind::Insert => "INSERT",
-            StatementKind::Update => "UPDATE",
-            StatementKind::Delete => "DELETE",
-            StatementKind::Merge => "MERGE",
-            StatementKind::Ddl => "a statement that changes the catalog",
-            _ if prepared.changes_rows() => "SELECT",
-            _ => "",
-        };
-        if !word.is_empty() && self.seen.is_some() {
-            let message = format!("{word} is not allowed in a non-volatile function");
+        self.has_just_begun = false;
+        if self.seen.is_some()
+            && let Some(what) = prepared.writing()
+        {
+            let message = format!("{what} is not allowed in a non-volatile function");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        if !word.is_empty() && self.ctx.session().read_only && !prepared.changes_own_tables() {
-            self.ctx.refuse_if_read_only(word)?;
+        if self.ctx.session().read_only && !prepared.changes_own_tables() {
+            prepared.writing().map_or(Ok(()), |what| self.ctx.refuse_if_read_only(&what))?;
         }
         let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
         Ok(execution.seeing(self.seen.clone()))
@@ -292,8 +286,11 @@ impl Runner<'_> {
 
     /// A statement that steers the session, as far as a function may.
     pub(super) async fn steer(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
+        self.has_just_begun &=
+            matches!(statement.kind, StatementKind::SetTransaction { .. } | StatementKind::Set { .. });
         match &statement.kind {
             StatementKind::Empty => Ok(()),
+            StatementKind::SetTransaction { session, modes } => self.set_transaction(*session, *modes),
             StatementKind::Set { name, value, local } => {
                 let view = self.db.catalog.view(Some(self.txn));
                 self.ctx.set(&view, name, value.as_deref(), *local).map(|_| ())

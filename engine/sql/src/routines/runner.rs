@@ -55,6 +55,8 @@ pub(super) struct Runner<'a> {
     pub(super) caught: Vec<SqlError>,
     /// An error on its way out has its place.
     pub(super) is_placed: bool,
+    /// It has ended a transaction, and done nothing in the next one but to set its modes.
+    pub(super) has_just_begun: bool,
     /// As errors call it.
     pub(super) name: String,
     pub(super) cursors: Cursors,
@@ -170,6 +172,7 @@ impl<'a> Runner<'a> {
             count: 0,
             caught: Vec::new(),
             is_placed: false,
+            has_just_begun: false,
             name: String::new(),
             cursors: Cursors::default(),
         }

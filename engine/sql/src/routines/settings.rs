@@ -13,13 +13,14 @@ use sextant_values::{SqlResult, Styles};
 use super::runner::Runner;
 use crate::SessionContext;
 use crate::catalog::{CatalogView, RoutineInfo};
+use crate::modes::READ_ONLY;
 
 const PATH: &str = "search_path";
 const ROLE: &str = "role";
 
 /// The settings that statements are run by.
 fn followed() -> impl Iterator<Item = &'static str> {
-    Styles::SETTINGS.into_iter().chain([PATH, ROLE])
+    Styles::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY])
 }
 
 /// What a session's statements have changed of the settings that they are run by.
@@ -61,6 +62,7 @@ fn follow(ctx: &mut SessionContext, view: &CatalogView) -> SqlResult<()> {
         match name {
             PATH => set_path(ctx, &value),
             ROLE => ctx.take_role(view, &value)?,
+            READ_ONLY => ctx.change(|session| session.read_only = value == "on"),
             style => ctx.change(|session| session.styles.set(style, &value)),
         }
     }

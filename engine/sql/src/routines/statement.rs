@@ -30,6 +30,7 @@ impl Runner<'_> {
     pub(super) async fn statement(&mut self, statement: &Statement) -> SqlResult<Flow> {
         turn::give_way_often().await;
         self.follow_settings()?;
+        self.has_just_begun &= matches!(statement.kind, K::Sql { .. });
         match &statement.kind {
             K::Assign { target, value } => self.assign(target, value).await?,
             K::Sql { text, into } => Box::pin(self.sql(text, into.as_ref())).await?,
@@ -111,8 +112,8 @@ impl Runner<'_> {
                 self.fetch(cursor, direction, *is_move, targets).await?;
             }
             K::Close(cursor) => self.close_cursor(cursor)?,
-            K::Commit => self.end_transaction(true).await?,
-            K::Rollback => self.end_transaction(false).await?,
+            K::Commit { chain } => self.end_transaction(true, *chain).await?,
+            K::Rollback { chain } => self.end_transaction(false, *chain).await?,
             _ => return Err(SqlError::internal("a statement that nothing runs")),
         }
         Ok(Flow::Next)

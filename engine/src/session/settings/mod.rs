@@ -23,7 +23,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sextant_sql::{Identity, SettingInfo};
+use sextant_sql::{Identity, SettingInfo, TransactionModes};
 use sextant_values::textsearch::Configuration;
 use sextant_values::{DateOrder, DateStyle, IntervalStyle, SqlError, SqlResult, Styles, TimeZone, sqlstate};
 
@@ -81,6 +81,8 @@ pub struct Settings {
     /// A value of the table has changed since the last report; `None` before the first.
     changed: Option<bool>,
     generation: u64,
+    /// The modes that the settings show, unless one has changed since.
+    modes: Option<TransactionModes>,
     /// Who the roles are that the session may be, by the names that it was given.
     roles: BTreeMap<String, Identity>,
 }
@@ -234,6 +236,14 @@ impl Settings {
         }
     }
 
+    /// Says what the modes of the transaction are. That counts as no change: nothing is made from them.
+    pub fn show_modes(&mut self, modes: TransactionModes) {
+        if self.modes.replace(modes) != Some(modes) {
+            let known = |(name, value)| Some((Key::Known(table::find(name)?), Cow::Borrowed(value)));
+            self.values.extend(modes.settings().filter_map(known));
+        }
+    }
+
     /// SET name TO value; `local`: until the transaction ends. `None` is DEFAULT.
     ///
     /// # Errors
@@ -312,6 +322,7 @@ impl Settings {
             self.values.insert(key.clone(), value);
             self.changed = self.changed.map(|_| true);
             self.generation += 1;
+            self.modes = None;
         }
     }
 

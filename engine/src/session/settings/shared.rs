@@ -24,16 +24,13 @@ impl SessionSettings for SharedSettings {
     }
 
     fn set(&self, name: &str, value: Option<&str>, local: bool) -> SqlResult<String> {
-        if name.to_ascii_lowercase().starts_with("transaction_") {
-            // The block keeps these, and it cannot be asked while a statement of it runs.
-            return Err(SqlError::unsupported(format!("set_config of {name}")).hint("Use SET TRANSACTION."));
-        }
         if name.eq_ignore_ascii_case(AS_OF) {
             // The session cannot move while a statement of it runs.
             return Err(SqlError::unsupported(format!("set_config of {name}")).hint("Use SET."));
         }
         let mut settings = self.lock();
-        settings.set(name, value, local)?;
+        // A mode ends with its transaction.
+        settings.set(name, value, local || super::spelled(name).starts_with("transaction_"))?;
         settings.show(name).map(str::to_owned)
     }
 

@@ -106,12 +106,11 @@ impl Transaction {
         }
     }
 
-    /// Another one of the same session and with the same modes, for what comes behind this one in the statement that runs.
+    /// Another one of the same session, for what comes behind this one in the statement that runs.
     #[must_use]
-    pub fn successor(&self) -> Transaction {
-        let mut next = Transaction::new(self.system.clone(), self.owner, self.isolation);
+    pub fn successor(&self, isolation: Isolation) -> Transaction {
+        let mut next = Transaction::new(self.system.clone(), self.owner, isolation);
         next.session.clone_from(&self.session);
-        (next.read_only, next.deferrable) = (self.read_only, self.deferrable);
         (next.lock_timeout, next.successions) = (self.lock_timeout, self.successions + 1);
         next
     }
