@@ -14,9 +14,11 @@ use sextant_volume::BoxFuture;
 
 use super::Ddl;
 use super::cascade::others_depend;
+use crate::SessionContext;
 use crate::bind::Variables;
 use crate::catalog::{Body, Commented, DeclaredType, Language, Parameter, RoutineInfo, Way};
 use crate::parse::parse;
+use crate::parse::setting_value;
 use crate::prepare::{may_use_language, prepare, undefined_language};
 use crate::quoted;
 use crate::routines::{Program, check_body, check_result};
@@ -68,7 +70,7 @@ fn number(text: &str, what: &str) -> SqlResult<f32> {
 }
 
 impl Said {
-    fn of(options: &[FunctionOption]) -> SqlResult<Said> {
+    fn of(options: &[FunctionOption], ctx: &SessionContext) -> SqlResult<Said> {
         let mut said = Said::default();
         for option in options {
             match option {
@@ -99,9 +101,8 @@ impl Said {
                 }
                 FunctionOption::Set(set) => {
                     let value = match &set.value {
-                        SetValue::Values(values) => Some(values.join(", ")),
-                        SetValue::Default => None,
-                        _ => return Err(SqlError::unsupported("this SET of a function")),
+                        SetValue::Current => ctx.setting(&set.name),
+                        value => setting_value(&set.name, value)?,
                     };
                     said.settings.push((set.name.clone(), value));
                 }
@@ -309,7 +310,7 @@ impl Ddl<'_> {
     pub(super) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
         let (namespace, name) = self.place(&create.name)?;
         refuse_for_procedure(create.procedure, &create.options)?;
-        let said = Said::of(&create.options)?;
+        let said = Said::of(&create.options, self.ctx)?;
         let mut parameters = self.routine_parameters(&create.parameters)?;
         let (result, gives_rows) = self.routine_result(create, &mut parameters)?;
         let declared: Vec<SqlType> =
@@ -551,7 +552,7 @@ impl Ddl<'_> {
     pub(super) async fn alter_function(&mut self, alter: &AlterFunction) -> SqlResult<&'static str> {
         let old = self.routine_there(alter.kind, &alter.function)?;
         refuse_aggregate(&old)?;
-        let said = Said::of(&alter.options)?;
+        let said = Said::of(&alter.options, self.ctx)?;
         if said.rows.is_some() && !old.gives_rows {
             let message = "ROWS is not applicable when function does not return a set";
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));

@@ -113,3 +113,24 @@ create function inner_path() returns void language plpgsql set search_path = pub
 
 select outer_path();
 --> 0answers
+
+create function own_path() returns text language sql set search_path = "Tenant", '$user', public as $$ select current_setting('search_path') $$;
+--> CREATE FUNCTION
+
+select own_path(), substring(pg_get_functiondef('own_path'::regproc) from 'SET [^\n]*');
+--> "Tenant", "$user", public|SET search_path TO 'Tenant', '$user', 'public'
+
+alter function own_path() set search_path = '';
+--> ALTER FUNCTION
+
+select own_path(), substring(pg_get_functiondef('own_path'::regproc) from 'SET [^\n]*');
+--> ""|SET search_path TO ''
+
+set work_mem = '5MB';
+--> SET
+
+alter function own_path() reset all set work_mem from current;
+--> ALTER FUNCTION
+
+select proconfig from pg_proc where proname = 'own_path' and pronargs = 0;
+--> {work_mem=5MB}

@@ -111,7 +111,11 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     for setting in &routine.settings {
         let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
         let value = match name {
-            "search_path" => value.split(", ").map(literal).collect::<Vec<_>>().join(", "),
+            "search_path" => {
+                let name = |written: &str| crate::names::split(written)?.pop();
+                let names = value.split(',').map(|written| literal(&name(written).unwrap_or_default()));
+                names.collect::<Vec<_>>().join(", ")
+            }
             _ => literal(value),
         };
         text += &format!(" SET {} TO {value}\n", quoted(name));
