@@ -114,7 +114,11 @@ impl Binder<'_> {
                 }
                 // What the last number of an interval counts depends on its fields.
                 let read_as = if to.oid == oids::INTERVAL { to } else { to_kind };
-                Expr::Const(self.literal(&text, read_as)?)
+                let value = self.literal(&text, read_as)?;
+                if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
+                    spellings.note(at, &text, &value, read_as);
+                }
+                Expr::Const(value)
             }
             other => other,
         };

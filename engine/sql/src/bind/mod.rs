@@ -246,6 +246,8 @@ pub(crate) struct Binder<'a> {
     within: Vec<Arc<ViewInfo>>,
     /// Of a view that is being made.
     recorder: Option<view::Recorder>,
+    /// Of the text of a definition that is being made.
+    pub(crate) spellings: Option<crate::kept::Spellings>,
     /// Of a definition that is written back.
     notes: Option<RefCell<Notes>>,
     /// What the routine around the statement names, and what of it was used: a parameter each.
@@ -319,6 +321,7 @@ impl<'a> Binder<'a> {
             places: Vec::new(),
             within: Vec::new(),
             recorder: None,
+            spellings: None,
             notes: None,
             variables: None,
             used: Vec::new(),

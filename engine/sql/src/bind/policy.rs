@@ -345,6 +345,6 @@ impl Binder<'_> {
             locking: Vec::new(),
             at: expr.at,
         };
-        ViewDefinition::new(&query, meant)
+        ViewDefinition::new(&self.spellings.clone().unwrap_or_default().respelled(&query), meant)
     }
 }

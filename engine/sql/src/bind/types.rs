@@ -208,6 +208,7 @@ impl Binder<'_> {
             literal: &literal,
             routine: &|call| self.routine_kept(call),
             relation,
+            spellings: self.spellings.as_ref(),
             collation: &|name| {
                 let found = find_collation(&self.view, self.ctx, name).ok();
                 found.map(|found| found.oid).filter(|oid| *oid >= FIRST_USER_OID)

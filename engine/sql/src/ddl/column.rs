@@ -16,6 +16,7 @@ use super::create_table::{COLUMNS_MAX, several_primary_keys};
 use crate::Notice;
 use crate::catalog::{ColumnInfo, NewColumn, TableInfo};
 use crate::exec::Cx;
+use crate::kept::{self, Spellings};
 
 impl Ddl<'_> {
     pub(super) async fn add_column(
@@ -67,7 +68,7 @@ impl Ddl<'_> {
             merged: false,
         };
         table = self.with_column(table, column).await?;
-        self.binder()?.rules(&table)?;
+        table = self.settle_generated(table).await?;
         if let Some(sequence) = sequence {
             let last = table.columns.len() - 1;
             self.db.catalog.own_sequence(self.txn, &sequence, table.oid, last).await?;
@@ -85,6 +86,26 @@ impl Ddl<'_> {
             table = self.add_foreign_key(table, key, true).await?;
         }
         Ok(())
+    }
+
+    /// Checks what a table's columns are generated of, which takes all of its columns, and keeps that as it was read.
+    pub(super) async fn settle_generated(&mut self, mut table: Arc<TableInfo>) -> SqlResult<Arc<TableInfo>> {
+        self.binder()?.rules(&table)?;
+        let given = table.clone();
+        for (n, column) in given.live_columns().filter(|(_, column)| column.generated) {
+            let Some(text) = &column.default else { continue };
+            let respelled = {
+                let value = kept::expression(text)?;
+                let mut binder = self.binder()?.of_text(text);
+                binder.spellings = Some(Spellings::default());
+                binder.generation(&given, column, &value)?;
+                binder.kept_text(&value)?
+            };
+            if respelled != *text {
+                table = self.db.catalog.set_default(self.txn, &table, n, Some(respelled)).await?;
+            }
+        }
+        Ok(table)
     }
 
     /// A table, locked, and its column of this name.

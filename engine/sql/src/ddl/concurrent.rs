@@ -25,13 +25,12 @@ pub(crate) async fn create_concurrently(
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
     let mut unused = Vec::new();
-    let mut ddl =
-        Ddl { db, ctx, txn: &mut guard, notices: &mut unused, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, &mut guard, &mut unused);
     let table = ddl.lock(&create.table.name, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
 
     let mut txn = begin(db);
-    let mut ddl = Ddl { db, ctx, txn: &mut txn, notices, source, params: (&[], &[]), alone: false };
+    let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
     let Some(new) = ddl.index_to_make(&table, create)? else { return Ok(()) };
     let index = db.catalog.declare_index(&mut txn, &table, new).await?;
     txn.commit().await?;
@@ -82,7 +81,7 @@ pub(crate) async fn drop_concurrently(
     }
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
-    let mut ddl = Ddl { db, ctx, txn: &mut guard, notices, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, &mut guard, notices);
     let Some((table, index)) = ddl.index_to_drop(name, drop.if_exists).await? else { return Ok(()) };
     guard.end_statement();
     drop_beside(db, &mut guard, &table, &index).await

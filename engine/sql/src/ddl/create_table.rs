@@ -302,8 +302,7 @@ impl Ddl<'_> {
             let changed = TableInfo { partitioning, ..(*table).clone() };
             table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
         }
-        // For the errors in what is generated.
-        self.binder()?.rules(&table)?;
+        table = self.settle_generated(table).await?;
         pieces.keys.sort_by_key(|k| !k.primary);
         for key in KeySpec::distinct(pieces.keys) {
             table = self.add_index(&table, key).await?;

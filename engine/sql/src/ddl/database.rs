@@ -186,7 +186,7 @@ pub(crate) async fn change_databases(
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.set_lock_timeout(lock_timeout);
     txn.begin_statement();
-    let mut ddl = Ddl { db, ctx, txn: &mut txn, notices, source, params: (&[], &[]), alone: false };
+    let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
     match statement {
         Statement::CreateDatabase(create) => {
             let kept_out = ddl.create_database(create).await?;
@@ -217,8 +217,7 @@ pub(crate) async fn rename_database(
     txn.set_lock_timeout(lock_timeout);
     txn.begin_statement();
     let mut notices = Vec::new();
-    let mut ddl =
-        Ddl { db, ctx, txn: &mut txn, notices: &mut notices, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
     if !ddl.view().has_several_databases() {
         ddl.database_named(from)?;
         ddl.may_make("rename", ddl.db.catalog.view(None).own_database())?;

@@ -38,7 +38,8 @@ impl Ddl<'_> {
         if source.tables.iter().any(|(oid, _)| is_temporary(&view, *oid)) {
             return Err(unsupported("materialized views must not use temporary tables or views"));
         }
-        let definition = ViewDefinition::new(query, std::mem::take(&mut source.meant))?;
+        let definition =
+            ViewDefinition::new(&self.spellings.respelled(query), std::mem::take(&mut source.meant))?;
         Ok((source, Materialized { definition: Arc::new(definition), populated: create.with_data }))
     }
 
@@ -64,7 +65,7 @@ impl Ddl<'_> {
         ctx.change(|session| session.role = owner);
         let (db, source, params, alone) = (self.db, self.source, self.params, self.alone);
         let (txn, notices) = (&mut *self.txn, &mut *self.notices);
-        Ddl { db, ctx: &ctx, txn, notices, source, params, alone }.refresh_table(refresh, table).await
+        Ddl { source, params, alone, ..Ddl::new(db, &ctx, txn, notices) }.refresh_table(refresh, table).await
     }
 
     async fn refresh_table(

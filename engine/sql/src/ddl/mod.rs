@@ -106,6 +106,7 @@ use sextant_volume::BoxFuture;
 use crate::bind::{Binder, find_relation, undefined_table};
 use crate::catalog::{CatalogView, Commented, Relation, TableInfo};
 use crate::deferred::Deferred;
+use crate::kept::Spellings;
 use crate::{Database, Notice, SessionContext, audit, names};
 
 pub(crate) use concurrent::{create_concurrently, drop_concurrently};
@@ -129,6 +130,29 @@ struct Ddl<'a> {
     params: (&'a [SqlType], &'a [Datum]),
     /// ONLY: the table's partitions stay as they are.
     alone: bool,
+    /// How the dates and times in `source` were read.
+    spellings: Spellings,
+}
+
+impl<'a> Ddl<'a> {
+    /// One without a text.
+    fn new(
+        db: &'a Arc<Database>,
+        ctx: &'a SessionContext,
+        txn: &'a mut Transaction,
+        notices: &'a mut Vec<Notice>,
+    ) -> Ddl<'a> {
+        Ddl {
+            db,
+            ctx,
+            txn,
+            notices,
+            source: "",
+            params: (&[], &[]),
+            alone: false,
+            spellings: Spellings::default(),
+        }
+    }
 }
 
 /// A statement with the text that its places refer to, and its parameters.
@@ -197,7 +221,7 @@ async fn run_one(
         _ => false,
     };
     db.catalog.make_as(txn, ctx.role());
-    let mut ddl = Ddl { db, ctx, txn, notices, source, params, alone };
+    let mut ddl = Ddl { source, params, alone, ..Ddl::new(db, ctx, txn, notices) };
     let tag = match statement {
         Statement::CreateTableAs(create) => return ddl.create_table_as(create).await,
         Statement::CreateTable(create) => ddl.create_table(create).await.map(|()| "CREATE TABLE"),
@@ -288,6 +312,7 @@ impl Ddl<'_> {
         let view = self.view();
         let mut binder = Binder::new(self.db, self.ctx, view, &[])?.of_text(self.source);
         binder.params = self.params.0.iter().copied().map(Some).collect();
+        binder.spellings = Some(self.spellings.clone());
         Ok(binder)
     }
 

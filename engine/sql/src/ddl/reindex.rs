@@ -31,7 +31,7 @@ async fn run(
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
     txn.begin_statement();
-    let mut ddl = Ddl { db, ctx, txn, notices: &mut notices, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
     let (table, indexes) = ddl.what_to_reindex(spec, TableLock::AccessExclusive).await?;
     if indexes.is_empty() {
         let message = format!("table \"{}\" has no indexes to reindex", table.name);

@@ -33,8 +33,7 @@ async fn run(
     // Held to the end: keeps other definitions and vacuum away, and lets writers through.
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
-    let mut ddl =
-        Ddl { db, ctx, txn: &mut guard, notices: &mut notices, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
     let (table, indexes) = ddl.what_to_reindex(spec, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
     if indexes.is_empty() {

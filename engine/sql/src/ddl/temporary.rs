@@ -155,7 +155,7 @@ pub(crate) async fn before_commit(
     }
     txn.begin_statement();
     let mut notices = Vec::new();
-    let mut ddl = Ddl { db, ctx, txn, notices: &mut notices, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
     Box::pin(ddl.end_temporary()).await
 }
 
@@ -191,8 +191,7 @@ async fn drop_schema_of(db: &Arc<Database>, ctx: &SessionContext, schema: &str) 
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     let mut notices = Vec::new();
-    let mut ddl =
-        Ddl { db, ctx, txn: &mut txn, notices: &mut notices, source: "", params: (&[], &[]), alone: false };
+    let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
     ddl.drop_schema(schema, true).await?;
     txn.commit().await?;
     Ok(())

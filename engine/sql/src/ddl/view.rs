@@ -52,7 +52,7 @@ impl Ddl<'_> {
             if self.view().version != version {
                 continue;
             }
-            let definition = ViewDefinition::new(&query, meant)?;
+            let definition = ViewDefinition::new(&self.spellings.respelled(&query), meant)?;
             if check_option(&options).is_some() {
                 self.refuse_unchecked(&columns, &definition)?;
             }

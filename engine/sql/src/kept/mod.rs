@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `rename` | a new name for a column or a table |
 //! | `labels` | a new name for a label of an enum type |
+//! | `spellings` | dates and times as every session reads them |
 //! | `stored`, `format1` | from and to the rows of the catalog |
 //!
 //! What must hold: a text means the same to everything that reads it, whatever the session and however things are called by
@@ -12,6 +13,7 @@
 mod format1;
 mod labels;
 mod rename;
+mod spellings;
 mod stored;
 
 use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
@@ -22,6 +24,7 @@ use crate::catalog::Names;
 
 pub(crate) use labels::{has_literal, query_has_literal, relabelled};
 pub(crate) use rename::{Renaming, rename};
+pub(crate) use spellings::Spellings;
 pub(crate) use stored::{from_stored, query_from_stored, to_stored};
 
 /// The schema of types that are named by their OIDs.
@@ -101,13 +104,17 @@ pub(crate) struct Meanings<'a> {
     pub(crate) relation: &'a dyn Fn(&ObjectName) -> Option<u32>,
     /// A collation, if a user made it.
     pub(crate) collation: &'a dyn Fn(&ObjectName) -> Option<u32>,
+    pub(crate) spellings: Option<&'a Spellings>,
 }
 
 impl Meanings<'_> {
     /// Names what there is at a node by its OID.
-    fn keep(&self, node: Node<'_>, result: &mut SqlResult<()>) {
+    fn keep(&self, mut node: Node<'_>, result: &mut SqlResult<()>) {
         if result.is_err() {
             return;
+        }
+        if let Some(spellings) = self.spellings {
+            spellings.respell(&mut node);
         }
         match node {
             Node::Type(ty) => match (self.ty)(ty) {
@@ -239,6 +246,7 @@ mod tests {
             routine: &|_| None,
             relation: &|_| None,
             collation: &|name| (name.name() == "loose").then_some(16_402),
+            spellings: None,
         };
         let find = |ty: &TypeName| Ok((ty.name.name() == "mood").then_some(16_400));
         for (text, wanted) in [

@@ -151,7 +151,13 @@ impl Client {
             StatementKind::Set { name, value, local } => {
                 let view = self.db.catalog.view(self.txn.as_mut());
                 let new = self.ctx.set(&view, name, value.as_deref(), *local)?;
-                self.ctx.change(|session| _ = session.settings.insert(name.clone(), new));
+                let style = sextant_values::Styles::SETTINGS
+                    .into_iter()
+                    .find(|style| style.eq_ignore_ascii_case(name));
+                self.ctx.change(|session| {
+                    style.inspect(|style| session.styles.set(style, &new));
+                    session.settings.insert(name.clone(), new);
+                });
                 return Ok("SET".to_owned());
             }
             StatementKind::Reset(Some(name)) => {
