@@ -347,7 +347,7 @@ impl Binder<'_> {
         Ok(Arc::new(Callee { routine: routine.clone(), types, result, shape, direct, waits }))
     }
 
-    /// A function of SQL as one expression over its arguments, if it is one.
+    /// A function as one expression over its arguments, if it is one.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
         if self.direct >= DIRECT_MAX || !routine.settings.is_empty() || types.iter().any(|ty| ty.is_row()) {
             return None;

@@ -185,9 +185,8 @@ fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
 fn formula(view: &Arc<CatalogView>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<Formula> {
     limits::check(bound.depth(), limits::INDEX_EXPRESSION_DEPTH_MAX, "too deep an expression for an index")?;
     if bound.has_subplan() {
-        return Err(SqlError::unsupported(
-            "a function that is more than one SELECT of an expression, in an index",
-        ));
+        return Err(SqlError::unsupported("a function that is more than one expression, in an index")
+            .hint("Write it as one SELECT, or with IF and RETURN alone; or index a generated column."));
     }
     let formula = Formula::of_text(text, &table.name, &table.columns, view)?;
     if formula.expr() != bound {

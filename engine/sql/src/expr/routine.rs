@@ -1,6 +1,6 @@
 //! Calls of routines that users made.
 //!
-//! A function of SQL that is one expression is evaluated where it is called. Any other has to be waited for, as a sub-query has: the
+//! A function that is one expression is evaluated where it is called. Any other has to be waited for, as a sub-query has: the
 //! expression asks for it, and is evaluated again when it has run ([`Wanted::Routine`]).
 
 use std::borrow::Cow;

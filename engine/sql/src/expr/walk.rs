@@ -322,11 +322,22 @@ impl PartialEq for Expr {
     }
 }
 
-/// Whether a conversion looks at the time zone, at how dates are written, or at the names of labels.
+/// Whether a conversion looks at the time zone, at how values are written, or at names.
 fn depends_on_session(from: SqlType, to: SqlType) -> bool {
+    if let (Some(from), Some(to)) = (from.element(), to.element()) {
+        return depends_on_session(from, to);
+    }
+    let is_styled = |ty: SqlType| {
+        use TypeClass as C;
+        let ty = ty.element().unwrap_or(ty);
+        matches!(ty.class(), C::DateTime | C::Timespan | C::Range)
+            || ty.is_row()
+            || matches!(ty.oid, oids::MONEY | oids::REGCLASS | oids::REGTYPE)
+    };
+    let written = |a: SqlType, b: SqlType| is_styled(a) && b.class() == TypeClass::String;
     let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
-    let written = |a: SqlType, b: SqlType| a.class() == TypeClass::DateTime && b.class() == TypeClass::String;
+    let gets_zone = zoned(from) != zoned(to) || to.oid == oids::TIMETZ && from.oid != to.oid;
     // A label may get another name.
     let named = from.is_enum() != to.is_enum();
-    named || zoned(from) != zoned(to) || written(from, to) || written(to, from)
+    named || gets_zone || written(from, to) || written(to, from)
 }

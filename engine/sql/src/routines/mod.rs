@@ -11,6 +11,7 @@
 //! | --- | --- |
 //! | `program` | bodies, read once for each definition |
 //! | `check` | what is wrong with a block whoever runs it |
+//! | `choice` | blocks that are one expression |
 //! | `plans` | what a session keeps of their statements |
 //! | `sql` | functions in SQL |
 //! | `runner` | calls, their results, and errors' context |
@@ -25,6 +26,7 @@
 
 mod block;
 mod check;
+mod choice;
 mod conditions;
 mod cursor;
 mod ending;

@@ -5,9 +5,11 @@ use std::sync::{Arc, OnceLock};
 
 use sextant_parser::ast::{Query, Statement};
 use sextant_parser::plpgsql;
+use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult};
 
 use super::check::check;
+use super::choice;
 use crate::ParsedStatement;
 use crate::catalog::{Body, Language, RoutineInfo};
 use crate::parse::parse;
@@ -72,12 +74,10 @@ impl Program {
         self.0.get_or_init(|| read(routine)).clone()
     }
 
-    /// The query that a function of SQL is, if it is nothing else.
+    /// The query that a function is, if it is nothing else: one of SQL, or an immutable one that only chooses a value.
     pub(crate) fn only_query(&self, routine: &RoutineInfo) -> Option<Query> {
-        if routine.language != Language::Sql {
-            return None;
-        }
         match &self.of(routine).ok()?.kind {
+            Kind::Sql(_) if routine.language != Language::Sql => None,
             Kind::Sql(statements) => match &statements[..] {
                 [ParsedStatement { tree: Some(tree), .. }] => match &**tree {
                     Statement::Query(query) => Some((**query).clone()),
@@ -85,7 +85,14 @@ impl Program {
                 },
                 _ => None,
             },
-            Kind::Block(_) => None,
+            Kind::Block(_) if routine.volatility != Volatility::Immutable => None,
+            Kind::Block(function) => {
+                // One that calls itself would be written out again and again.
+                let own_call = format!("{}(", routine.name);
+                let text = choice::as_query(&function.block, routine.result.ty)
+                    .filter(|text| !text.contains(&own_call))?;
+                sextant_parser::parse_query(&text).ok()
+            }
         }
     }
 }
