@@ -51,13 +51,8 @@ impl ExplainOptions {
                 "timing" => timing = Some(truth()?),
                 "summary" => summary = Some(truth()?),
                 "costs" => costs = truth()?,
-                // There is nothing more to say: nobody counts pages for a statement.
-                "verbose" | "buffers" => _ = truth()?,
-                "wal" | "settings" => {
-                    if truth()? {
-                        return Err(SqlError::unsupported(format!("EXPLAIN ({})", name.to_uppercase())));
-                    }
-                }
+                // There is nothing more to say: nobody counts pages or log for a statement. Tools ask for all of these at once.
+                "verbose" | "buffers" | "wal" | "settings" => _ = truth()?,
                 "format" => format = format_of(value.as_ref())?,
                 _ => return Err(SqlError::syntax(format!("unrecognized EXPLAIN option \"{name}\""))),
             }
