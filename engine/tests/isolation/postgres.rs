@@ -162,6 +162,7 @@ pub(crate) fn plain(outcome: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "in .ci/long isolation"]
 async fn postgresql_does_the_same() {
     let Some(postgres) = Postgres::start_if_installed().await else { return };
     let mut wrong = Vec::new();
