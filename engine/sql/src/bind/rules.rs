@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::{Binder, Scope};
+use super::{Binder, Scope, Typed};
 use crate::catalog::{CatalogView, ColumnInfo, Partitions, TableInfo};
 use crate::expr::{DomainRules, Expr};
 use crate::{Formula, kept, limits};
@@ -92,14 +92,40 @@ impl Binder<'_> {
         Ok(condition)
     }
 
-    /// A generated column's value. It is the same whenever it is computed from the same row, and from columns that are not
-    /// generated themselves.
+    /// The value of a generated column that there is. What an earlier build took for immutable stays allowed.
     pub(crate) fn generation(
         &mut self,
         table: &TableInfo,
         column: &ColumnInfo,
         value: &ast::Expr,
     ) -> SqlResult<Expr> {
+        let value = self.generated_of(table, column, value)?;
+        Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
+    }
+
+    /// That of one that is being defined: it must be the same whenever it is computed from the same row.
+    pub(crate) fn new_generation(
+        &mut self,
+        table: &TableInfo,
+        column: &ColumnInfo,
+        value: &ast::Expr,
+    ) -> SqlResult<Expr> {
+        let value = self.generated_of(table, column, value)?;
+        if !value.expr.is_immutable() {
+            let message = "generation expression is not immutable";
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        // The conditions of a domain are asked as those of the table are: they need not be immutable.
+        Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
+    }
+
+    /// It is computed from columns that are not generated themselves.
+    fn generated_of(
+        &mut self,
+        table: &TableInfo,
+        column: &ColumnInfo,
+        value: &ast::Expr,
+    ) -> SqlResult<Typed> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::of_table(table, &table.name))?;
         self.refuse_outside(subqueries, &typed.expr, "column generation expression")?;
@@ -112,14 +138,7 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
                 .detail("A generated column cannot reference another generated column."));
         }
-        if !value.expr.is_immutable() {
-            return Err(SqlError::new(
-                sqlstate::INVALID_OBJECT_DEFINITION,
-                "generation expression is not immutable",
-            ));
-        }
-        // The conditions of a domain are asked as those of the table are: they need not be immutable.
-        Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
+        Ok(value)
     }
 
     /// An expression over a row that was found to be fit for an index before.

@@ -55,7 +55,7 @@ impl Ddl<'_> {
             }
             None => None,
         };
-        let column = ColumnInfo {
+        let mut column = ColumnInfo {
             name: new.name,
             ty: new.ty,
             declared: new.declared,
@@ -67,8 +67,12 @@ impl Ddl<'_> {
             dropped: false,
             merged: false,
         };
+        if column.generated {
+            let mut wider = (*table).clone();
+            wider.columns.push(column.clone());
+            column.default = Some(self.kept_generation(&wider, &column)?);
+        }
         table = self.with_column(table, column).await?;
-        table = self.settle_generated(table).await?;
         if let Some(sequence) = sequence {
             let last = table.columns.len() - 1;
             self.db.catalog.own_sequence(self.txn, &sequence, table.oid, last).await?;
@@ -88,24 +92,26 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Checks what a table's columns are generated of, which takes all of its columns, and keeps that as it was read.
+    /// Checks what the columns of a new table are generated of, which takes all of its columns, and keeps that as it was read.
     pub(super) async fn settle_generated(&mut self, mut table: Arc<TableInfo>) -> SqlResult<Arc<TableInfo>> {
-        self.binder()?.rules(&table)?;
         let given = table.clone();
         for (n, column) in given.live_columns().filter(|(_, column)| column.generated) {
-            let Some(text) = &column.default else { continue };
-            let respelled = {
-                let value = kept::expression(text)?;
-                let mut binder = self.binder()?.of_text(text);
-                binder.spellings = Some(Spellings::default());
-                binder.generation(&given, column, &value)?;
-                binder.kept_text(&value)?
-            };
-            if respelled != *text {
-                table = self.db.catalog.set_default(self.txn, &table, n, Some(respelled)).await?;
+            let text = Some(self.kept_generation(&given, column)?);
+            if text != column.default {
+                table = self.db.catalog.set_default(self.txn, &table, n, text).await?;
             }
         }
         Ok(table)
+    }
+
+    /// Checks what a new column of a table is generated of; that as the catalog keeps it.
+    fn kept_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
+        let text = column.default.as_deref().unwrap_or("NULL");
+        let value = kept::expression(text)?;
+        let mut binder = self.binder()?.of_text(text);
+        binder.spellings = Some(Spellings::default());
+        binder.new_generation(table, column, &value)?;
+        binder.kept_text(&value)
     }
 
     /// A table, locked, and its column of this name.

@@ -107,7 +107,7 @@ impl Ddl<'_> {
             }
             Some(text) => {
                 let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
-                self.binder()?.generation(table, &column, &kept::expression(text)?)?
+                self.binder()?.new_generation(table, &column, &kept::expression(text)?)?
             }
             None => self.binder()?.conversion(table, n, &to, using)?,
         };

@@ -79,3 +79,22 @@ async fn a_key_that_may_be_there_twice_for_a_while_gives_both_rows() {
     c.commit().await;
     assert_eq!(c.sql("select * from t order by id").await, "1|1\n2|2");
 }
+
+#[tokio::test]
+async fn a_generated_column_that_an_earlier_build_took_for_immutable_keeps_working() {
+    let mut c = fresh().await;
+    c.run(&["create table g (i interval, t text generated always as ('') stored)"]).await;
+    let oid = c.sql("select 'g'::regclass::oid").await.parse().unwrap();
+    c.begin(Isolation::ReadCommitted);
+    let txn = c.txn.as_mut().unwrap();
+    txn.begin_statement();
+    let table = c.db.catalog.view(Some(txn)).table(oid).unwrap().clone();
+    c.db.catalog.set_default(txn, &table, 1, Some("i::text".to_owned())).await.unwrap();
+    c.commit().await;
+    c.run(&["insert into g values ('1 day')", "alter table g add n int generated always as (7) stored"])
+        .await;
+    c.run(&["update g set i = i * 2"]).await;
+    c.check(&[("select t, n from g", "2 days|7")]).await;
+    let refused = c.err("alter table g add u text generated always as (i::text) stored").await;
+    assert_eq!(refused.message, "generation expression is not immutable");
+}
