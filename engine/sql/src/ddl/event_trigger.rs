@@ -263,7 +263,7 @@ impl Watched {
 /// The tag of a statement that is watched.
 fn watched_tag(statement: &Statement) -> Option<String> {
     let is_watched = |tag: &String| is_known(tag) && !APART.iter().any(|kind| tag.ends_with(kind));
-    super::tag(statement).filter(is_watched)
+    crate::parse::tag::of_definition(statement).filter(is_watched)
 }
 
 /// Whether WHEN TAG IN may name it.

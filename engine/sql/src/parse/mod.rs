@@ -5,12 +5,12 @@
 //! | `kind` | what a statement is |
 //! | `copy` | COPY's options |
 //! | `executed` | EXECUTE within another statement |
-//! | `tag` | what PostgreSQL calls a statement that is not implemented |
+//! | `tag` | what PostgreSQL calls a statement |
 
 mod copy;
 mod executed;
 mod kind;
-mod tag;
+pub(crate) mod tag;
 
 use std::sync::Arc;
 

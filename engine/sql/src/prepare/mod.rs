@@ -24,7 +24,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use crate::bind::{Binder, Use};
 use crate::catalog::{CatalogView, Names, RoutineInfo};
-use crate::ddl::{self, is_temporary};
+use crate::ddl::is_temporary;
 use crate::plan;
 use crate::rules::{self, Parameters, Steps};
 use crate::statements::Tally;
@@ -124,7 +124,7 @@ impl Prepared {
     #[must_use]
     pub fn writing(&self) -> Option<String> {
         let tag = match self.kind {
-            StatementKind::Ddl => self.statement.tree.as_deref().and_then(ddl::tag),
+            StatementKind::Ddl => self.statement.tree.as_deref().and_then(crate::parse::tag::of_definition),
             _ => None,
         };
         let of_query = || self.changes_rows().then_some("SELECT").or(self.locking_clause());
