@@ -79,6 +79,7 @@ pub use function_call::call_of;
 pub use limits::STACK_BYTES;
 pub use modes::{IsolationLevel, TransactionModes};
 pub(crate) use names::quoted;
+pub use names::search_path;
 pub use parse::{ExecutedWithin, parse, parse_with_backslashes};
 pub use password::set_first_password;
 pub use prepare::{

@@ -50,6 +50,31 @@ pub(crate) fn split(text: &str) -> Option<Vec<String>> {
     }
 }
 
+/// The names in the value of a setting like `a, "B, c"`, in lower case where they are not quoted.
+pub(crate) fn list(value: &str) -> Vec<String> {
+    let (mut names, mut name, mut quoted) = (Vec::new(), String::new(), false);
+    let mut chars = value.chars().peekable();
+    while let Some(c) = chars.next() {
+        match c {
+            '"' if quoted && chars.peek() == Some(&'"') => name.extend(chars.next()),
+            '"' => quoted = !quoted,
+            ',' if !quoted => names.push(std::mem::take(&mut name)),
+            c if !quoted && c.is_whitespace() => {}
+            c if quoted => name.push(c),
+            c => name.push(c.to_ascii_lowercase()),
+        }
+    }
+    names.push(name);
+    names
+}
+
+/// The schemas that a value of `search_path` names for a user, without pg_catalog, which is always searched.
+#[must_use]
+pub fn search_path(value: &str, user: &str) -> Vec<String> {
+    let names = list(value).into_iter().map(|name| if name == "$user" { user.to_owned() } else { name });
+    names.filter(|name| !name.is_empty() && name != "pg_catalog").collect()
+}
+
 /// Names for an object that was given none, until one is free: `t_a_key`, `t_a_key1` ... Where they would be longer than a name
 /// can be, the longer one of `first` and `second` is cut, as in PostgreSQL.
 pub(crate) fn made_up(first: &str, second: &str, label: &str) -> impl Iterator<Item = String> {

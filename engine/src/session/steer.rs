@@ -505,7 +505,7 @@ impl Session {
         let settings = self.settings.lock();
         let styles = &self.derived.styles;
         self.context.change(|session| {
-            session.search_path = search_path(settings.search_path(), settings.user_name());
+            session.search_path = settings.search_path();
             if let Some((owner, role)) = settings.identities() {
                 session.session_role = owner.role;
                 session.role = role.role;
@@ -525,10 +525,4 @@ fn show_columns(name: &str) -> Vec<Column> {
         return ["name", "setting", "description"].map(text_column).into();
     }
     vec![text_column(super::settings::spelled(name))]
-}
-
-/// `search_path` with `"$user"` resolved, and without pg_catalog, which is always searched.
-fn search_path(names: Vec<String>, user: &str) -> Vec<String> {
-    let names = names.into_iter().map(|name| if name == "$user" { user.to_owned() } else { name });
-    names.filter(|name| name != "pg_catalog").collect()
 }

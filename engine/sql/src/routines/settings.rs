@@ -143,10 +143,7 @@ impl Old {
 
 /// Gives a routine another search path than its session's.
 fn set_path(ctx: &mut SessionContext, value: &str) {
-    let names = value.split(',').filter_map(|name| crate::names::split(name)?.pop());
-    let user = ctx.session().user.clone();
-    let names = names.map(|name| if name == "$user" { user.clone() } else { name });
-    let path: Vec<String> = names.filter(|name| name != "pg_catalog").collect();
+    let path = crate::search_path(value, &ctx.session().user);
     ctx.change(|session| session.search_path = path);
     ctx.own_path = Some((ctx.changes_seen, value.into()));
 }

@@ -424,23 +424,9 @@ impl Settings {
         }
     }
 
-    /// The schemas of `search_path`, in lower case where they are not quoted.
+    /// The schemas that `search_path` names.
     pub fn search_path(&self) -> Vec<String> {
-        let (mut names, mut name, mut quoted) = (Vec::new(), String::new(), false);
-        let mut chars = self.get("search_path").chars().peekable();
-        while let Some(c) = chars.next() {
-            match c {
-                '"' if quoted && chars.peek() == Some(&'"') => name.extend(chars.next()),
-                '"' => quoted = !quoted,
-                ',' if !quoted => names.push(std::mem::take(&mut name)),
-                c if !quoted && c.is_whitespace() => {}
-                c if quoted => name.push(c),
-                c => name.push(c.to_ascii_lowercase()),
-            }
-        }
-        names.push(name);
-        names.retain(|name| !name.is_empty());
-        names
+        sextant_sql::search_path(self.get("search_path"), self.user_name())
     }
 
     /// Hands `report` every reported setting that is not what it was last reported as.

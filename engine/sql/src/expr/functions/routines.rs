@@ -112,8 +112,7 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
         let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
         let value = match name {
             "search_path" => {
-                let name = |written: &str| crate::names::split(written)?.pop();
-                let names = value.split(',').map(|written| literal(&name(written).unwrap_or_default()));
+                let names = crate::names::list(value).into_iter().map(|name| literal(&name));
                 names.collect::<Vec<_>>().join(", ")
             }
             _ => literal(value),
