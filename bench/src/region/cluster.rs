@@ -72,18 +72,40 @@ impl Region {
         self.verb(&["bound", "main", &format!("{}ms", bound.as_millis())]).map(drop)
     }
 
+    /// Waits until all of its storage nodes are heard: SQL is answered with four, and a new volume takes six.
+    pub(super) fn until_whole(&self) -> Result<(), BenchError> {
+        until("not all storage nodes are alive", || {
+            let mut command = Command::new(&self.sextant);
+            command.args(["status", "--output", "json", "--data"]).arg(self.data());
+            // It fails while something is wrong, and tells all the same.
+            let said = command.output().map_err(BenchError::io("cannot run sextant status"))?.stdout;
+            let report: Value = serde_json::from_slice(&said).unwrap_or_default();
+            let nodes = report["nodes"].as_array();
+            let is_whole = nodes.is_some_and(|nodes| nodes.iter().all(|node| node["alive"] == true));
+            Ok((is_whole, report["problems"].to_string()))
+        })
+    }
+
     /// Waits until its volume takes the other one's log as it is written.
     pub(super) fn until_follows(&self) -> Result<(), BenchError> {
-        let began = Instant::now();
-        let mut said = String::new();
-        while began.elapsed() < LIMIT {
-            said = self.verb(&["status", "--output", "json"])?;
-            if said.contains("\"state\": \"follows\"") {
-                return Ok(());
+        until("the region does not follow", || {
+            let said = self.verb(&["status", "--output", "json"])?;
+            Ok((said.contains("\"state\": \"follows\""), said))
+        })
+    }
+}
+
+/// Looks until something is so; each look says whether it is, and what it saw.
+fn until(not: &str, look: impl Fn() -> Result<(bool, String), BenchError>) -> Result<(), BenchError> {
+    let began = Instant::now();
+    loop {
+        match look()? {
+            (true, _) => return Ok(()),
+            (false, seen) if began.elapsed() > LIMIT => {
+                return Err(BenchError::Peer(format!("{not} after {LIMIT:?}: {seen}")));
             }
-            std::thread::sleep(LOOK);
+            (false, _) => std::thread::sleep(LOOK),
         }
-        Err(BenchError::Peer(format!("the region does not follow within {LIMIT:?}: {said}")))
     }
 }
 

@@ -127,6 +127,7 @@ fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut Table) -> Re
             (lost, longest) = (lost + missing.rows, longest.max(missing.span));
             // The one that was lost comes back, and begins anew as a copy.
             regions[0].start(None)?;
+            regions[0].until_whole()?;
             let other = regions[1].data();
             let from = other.display().to_string();
             regions[0].verb(&["follow", "main", "--from-data", &from, "--anew"])?;
