@@ -21,7 +21,7 @@ use crate::parse::parse;
 use crate::parse::setting_value;
 use crate::prepare::{may_use_language, prepare, undefined_language};
 use crate::quoted;
-use crate::routines::{Program, check_body, check_result};
+use crate::routines::{Program, check_body, check_result, take_path};
 
 /// A definition that cannot be.
 pub(super) fn invalid(message: impl Into<String>) -> SqlError {
@@ -460,6 +460,9 @@ impl Ddl<'_> {
         let view = self.view();
         let mut ctx = self.ctx.clone();
         ctx.set_view(view);
+        if matches!(body, Body::Text(_)) {
+            take_path(&mut ctx, routine);
+        }
         let variables = Arc::new(Variables::of_arguments(routine, &types, &ctx.names()));
         let mut last = None;
         for mut statement in statements {
@@ -468,7 +471,7 @@ impl Ddl<'_> {
                 continue;
             }
             statement.variables = Some(variables.clone());
-            let prepared = prepare(self.db, self.ctx, Some(self.txn), &statement, &[]).await?;
+            let prepared = prepare(self.db, &ctx, Some(self.txn), &statement, &[]).await?;
             last = Some(prepared);
         }
         check_result(routine, last.as_ref().map(|prepared| &prepared.columns[..]), &ctx.names())

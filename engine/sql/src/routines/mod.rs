@@ -57,7 +57,7 @@ use crate::{Database, SessionContext};
 
 pub(crate) use plans::Plans;
 pub(crate) use program::{Program, check_body};
-pub(crate) use settings::{ChangedSettings, UndoneSettings, own_path};
+pub(crate) use settings::{ChangedSettings, UndoneSettings, own_path, take_path};
 pub(crate) use sql::check_result;
 pub(crate) use trigger::{Fired, fire, fire_event};
 

@@ -148,6 +148,12 @@ fn set_path(ctx: &mut SessionContext, value: &str) {
     ctx.own_path = Some((ctx.changes_seen, value.into()));
 }
 
+/// The path by which a routine finds its names, for one that is checked and does not run.
+pub(crate) fn take_path(ctx: &mut SessionContext, routine: &RoutineInfo) {
+    let own = routine.settings.iter().filter_map(|setting| setting.split_once('='));
+    own.filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
+}
+
 /// `search_path` as the routine that runs has it, where that may be another than the session's.
 pub(crate) fn own_path<'c>(ctx: &'c SessionContext, setting: &str) -> Option<&'c str> {
     let (since, path) = ctx.own_path.as_ref().filter(|_| setting.eq_ignore_ascii_case(PATH))?;

@@ -134,3 +134,21 @@ alter function own_path() reset all set work_mem from current;
 
 select proconfig from pg_proc where proname = 'own_path' and pronargs = 0;
 --> {work_mem=5MB}
+
+create schema aside;
+--> CREATE SCHEMA
+
+create table aside.only_there (n int);
+--> CREATE TABLE
+
+create function finds_aside() returns bigint language sql set search_path = aside as 'select count(*) from only_there';
+--> CREATE FUNCTION
+
+select finds_aside();
+--> 0
+
+create table not_aside (n int);
+--> CREATE TABLE
+
+create function misses_public() returns bigint language sql set search_path = aside as 'select count(*) from not_aside';
+--! 42P01 relation "not_aside" does not exist
