@@ -22,13 +22,14 @@ use crate::Notice;
 use crate::catalog::{Relation, TableInfo};
 
 impl Ddl<'_> {
-    /// Runs ALTER TABLE and ALTER VIEW; the command tag.
+    /// Runs ALTER TABLE, and what other relations share with it; the command tag.
     pub(super) async fn alter_table(&mut self, alter: &AlterTable) -> SqlResult<&'static str> {
         let tag = match alter.kind {
             ObjectKind::Table => "ALTER TABLE",
             ObjectKind::View => "ALTER VIEW",
             ObjectKind::MaterializedView => "ALTER MATERIALIZED VIEW",
             ObjectKind::Index => "ALTER INDEX",
+            ObjectKind::Sequence => "ALTER SEQUENCE",
             other => return Err(SqlError::unsupported(format!("ALTER {}", other.words()))),
         };
         let name = &alter.table.name;
@@ -46,6 +47,12 @@ impl Ddl<'_> {
                 if table.materialized.is_some() {
                     refuse_for_materialized(&table.name, &alter.actions)?;
                 }
+            }
+            // What is unlogged elsewhere is logged here.
+            Some(Relation::Sequence(_))
+                if matches!(alter.actions[..], [Action::SetLogged | Action::SetUnlogged]) =>
+            {
+                return self.refuse_other_than(alter.kind, name).map(|()| tag);
             }
             _ => {}
         }

@@ -237,3 +237,24 @@ alter index if exists nowhere rename to x;
 
 drop index kept_m;
 --> DROP INDEX
+
+create unlogged sequence kept_anyway;
+--> CREATE SEQUENCE
+
+alter sequence kept_anyway set logged;
+--> ALTER SEQUENCE
+
+alter table kept_anyway set unlogged;
+--> ALTER TABLE
+
+alter sequence if exists nowhere set logged;
+--> ALTER SEQUENCE
+
+create table no_sequence (n int);
+--> CREATE TABLE
+
+alter sequence no_sequence set logged;
+--! 42809 "no_sequence" is not a sequence
+
+select nextval('kept_anyway');
+--> 1
