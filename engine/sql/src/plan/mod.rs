@@ -48,6 +48,7 @@ use super::bind::{
 };
 use super::expr::{Expr, RowsItem};
 use crate::catalog::{Partitions, TableInfo};
+use crate::formula;
 use crate::system::SystemRelation;
 
 /// Reading a table.
@@ -162,6 +163,11 @@ pub(crate) enum Plan {
 }
 
 impl Plan {
+    /// No rows of so many columns.
+    fn nothing(width: usize) -> Plan {
+        Plan::Values(Arc::new(Vec::new()), width)
+    }
+
     /// Which part of a plan it is: where it lies, for a plan does not move.
     pub(crate) fn place(&self) -> usize {
         match self {
@@ -344,6 +350,9 @@ fn build_moved(rel: Rel, request: Request) -> Moved {
 /// Conditions go down to what they speak of. Those with sub-queries that are better joined become joins.
 fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
     let width = input.width();
+    if is_never_true(&condition) && !matches!(input, Rel::One) {
+        return Moved::whole(Plan::nothing(width), width);
+    }
     request.mark(width, &condition);
     // Its own come first: they may guard those from further out.
     let outer = std::mem::take(&mut request.filters);
@@ -367,6 +376,14 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
     }
     request.filters.extend(plain.into_iter().chain(outer));
     build_moved(rel, request)
+}
+
+/// Tools ask for the columns of a query by `WHERE 1 = 0`, and expect it not to run.
+fn is_never_true(condition: &Expr) -> bool {
+    match condition {
+        Expr::And(parts) => parts.iter().any(is_never_true),
+        _ => condition.is_stable() && formula::constant(condition).is_some_and(|value| !value.is_true()),
+    }
 }
 
 /// What policies want of rows is asked first, because whatever else is asked of a row may tell of it.
@@ -412,7 +429,7 @@ fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, request: &Re
     let each = |(_, input)| build(input, Request { order: Vec::new(), ..request.clone() });
     let mut plans: Vec<Plan> = inputs.map(each).collect();
     match plans.len() {
-        0 => Plan::Values(Arc::new(Vec::new()), width),
+        0 => Plan::nothing(width),
         1 if !pruning.has_more() => plans.remove(0),
         _ => {
             let pruning = pruning.has_more().then(|| Arc::new(pruning));

@@ -24,6 +24,10 @@ async fn it_says_what_each_part_gave() {
              Filter: ((id <= 10) AND (k > 8))",
         ),
         (
+            "select * from (select k, count(*) from t group by k) g where k > 0 and 1 = 0",
+            "Result (actual rows=0 loops=1)\n  One-Time Filter: false",
+        ),
+        (
             "select a.id from t a join t b on a.id = b.id where a.id < 0 limit 2",
             "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        \
              Hash Cond: (a.id = b.id)\n        If Few: Nested Loop\n        \

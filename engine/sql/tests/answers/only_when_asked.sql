@@ -105,3 +105,24 @@ select id from t where (select sum(12 / (a - 7)) from calls where a = id) < 0 or
 select id from t where (select 12 / sum(a - 7) from calls where a = id) < 0 order by 1;
 --> 1
 --> 2
+
+select * from (select 1 / (id - id) from t group by 1) q where 1 = 0;
+
+select count(*), max(a.id) from t a join t b on 1 / (a.id - b.id) = 1 where null;
+--> 0|-
+
+select a.id, b.id from t a left join (select * from t where false) b on true where a.id = 1 for update of a;
+--> 1|-
+
+with gone as (delete from calls where a = 7 returning a) select * from gone where false;
+
+update calls set a = 1 / (a - a) where 1 = 0 returning a;
+
+delete from calls using t where false;
+--> DELETE 0
+
+select a from calls where a = 7;
+
+select count(*) from calls group by grouping sets ((), (a)) having false;
+
+select * from calls where false for update;

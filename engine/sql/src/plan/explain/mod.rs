@@ -370,6 +370,10 @@ fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
     match plan {
         Plan::One => shown.operator(depth, Name::new("Result"), place),
         Plan::Scan(scan) => explain_scan(scan, place, depth, shown),
+        Plan::Values(rows, _) if rows.is_empty() => {
+            shown.operator(depth, Name::new("Result"), place);
+            shown.detail("One-Time Filter", Value::Text("false".into()));
+        }
         Plan::Values(..) => shown.operator(depth, Name::new("Values Scan"), place),
         Plan::System(relation) => {
             let name = Name::new("Seq Scan").with("Relation Name", relation.name);
