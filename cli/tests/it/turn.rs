@@ -1,9 +1,9 @@
-//! How many clusters run at a time. Most tests wait more than they work, so two go side by side; one that loads the processors, or
+//! How many clusters run at a time. Most tests wait more than they work, so three go side by side; one that loads the processors, or
 //! holds processes to deadlines of seconds, has the machine to itself.
 
 use std::sync::{Condvar, Mutex, PoisonError};
 
-const PLACES: usize = 2;
+const PLACES: usize = 3;
 
 static FREE: Mutex<usize> = Mutex::new(PLACES);
 static FREED: Condvar = Condvar::new();
@@ -14,7 +14,7 @@ static NEXT: Mutex<()> = Mutex::new(());
 pub(crate) struct Turn(usize);
 
 impl Turn {
-    /// Waits until one other test at most runs a cluster.
+    /// Waits until two other tests at most run clusters.
     pub(crate) fn shared() -> Turn {
         Turn::take(1)
     }
