@@ -54,11 +54,13 @@ impl<'a> Reader<'a> {
 
     /// True when everything was read.
     #[must_use]
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.rest.is_empty()
     }
 
     /// The next `n` bytes.
+    #[inline]
     pub fn bytes(&mut self, n: usize) -> Result<&'a [u8], DecodeError> {
         let (head, tail) = self.rest.split_at_checked(n).ok_or(DecodeError::Truncated)?;
         self.rest = tail;
@@ -141,12 +143,14 @@ impl<'a> Reader<'a> {
     }
 
     /// A varint that must fit `usize` and be at most `limit`.
+    #[inline]
     pub fn varint_at_most(&mut self, limit: usize, what: &'static str) -> Result<usize, DecodeError> {
         let value = self.varint()?;
         usize::try_from(value).ok().filter(|v| *v <= limit).ok_or(DecodeError::OutOfRange { what })
     }
 
     /// A byte string behind its varint length, at most `limit` long.
+    #[inline]
     pub fn byte_string(&mut self, limit: usize, what: &'static str) -> Result<&'a [u8], DecodeError> {
         let len = self.varint_at_most(limit, what)?;
         self.bytes(len)
@@ -202,6 +206,7 @@ fn write_varint(out: &mut [u8], mut value: u64) -> usize {
 }
 
 /// Appends `value` as a LEB128 varint.
+#[inline]
 pub fn put_varint(out: &mut Vec<u8>, value: u64) {
     if value < 0x80 {
         out.push(value as u8);
@@ -230,6 +235,7 @@ pub fn varint_len(value: u64) -> usize {
 }
 
 /// Appends a byte string behind its varint length.
+#[inline]
 pub fn put_byte_string(out: &mut Vec<u8>, bytes: &[u8]) {
     put_varint(out, bytes.len() as u64);
     out.extend_from_slice(bytes);

@@ -86,11 +86,13 @@ pub enum Feature {
     /// Volumes that begin as another one was, or follow one, are kept on storage nodes that encrypt from their beginning on: `encrypted` in
     /// `Request::CreateBranch` and `CreateFollower` of the metadata service and in the commands of these names.
     EncryptedBranches = 24,
+    /// Storage nodes cut out of leaves what a scan wants: `selection` in `Request::ReadPages`, and `Reply::Excerpts`.
+    Excerpts = 25,
 }
 
 impl Feature {
     /// The last one above.
-    const NEWEST: Feature = Feature::EncryptedBranches;
+    const NEWEST: Feature = Feature::Excerpts;
 
     /// The lowest level that knows it.
     #[must_use]

@@ -16,6 +16,7 @@
 //! | [`level`] | what builds of different age know of each other |
 //! | [`points`] | how far the log of a volume is complete, from the links of its records |
 //! | [`statement`] | for which statement of an engine a request is made, for the logs |
+//! | [`excerpt`] | what a scan wants of a leaf, cut out by a storage node |
 //! | [`frame`] | the envelope of every message on a Sextant TCP connection |
 //! | [`wire`] | requests and replies between the engine (or a peer) and a storage node |
 //!
@@ -27,6 +28,7 @@ pub mod apply;
 pub mod batch;
 pub mod batch_name;
 pub mod codec;
+pub mod excerpt;
 pub mod frame;
 pub mod ids;
 pub mod level;

@@ -1,12 +1,15 @@
-//! Pages that are asked for together. They are asked for by as few requests as that takes, and checked by whoever asked: the driver's
+//! Pages that are asked for together, whole or in excerpts. They are asked for by as few requests as that takes, and checked by whoever asked: the driver's
 //! thread serves everybody.
 
 use std::ops::Deref;
+use std::pin::Pin;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use sextant_node::statement;
-use sextant_redo::wire::{PageResult, Request};
-use sextant_redo::{Geometry, PAGE_SIZE, PageId, page};
+use sextant_redo::excerpt::{Excerpt, Selection};
+use sextant_redo::wire::{PageResult, Reply, Request};
+use sextant_redo::{Geometry, NodeId, PAGE_SIZE, PageId, page};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::driver::{Command, PagesCame, PagesRead, ReadPoint};
@@ -54,6 +57,14 @@ impl std::fmt::Debug for PageImage {
     }
 }
 
+/// Excerpts that are on their way, whether somebody waits for them or not: one for each page, or `None` for one that is to be read whole.
+pub type Excerpts = Pin<Box<dyn Future<Output = Vec<Option<Excerpt>>> + Send + Sync>>;
+
+/// What storage answers that makes no excerpts.
+pub(crate) fn no_excerpts(pages: &[PageId]) -> Excerpts {
+    Box::pin(std::future::ready(vec![None; pages.len()]))
+}
+
 /// The pages as one request each can ask for them, in their order: none has pages of two protection groups.
 pub(crate) fn requests(geometry: Geometry, pages: &[PageId]) -> impl Iterator<Item = &[PageId]> {
     let in_one_group = move |page: &PageId, next: &PageId| geometry.pg_of(*page) == geometry.pg_of(*next);
@@ -67,17 +78,45 @@ pub(crate) fn ask(
     pages: &[PageId],
     at: Option<ReadPoint>,
 ) -> impl Future<Output = Vec<Option<PageImage>>> + Send + use<> {
-    let pages = pages.to_vec();
-    let (reply, answer) = oneshot::channel();
-    let wanted = PagesRead { pages: pages.clone(), at, statement: statement::current() };
-    // Without a driver nobody answers, and whoever asks for one page is told why.
-    let _ = commands.send(Command::ReadPages { wanted, reply });
+    let (answer, pages) = (send(commands, pages, at, None), pages.to_vec());
     async move {
         match answer.await {
-            Ok(Some(came)) => check(&pages, came),
+            Ok(Some(PagesCame { from, reply: Reply::PageResults(results) })) => check(&pages, from, results),
             _ => vec![None; pages.len()],
         }
     }
+}
+
+/// The same for their excerpts.
+pub(crate) fn ask_excerpts(
+    commands: &mpsc::UnboundedSender<Command>,
+    pages: &[PageId],
+    at: Option<ReadPoint>,
+    selection: &Arc<Selection>,
+) -> Excerpts {
+    let (answer, count) = (send(commands, pages, at, Some(selection.clone())), pages.len());
+    Box::pin(async move {
+        let Ok(Some(PagesCame { from, reply: Reply::Excerpts(all) })) = answer.await else {
+            return vec![None; count];
+        };
+        let all: Vec<_> = all.into_iter().map(|bytes| Excerpt::decode(&bytes?).ok()).collect();
+        let came = all.iter().flatten().count() as u64;
+        METRICS.page_reads.with_label_values(&[from.to_string().as_str(), "excerpt"]).inc_by(came);
+        all
+    })
+}
+
+fn send(
+    commands: &mpsc::UnboundedSender<Command>,
+    pages: &[PageId],
+    at: Option<ReadPoint>,
+    selection: Option<Arc<Selection>>,
+) -> oneshot::Receiver<Option<PagesCame>> {
+    let (reply, answer) = oneshot::channel();
+    let wanted = PagesRead { pages: pages.to_vec(), at, statement: statement::current(), selection };
+    // Without a driver nobody answers, and whoever asks for one page is told why.
+    let _ = commands.send(Command::ReadPages { wanted, reply });
+    answer
 }
 
 /// What comes of several requests, which are on their way already.
@@ -89,7 +128,7 @@ pub(crate) async fn all<T>(asked: Vec<impl Future<Output = Vec<T>>>) -> Vec<T> {
     images
 }
 
-fn check(pages: &[PageId], PagesCame { from, results }: PagesCame) -> Vec<Option<PageImage>> {
+fn check(pages: &[PageId], from: NodeId, results: Vec<PageResult>) -> Vec<Option<PageImage>> {
     let label = from.to_string();
     let count = |result, pages| METRICS.page_reads.with_label_values(&[label.as_str(), result]).inc_by(pages);
     let image = |(page, result): (&PageId, PageResult)| match result {
@@ -141,7 +180,7 @@ mod tests {
         let results =
             vec![image(sealed(1)), image(damaged), image(sealed(7)), PageResult::Failed, PageResult::Zero];
         let pages = [1, 2, 3, 4, 5].map(PageId);
-        let came = check(&pages, PagesCame { from: sextant_redo::NodeId(1), results });
+        let came = check(&pages, NodeId(1), results);
         let ids: Vec<Option<PageId>> = came.iter().map(|image| Some(page::id(image.as_ref()?))).collect();
         assert_eq!(ids, [Some(PageId(1)), None, None, None, Some(PageId(0))], "the third is another page's");
     }

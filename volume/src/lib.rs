@@ -41,7 +41,7 @@ mod volume;
 pub use candidacy::Candidacy;
 pub use error::VolumeError;
 pub use feed::{Behind, Feed, Follower};
-pub use images::PageImage;
+pub use images::{Excerpts, PageImage};
 pub use open::{Granted, LAL_BYTES, OpenOptions, OpenResult, Opened, Opener};
 pub use sextant_node::{BoxFuture, statement};
 pub use store::{LogStore, OpenTransaction, Reservation};

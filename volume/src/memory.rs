@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use sextant_redo::excerpt::{Cutter, Excerpt, Selection};
 use sextant_redo::{
     Batch, BatchBuilder, Geometry, Lsn, Mtr, Page, PageId, PgId, RecordLinks, SegmentId, VolumeEpoch,
     VolumeId, apply,
@@ -13,7 +14,7 @@ use sextant_redo::{
 use tokio::sync::watch;
 
 use crate::follow::PageSource;
-use crate::{BoxFuture, LogStore, Reservation, VolumeError};
+use crate::{BoxFuture, Excerpts, LogStore, Reservation, VolumeError};
 
 struct Log {
     next: Lsn,
@@ -34,6 +35,7 @@ pub struct MemoryStore {
     log: Mutex<Log>,
     vdl: watch::Sender<Lsn>,
     reads: std::sync::atomic::AtomicU64,
+    excerpts: std::sync::atomic::AtomicU64,
     /// The epoch of a newer writer, once there is one.
     newer: Mutex<Option<VolumeEpoch>>,
     /// All log lies above.
@@ -41,6 +43,11 @@ pub struct MemoryStore {
 }
 
 impl MemoryStore {
+    /// Of how many pages excerpts were asked for so far.
+    pub fn excerpts(&self) -> u64 {
+        self.excerpts.load(std::sync::atomic::Ordering::Relaxed)
+    }
+
     /// An empty volume.
     #[must_use]
     pub fn new() -> Arc<MemoryStore> {
@@ -65,6 +72,7 @@ impl MemoryStore {
             log: Mutex::new(log),
             vdl: watch::Sender::new(begins),
             reads,
+            excerpts: 0.into(),
             newer: Mutex::default(),
             begins,
         }
@@ -288,6 +296,16 @@ impl LogStore for MemoryStore {
         let image = log.pages.get(&page).and_then(|versions| versions.iter().rev().find(|p| p.lsn() <= vdl));
         let image = image.or_else(|| log.origin.get(&page)).cloned();
         Box::pin(std::future::ready(Ok(image.unwrap_or_else(Page::zero))))
+    }
+
+    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
+        self.excerpts.fetch_add(pages.len() as u64, std::sync::atomic::Ordering::Relaxed);
+        let (log, vdl, mut cutter) = (self.log.lock(), self.vdl(), Cutter::new(selection));
+        let cut = |page| {
+            let image = log.pages.get(page)?.iter().rfind(|image| image.lsn() <= vdl)?;
+            Excerpt::decode(&cutter.cut(&image.0)?.into()).ok()
+        };
+        Box::pin(std::future::ready(pages.iter().map(cut).collect::<Vec<_>>()))
     }
 
     fn ensure_pages(&self, _: PageId) -> BoxFuture<'_, Result<(), VolumeError>> {

@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use sextant_node::BoxFuture;
+use sextant_redo::excerpt::Selection;
 use sextant_redo::{Lsn, Mtr, Page, PageId};
 
-use crate::{Feed, PageImage, VolumeError};
+use crate::{Excerpts, Feed, PageImage, VolumeError, images};
 
 /// The right to append so many bytes of log without exceeding the LSN allocation limit (LAL). Taken before any page is
 /// latched, so that an append never waits; given to [`LogStore::append`], or back to [`LogStore::release`].
@@ -140,6 +141,11 @@ pub trait LogStore: Send + Sync + 'static {
     /// of a page than that it is to be read by itself.
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         Box::pin(std::future::ready(vec![None; pages.len()]))
+    }
+
+    /// The same for excerpts of leaves, which storage is asked for before the call returns.
+    fn read_excerpts(&self, pages: &[PageId], _: &Arc<Selection>) -> Excerpts {
+        images::no_excerpts(pages)
     }
 
     /// Makes sure that every page up to and including `last` has a protection group, adding groups as needed.

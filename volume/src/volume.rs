@@ -3,13 +3,16 @@
 use std::sync::Arc;
 
 use sextant_node::statement;
+use sextant_redo::excerpt::Selection;
 use sextant_redo::{Geometry, Lsn, Mtr, Page, PageId, VolumeEpoch, VolumeId};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::driver::{Command, PageRead, ReadPoint, Shared};
 use crate::past::Past;
 use crate::status::VolumeStatus;
-use crate::{BoxFuture, Feed, LogStore, OpenTransaction, PageImage, Reservation, VolumeError, images};
+use crate::{
+    BoxFuture, Excerpts, Feed, LogStore, OpenTransaction, PageImage, Reservation, VolumeError, images,
+};
 
 /// A volume that this process has open for write. Dropping it stops the driver and lets the lease lapse;
 /// [`Volume::close`] gives it back.
@@ -188,6 +191,11 @@ impl LogStore for Volume {
             .map(|some| images::ask(&self.commands, some, None))
             .collect();
         Box::pin(images::all(asked))
+    }
+
+    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
+        let ask = |some| images::ask_excerpts(&self.commands, some, None, selection);
+        Box::pin(images::all(images::requests(self.geometry, pages).map(ask).collect()))
     }
 
     fn ensure_pages(&self, last: PageId) -> BoxFuture<'_, Result<(), VolumeError>> {

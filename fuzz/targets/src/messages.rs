@@ -4,6 +4,7 @@
 //! bytes that decode to the same again.
 
 use bytes::{Bytes, BytesMut};
+use sextant_redo::excerpt::{Column, Selection, Test};
 use sextant_redo::frame::{self, Frame, FrameError};
 use sextant_redo::wire::{Append, Epochs, PageResult, PeerKind, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{
@@ -105,6 +106,18 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
             read_point: Lsn(2),
             required_scl: Lsn(3),
             pages: vec![PageId(1), PageId(9)],
+            selection: None,
+        },
+        Request::ReadPages {
+            segment,
+            epochs,
+            read_point: Lsn(2),
+            required_scl: Lsn(3),
+            pages: vec![PageId(1)],
+            selection: Selection::new(vec![Column { size: 4, is_wanted: true }]).map(|mut selection| {
+                selection.require(0, Test::Within(vec![1..=2]));
+                selection.into()
+            }),
         },
         Request::CreateSegment { segment, epochs, kind: SegmentKind::Full },
         Request::CreateSegment { segment, epochs, kind: SegmentKind::Tail },
@@ -142,6 +155,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
             PageResult::Image(Bytes::from(vec![0; PAGE_SIZE])),
             PageResult::Failed,
         ]),
+        Reply::Excerpts(vec![None, Some(Bytes::from_static(b"excerpt"))]),
         Reply::State(state.clone()),
         Reply::Chain { links, complete: true },
         Reply::Log { batches: Bytes::from_static(b"batches"), last: Lsn(8) },

@@ -53,6 +53,8 @@ pub enum Reply {
     },
     /// What became of each page that [`super::Request::ReadPages`] names, in its order.
     PageResults(Vec<PageResult>),
+    /// The same where it has a selection: the [`crate::excerpt`] of each page, or none for one that is to be read whole.
+    Excerpts(Vec<Option<Bytes>>),
     /// State of one segment.
     State(SegmentState),
     /// Record links in chain order.
@@ -117,6 +119,7 @@ const ERROR: u8 = 135;
 const PAGES: u8 = 136;
 const OBSOLETE_RANGES: u8 = 137;
 const PAGE_RESULTS: u8 = 138;
+const EXCERPTS: u8 = 139;
 
 /// What stands for each [`PageResult`].
 const IMAGE: u8 = 0;
@@ -142,6 +145,7 @@ impl Reply {
             Reply::ObsoleteRanges(_) => OBSOLETE_RANGES,
             Reply::Error(_) => ERROR,
             Reply::PageResults(_) => PAGE_RESULTS,
+            Reply::Excerpts(_) => EXCERPTS,
         }
     }
 
@@ -162,6 +166,9 @@ impl Reply {
             Reply::PageResults(results) => {
                 out = PageResult::head(results);
                 PageResult::images(results).for_each(|image| out.extend_from_slice(image));
+            }
+            Reply::Excerpts(all) => {
+                all.iter().for_each(|one| put_byte_string(&mut out, one.as_deref().unwrap_or_default()));
             }
             Reply::State(state) => put_state(&mut out, state),
             Reply::Chain { links, complete } => put_chain(&mut out, links, *complete),
@@ -194,6 +201,7 @@ impl Reply {
                 return Err(DecodeError::OutOfRange { what: "page image length" });
             }
             PAGE_RESULTS => return page_results(r, payload),
+            EXCERPTS => excerpts(r, payload)?,
             STATE => Reply::State(state(r)?),
             CHAIN => chain(r)?,
             LOG => {
@@ -260,6 +268,15 @@ fn page_results(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeErro
         return Err(DecodeError::OutOfRange { what: "length of page images" });
     }
     Ok(Reply::PageResults(results))
+}
+
+fn excerpts(r: &mut Reader<'_>, payload: &Bytes) -> Result<Reply, DecodeError> {
+    let mut all = Vec::new();
+    while !r.is_empty() && all.len() < super::Request::READ_PAGES_MAX {
+        let bytes = r.byte_string(PAGE_SIZE, "length of an excerpt")?;
+        all.push((!bytes.is_empty()).then(|| payload.slice_ref(bytes)));
+    }
+    Ok(Reply::Excerpts(all))
 }
 
 fn put_state(out: &mut Vec<u8>, state: &SegmentState) {
@@ -367,6 +384,7 @@ mod tests {
         let image = |byte| PageResult::Image(Bytes::from(vec![byte; PAGE_SIZE]));
         round_trip(Reply::PageResults(vec![image(1), PageResult::Failed, image(2), PageResult::Zero]));
         round_trip(Reply::PageResults(vec![PageResult::Zero]));
+        round_trip(Reply::Excerpts(vec![None, Some(Bytes::from_static(b"excerpt")), None]));
         round_trip(Reply::State(state.clone()));
         let link = RecordLinks { lsn: Lsn(90), prev_volume: Lsn(80), prev_pg: Lsn(0), is_cpl: true };
         round_trip(Reply::Chain { links: vec![link], complete: true });
@@ -399,7 +417,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_decode_without_panic(kind in 127u8..140, bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
+        fn any_bytes_decode_without_panic(kind in 127u8..141, bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
             let _ = Reply::decode(kind, &Bytes::from(bytes));
         }
     }

@@ -1,9 +1,12 @@
 //! What a storage node is asked.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 use super::message::{epochs, lsn, put_epochs, put_ranges, put_segment, put_u64, ranges, segment};
 use crate::codec::{DecodeError, Reader};
+use crate::excerpt::Selection;
 use crate::{
     ClusterId, Lsn, MembershipEpoch, NodeId, PageId, SegmentId, SegmentKind, TruncationRange, VolumeEpoch,
 };
@@ -98,6 +101,9 @@ pub enum Request {
         required_scl: Lsn,
         /// Which pages.
         pages: Vec<PageId>,
+        /// They are leaves of a table, of which no more than this is wanted. Only for nodes that know [`crate::Feature::Excerpts`]. The
+        /// reply is `Excerpts` then.
+        selection: Option<Arc<Selection>>,
     },
     /// Makes an empty segment; does nothing when it exists. Only for a segment that the metadata service knows as not
     /// created yet: an existing one that lost its disk must never come back empty. Reply: `State`.
@@ -222,6 +228,7 @@ const ADVANCE: u8 = 12;
 const OBSOLETE_RANGES: u8 = 13;
 const ARCHIVE: u8 = 14;
 const READ_PAGES: u8 = 15;
+const READ_EXCERPTS: u8 = 16;
 
 /// Behind the epochs of a segment that is to be made: it is a tail.
 const TAIL: u8 = 1;
@@ -251,7 +258,8 @@ impl Request {
             Request::Advance { .. } => ADVANCE,
             Request::ObsoleteRanges { .. } => OBSOLETE_RANGES,
             Request::Archive { .. } => ARCHIVE,
-            Request::ReadPages { .. } => READ_PAGES,
+            Request::ReadPages { selection: None, .. } => READ_PAGES,
+            Request::ReadPages { selection: Some(_), .. } => READ_EXCERPTS,
         }
     }
 
@@ -279,11 +287,13 @@ impl Request {
                 put_u64(&mut out, read_point.0);
                 put_u64(&mut out, required_scl.0);
             }
-            Request::ReadPages { segment, epochs, read_point, required_scl, pages } => {
+            Request::ReadPages { segment, epochs, read_point, required_scl, pages, selection } => {
                 put_target(&mut out, *segment, *epochs);
                 put_u64(&mut out, read_point.0);
                 put_u64(&mut out, required_scl.0);
+                out.extend(selection.is_some().then_some(pages.len() as u8));
                 pages.iter().for_each(|page| put_u64(&mut out, page.0));
+                selection.iter().for_each(|selection| selection.encode(&mut out));
             }
             Request::CreateSegment { segment, epochs, kind } => {
                 put_target(&mut out, *segment, *epochs);
@@ -356,7 +366,16 @@ impl Request {
                 epochs: epochs(r)?,
                 read_point: lsn(r)?,
                 required_scl: lsn(r)?,
-                pages: pages(r)?,
+                pages: pages(r.remaining().div_ceil(8), r)?,
+                selection: None,
+            },
+            READ_EXCERPTS => Request::ReadPages {
+                segment: segment(r)?,
+                epochs: epochs(r)?,
+                read_point: lsn(r)?,
+                required_scl: lsn(r)?,
+                pages: pages(r.u8()?.into(), r)?,
+                selection: Some(Arc::new(Selection::decode(r)?)),
             },
             CREATE_SEGMENT => {
                 Request::CreateSegment { segment: segment(r)?, epochs: epochs(r)?, kind: kind_of_segment(r)? }
@@ -404,8 +423,7 @@ fn put_target(out: &mut Vec<u8>, segment: SegmentId, epochs: Epochs) {
     put_epochs(out, epochs);
 }
 
-fn pages(r: &mut Reader<'_>) -> Result<Vec<PageId>, DecodeError> {
-    let count = r.remaining().div_ceil(8);
+fn pages(count: usize, r: &mut Reader<'_>) -> Result<Vec<PageId>, DecodeError> {
     if !(1..=Request::READ_PAGES_MAX).contains(&count) {
         return Err(DecodeError::OutOfRange { what: "number of pages" });
     }
@@ -436,6 +454,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::excerpt::Column;
     use crate::{PgId, VolumeId};
 
     fn round_trip(request: Request) {
@@ -452,8 +471,9 @@ mod tests {
         let (page, read_point, required_scl) = (PageId(1), Lsn(2), Lsn(3));
         round_trip(Request::ReadPage { segment, epochs, page, read_point, required_scl });
         let most = (0..Request::READ_PAGES_MAX as u64).map(PageId).collect();
-        for pages in [vec![page], most] {
-            round_trip(Request::ReadPages { segment, epochs, read_point, required_scl, pages });
+        let selection = Selection::new(vec![Column { size: 4, is_wanted: true }]).map(Arc::new);
+        for (pages, selection) in [(vec![page], None), (most, None), (vec![page, page], selection)] {
+            round_trip(Request::ReadPages { segment, epochs, read_point, required_scl, pages, selection });
         }
         round_trip(Request::CreateSegment { segment, epochs, kind: SegmentKind::Full });
         round_trip(Request::CreateSegment { segment, epochs, kind: SegmentKind::Tail });
@@ -476,7 +496,8 @@ mod tests {
         for count in [0, Request::READ_PAGES_MAX + 1] {
             let (epochs, pages) = (Epochs::default(), vec![PageId(1); count]);
             let (read_point, required_scl) = (Lsn(2), Lsn(3));
-            let request = Request::ReadPages { segment, epochs, read_point, required_scl, pages };
+            let request =
+                Request::ReadPages { segment, epochs, read_point, required_scl, pages, selection: None };
             let decoded = Request::decode(request.kind(), &Bytes::from(request.payload()));
             assert_eq!(decoded, Err(DecodeError::OutOfRange { what: "number of pages" }));
         }
@@ -484,7 +505,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_decode_without_panic(kind in 0u8..16, bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
+        fn any_bytes_decode_without_panic(kind in 0u8..18, bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
             let _ = Request::decode(kind, &Bytes::from(bytes));
         }
     }

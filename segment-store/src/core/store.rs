@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::Arc;
 
+use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError};
 use sextant_redo::{Batch, Lsn, PageId, RecordAt, SegmentId, SegmentKind, StatementId};
 
@@ -101,6 +103,8 @@ pub struct PagesWanted {
     pub segment: SegmentId,
     /// How each of them is made.
     pub plans: Vec<PagePlan>,
+    /// Excerpts are wanted of them, not images.
+    pub selection: Option<Arc<Selection>>,
 }
 
 /// A segment and its pages.
@@ -239,12 +243,12 @@ impl Store {
                 out.push(Action::ReadPage(ticket, PageWanted { segment, page, read_point }, plan));
                 Ok(())
             }
-            Request::ReadPages { segment, epochs, read_point, required_scl, pages } => {
+            Request::ReadPages { segment, epochs, read_point, required_scl, pages, selection } => {
                 let slot = self.slot(segment)?;
                 slot.segment.admit_read(epochs, read_point, required_scl)?;
                 let read_point = read_point.min(slot.segment.scl());
                 let plans = pages.iter().map(|page| slot.pages.plan(*page, read_point)).collect();
-                out.push(Action::ReadPages(ticket, PagesWanted { segment, plans }));
+                out.push(Action::ReadPages(ticket, PagesWanted { segment, plans, selection }));
                 Ok(())
             }
             Request::CreateSegment { segment, epochs, kind } => {

@@ -4,7 +4,9 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use sextant_node::logging::LONG;
+use sextant_redo::excerpt::{Cutter, Selection};
 use sextant_redo::wire::{PageResult, Reply, SegmentError};
 use sextant_redo::{PageId, SegmentId};
 
@@ -18,6 +20,21 @@ use super::ReadServer;
 
 /// How long a read waits for a page that is being repaired. The reader asks another copy meanwhile, which is sooner.
 const REPAIR_PATIENCE: Duration = Duration::from_millis(500);
+
+/// Pages that are cut before appends and other reads have their turn.
+const CUT_AT_ONCE: usize = 16;
+
+async fn excerpts(pages: &[PageResult], selection: &Selection) -> Vec<Option<Bytes>> {
+    let (mut cutter, mut all) = (Cutter::new(selection), Vec::with_capacity(pages.len()));
+    for some in pages.chunks(CUT_AT_ONCE) {
+        all.extend(some.iter().map(|page| match page {
+            PageResult::Image(image) => cutter.cut(image.first_chunk()?).map(Bytes::from),
+            PageResult::Zero | PageResult::Failed => None,
+        }));
+        tokio::task::yield_now().await;
+    }
+    all
+}
 
 impl ReadServer {
     /// Serves a page.
@@ -56,12 +73,16 @@ impl ReadServer {
         let task = self.clone();
         self.host.spawn(Box::pin(async move {
             let turn = task.batches.acquire().await;
-            let PagesWanted { segment, plans } = wanted;
+            let PagesWanted { segment, plans, selection } = wanted;
             let pages: Vec<PageId> = plans.iter().map(|plan| plan.page).collect();
             let built = task.reader.build_pages(segment, plans).await;
             drop(pin);
             let of_page = |(page, built): (&PageId, Built)| task.result_of(ticket, (segment, *page), built);
             let results = pages.iter().zip(built).map(of_page).collect();
+            let reply = match selection {
+                None => Reply::PageResults(results),
+                Some(selection) => Reply::Excerpts(excerpts(&results, &selection).await),
+            };
             let time = task.host.now() - started;
             METRICS.page_read_seconds.observe(time.as_secs_f64());
             let (ms, count) = (time.as_millis() as u64, pages.len());
@@ -71,7 +92,7 @@ impl ReadServer {
             } else {
                 tracing::debug!(statement, pages = count, ms, "pages are served");
             }
-            task.replies.push(ticket, &Reply::PageResults(results));
+            task.replies.push(ticket, &reply);
             drop(turn);
             task.replies.flush(ticket.connection);
         }));

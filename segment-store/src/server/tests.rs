@@ -173,6 +173,7 @@ async fn check_pages(peer: &mut Peer, writer: &Writer, point: Lsn) {
         read_point: point,
         required_scl: point,
         pages: numbers.map(PageId).to_vec(),
+        selection: None,
     };
     let reply = peer.ask(&request).await;
     let Reply::PageResults(results) = reply else { panic!("{reply:?}") };

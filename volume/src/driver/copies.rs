@@ -108,12 +108,12 @@ impl Failure {
 }
 
 impl Driver {
-    /// Which copies of a group can answer for so many pages at once.
+    /// Which copies of a group can answer for so many pages at once, by a request that `needs` a feature or not.
     pub(super) fn copies_for(
         &self,
         group: usize,
         at: Option<ReadPoint>,
-        pages: usize,
+        (pages, needs): (usize, Option<Feature>),
         failure: &mut Failure,
     ) -> Option<Copies> {
         let mut core = self.core.borrow_mut();
@@ -133,7 +133,7 @@ impl Driver {
         let at = at.or_else(newest)?;
         // Who only reads hears nothing of their log: the segments say themselves whether they have it.
         let has_log = |m: &&Member| tracker.is_none() || (m.live && m.scl >= at.required_scl);
-        let understands = |m: &&Member| pages == 1 || core.nodes[m.node].knows(Feature::ReadPages);
+        let understands = |m: &&Member| needs.is_none_or(|feature| core.nodes[m.node].knows(feature));
         let able = of.members.iter().filter(|m| m.kind.is_full() && core.nodes[m.node].is_ready());
         let mut nodes: Vec<usize> = able.filter(has_log).filter(understands).map(|m| m.node).collect();
         // Those never measured come first: they get their measure that way.
@@ -141,6 +141,11 @@ impl Driver {
         if refresh && nodes.len() > 1 {
             let other = 1 + turn % (nodes.len() - 1);
             nodes.swap(0, other);
+        } else if needs == Some(Feature::Excerpts) {
+            // That is work for a processor: all that are not slow take turns.
+            let usual = |n: &usize| core.nodes[*n].usual_latency(pages).unwrap_or_default();
+            let quick = nodes.iter().take_while(|n| usual(n) <= usual(&nodes[0]) * SLOW).count();
+            nodes[..quick].rotate_left(core.reads as usize % quick.max(1));
         }
         let epochs = core.epochs(group, self.epoch.get());
         Some(Copies { segment: of.segment, epochs, at, nodes })
@@ -206,7 +211,9 @@ impl Driver {
                 let pages = pages_read(&question.request);
                 let usual = core.nodes[node].usual_latency(pages);
                 let slow = usual.map_or(SLOW_MIN, |usual| (usual * SLOW).max(SLOW_MIN));
-                Some(if core.hedges.spent() { slow * SPENT } else { slow })
+                // Excerpts are asked for long before they are needed, many at once, and wait for each other at the node.
+                let is_early = matches!(question.request, Request::ReadPages { selection: Some(_), .. });
+                Some(if is_early || core.hedges.spent() { slow * SPENT } else { slow })
             }
             Err(error) => {
                 failure.last = error.to_string();

@@ -62,7 +62,7 @@ impl Driver {
     async fn read_round(&self, wanted: PageRead, failure: &mut Failure) -> Option<Page> {
         let PageRead { page, at, statement } = wanted;
         let group = self.setup.geometry.pg_of(page).0 as usize;
-        let copies = self.copies_for(group, at, 1, failure)?;
+        let copies = self.copies_for(group, at, (1, None), failure)?;
         let request = Request::ReadPage {
             segment: copies.segment,
             epochs: copies.epochs,

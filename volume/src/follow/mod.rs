@@ -12,10 +12,13 @@ mod order;
 mod reader;
 mod store;
 
+use std::sync::Arc;
+
 use sextant_meta::PgInfo;
+use sextant_redo::excerpt::Selection;
 use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch};
 
-use crate::{BoxFuture, PageImage, VolumeError};
+use crate::{BoxFuture, Excerpts, PageImage, VolumeError, images};
 
 pub use message::{Durable, Follow, Members, Progress, ToReplica, ToWriter, Welcome, WriterState};
 pub use order::{Located, Order, OrderError};
@@ -47,5 +50,16 @@ pub trait PageSource: Send + Sync + 'static {
         _required_scl: Lsn,
     ) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         Box::pin(std::future::ready(vec![None; pages.len()]))
+    }
+
+    /// The same for their excerpts: see [`crate::LogStore::read_excerpts`].
+    fn cut_several(
+        &self,
+        pages: &[PageId],
+        _read_point: Lsn,
+        _required_scl: Lsn,
+        _: &Arc<Selection>,
+    ) -> Excerpts {
+        images::no_excerpts(pages)
     }
 }

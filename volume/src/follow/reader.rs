@@ -7,6 +7,7 @@ use std::sync::Arc;
 use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_meta::{MetaClient, PgInfo, VolumeInfo};
 use sextant_node::statement;
+use sextant_redo::excerpt::Selection;
 use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
 use tokio::sync::{mpsc, oneshot};
 
@@ -15,7 +16,7 @@ use crate::directory::{Directory, Instance};
 use crate::driver::{Command, Driver, PageRead, ReadPoint, Setup};
 use crate::host::{Host, TokioHost};
 use crate::past::Past;
-use crate::{BoxFuture, Candidacy, LAL_BYTES, PageImage, Tuning, VolumeError, images};
+use crate::{BoxFuture, Candidacy, Excerpts, LAL_BYTES, PageImage, Tuning, VolumeError, images};
 
 /// See the module.
 #[derive(Debug, Clone)]
@@ -145,5 +146,20 @@ impl PageSource for PageReader {
         required_scl: Lsn,
     ) -> BoxFuture<'_, Vec<Option<PageImage>>> {
         Box::pin(images::ask(&self.commands, pages, Some(ReadPoint { lsn: read_point, required_scl })))
+    }
+
+    fn cut_several(
+        &self,
+        pages: &[PageId],
+        read_point: Lsn,
+        required_scl: Lsn,
+        selection: &Arc<Selection>,
+    ) -> Excerpts {
+        images::ask_excerpts(
+            &self.commands,
+            pages,
+            Some(ReadPoint { lsn: read_point, required_scl }),
+            selection,
+        )
     }
 }

@@ -13,11 +13,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::SeqCst};
 
 use parking_lot::Mutex;
+use sextant_redo::excerpt::Selection;
 use sextant_redo::{Lsn, Mtr, Page, PageId, PgId};
 use tokio::sync::watch;
 
 use super::{Durable, Located, PageSource};
-use crate::{BoxFuture, LogStore, PageImage, Reservation, VolumeError, images};
+use crate::{BoxFuture, Excerpts, LogStore, PageImage, Reservation, VolumeError, images};
 
 /// See the module.
 pub struct ReplicaStore {
@@ -237,6 +238,14 @@ impl LogStore for ReplicaStore {
             })
             .collect();
         Box::pin(images::all(asked))
+    }
+
+    fn read_excerpts(&self, pages: &[PageId], selection: &Arc<Selection>) -> Excerpts {
+        let ask = |some: &[PageId]| {
+            let (point, required) = self.read_point(some[0]);
+            self.source.cut_several(some, point, required, selection)
+        };
+        Box::pin(images::all(images::requests(self.source.geometry(), pages).map(ask).collect()))
     }
 
     fn ensure_pages(&self, _: PageId) -> BoxFuture<'_, Result<(), VolumeError>> {

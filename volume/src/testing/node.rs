@@ -244,9 +244,11 @@ fn perform(request: Request, id: NodeId, inner: &mut Inner, manner: &Manner) -> 
             }
             Reply::Page { image: if manner.damage_pages { damaged(&image) } else { image } }
         }
-        Request::ReadPages { segment, epochs, read_point, required_scl, pages } => {
-            assert!(manner.level.is_none(), "an older build is not asked what it does not know");
+        Request::ReadPages { segment, epochs, read_point, required_scl, pages, selection } => {
             inner.asked_together.push(pages.clone());
+            if selection.is_some() {
+                return Ok(Reply::Excerpts(vec![None; pages.len()]));
+            }
             let from = inner.segments.get(&segment).ok_or(unknown(segment))?;
             let result = |page| match from.read_page(epochs, page, read_point, required_scl) {
                 _ if manner.lacks == Some(page) => Ok(PageResult::Failed),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use sextant_redo::excerpt::Selection;
 use sextant_redo::{Feature, Level, Lsn, PageId, page};
 
 use crate::testing::{Cluster, Manner, PAGES_PER_PG, Writer, eventually, value};
@@ -84,6 +85,8 @@ async fn nodes_of_older_builds_are_asked_for_single_pages() {
     let volume = open(&cluster).await;
     assert!(!read(&volume).await.into_iter().any(|came| came));
     assert_eq!(value(&volume, 7, 8).await, 7u64.to_le_bytes());
+    // Not even where a request would have one page alone: they would close the connection.
+    assert!(cluster.nodes.iter().all(|node| node.asked_together().is_empty()));
     // One is replaced by this build: it says so with its next answer.
     cluster.nodes[2].behave(|m| m.level = None);
     let mut writer = Writer::new(&volume);
@@ -96,6 +99,22 @@ async fn nodes_of_older_builds_are_asked_for_single_pages() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     panic!("the node that knows how is not asked");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nodes_that_make_excerpts_take_turns_and_older_ones_are_not_asked() {
+    let cluster = Cluster::start().await;
+    let (older, newer) = cluster.nodes.split_at(2);
+    older.iter().for_each(|node| node.behave(|m| m.level = Some(Level(Feature::Excerpts.level().0 - 1))));
+    // Much more than anything else takes, so that all are equally fast.
+    newer.iter().for_each(|node| node.behave(|m| m.read_delay = Duration::from_millis(30)));
+    let volume = open(&cluster).await;
+    let selection = Arc::new(Selection::new(Vec::new()).expect("no columns"));
+    for _ in 0..24 {
+        assert_eq!(volume.read_excerpts(&[PageId(1), PageId(2)], &selection).await, [None, None]);
+    }
+    assert!(older.iter().all(|node| node.asked_together().is_empty()));
+    assert!(newer.iter().filter(|node| node.asked_together().len() >= 4).count() >= 3);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,0 +1,144 @@
+//! From a leaf of a table (`docs/formats/engine-pages.md`) to its excerpt. Of anything else, or of what is damaged, there is none: the
+//! engine reads that page, and judges it.
+
+use memchr::memmem::Finder;
+
+use super::shape::Shape;
+use super::{ROWS_END, Selection, Test, row_from};
+use crate::codec::{put_byte_string, put_varint};
+use crate::{PAGE_SIZE, page};
+
+/// Type and level of a leaf, and where they and the other fields of a node are.
+const LEAF: [u8; 2] = [3, 0];
+const KIND: usize = 24;
+const COUNT: usize = 26;
+const PREFIX: usize = 32;
+const LOW: usize = 34;
+const HIGH: usize = 38;
+const ROOT: usize = 56;
+const SLOTS: usize = 64;
+
+/// The header of a row's version: its length, a flag of its first byte, where its transaction is.
+const VERSION: usize = 23;
+const DELETED: u8 = 1;
+const WRITER: usize = 7;
+
+/// Makes the excerpts of a selection.
+pub struct Cutter<'s> {
+    selection: &'s Selection,
+    /// For each test that searches.
+    finders: Vec<Option<Finder<'s>>>,
+    writers: Vec<[u8; 8]>,
+}
+
+impl<'s> Cutter<'s> {
+    /// For any number of pages.
+    #[must_use]
+    pub fn new(selection: &'s Selection) -> Cutter<'s> {
+        let finder = |(_, test): &'s (usize, Test)| match test {
+            Test::Contains(text) => Some(Finder::new(text)),
+            _ => None,
+        };
+        Cutter { selection, finders: selection.tests.iter().map(finder).collect(), writers: Vec::new() }
+    }
+
+    /// The excerpt of a page, which is no longer than that.
+    pub fn cut(&mut self, page: &[u8; PAGE_SIZE]) -> Option<Vec<u8>> {
+        if page[KIND..][..LEAF.len()] != LEAF {
+            return None;
+        }
+        let fence = |at: usize| page.get(number(page, at)?..)?.get(..number(page, at + 2)?);
+        let (low, is_last) = (fence(LOW)?, number(page, HIGH)? == 0);
+        let (first, end) = (row_from(low), if is_last { ROWS_END } else { row_from(fence(HIGH)?) });
+        let mut out = Vec::with_capacity(PAGE_SIZE / 4);
+        out.extend(page::lsn(page).0.to_le_bytes());
+        out.extend_from_slice(&page[ROOT..SLOTS]);
+        out.extend(first.to_le_bytes());
+        out.extend(end.to_le_bytes());
+        out.extend([0; 2]);
+        let rows = out.len();
+        self.writers.clear();
+        self.cut_rows(page, (low.get(..number(page, PREFIX)?)?, first), &mut out)?;
+        let len = (out.len() - rows) as u16;
+        out[rows - 2..rows].copy_from_slice(&len.to_le_bytes());
+        out.extend_from_slice(self.writers.as_flattened());
+        (out.len() <= PAGE_SIZE).then_some(out)
+    }
+
+    fn cut_rows(&mut self, page: &[u8], (prefix, mut before): (&[u8], u64), out: &mut Vec<u8>) -> Option<()> {
+        let more_digits =
+            |id: u64, bytes: &[u8]| bytes.iter().fold(id, |id, byte| id << 8 | u64::from(*byte));
+        let (base, shape) = (more_digits(0, prefix), &self.selection.shape);
+        // Cells of a damaged page may overlap, and be any number of times its size.
+        let mut room = PAGE_SIZE;
+        for slot in 0..number(page, COUNT)? {
+            let cell = page.get(number(page, SLOTS + 2 * slot)?..)?;
+            let (suffix, rest) = cell.get(4..)?.split_at_checked(number(cell, 0)?)?;
+            if *prefix.first().or(suffix.first())? >= ROWS_END.to_be_bytes()[0] {
+                break;
+            }
+            let (version, row) = rest.get(..number(cell, 2)?)?.split_first_chunk::<VERSION>()?;
+            room = room.checked_sub(VERSION + row.len())?;
+            if prefix.len() + suffix.len() != size_of::<u64>() {
+                return None;
+            }
+            let writer = version[WRITER..].first_chunk()?;
+            if self.writers.last() != Some(writer) {
+                self.writers.push(*writer);
+            }
+            let is_plain = shape.fits(row);
+            if version[0] & DELETED != 0 || is_plain && !self.passes(row)? {
+                continue;
+            }
+            let id = more_digits(base, suffix);
+            put_varint(out, id.checked_sub(before)? << 1 | u64::from(!is_plain));
+            before = id;
+            match is_plain {
+                true => shape.pack(row, out)?,
+                false => put_byte_string(out, row),
+            }
+        }
+        Some(())
+    }
+
+    /// Whether a plain row passes all tests; `None` if it is damaged.
+    #[inline]
+    fn passes(&self, row: &[u8]) -> Option<bool> {
+        for ((column, test), finder) in self.selection.tests.iter().zip(&self.finders) {
+            let (is_null, value) = (Shape::is_null(row, *column), self.selection.shape.value(row, *column)?);
+            let passes = match test {
+                Test::Null => is_null,
+                _ if is_null => false,
+                Test::NotNull => true,
+                Test::Within(ranges) => {
+                    let value = signed(value)?;
+                    ranges.iter().any(|range| range.contains(&value))
+                }
+                Test::Among(texts) => texts.iter().any(|text| text == value),
+                Test::StartsWith(text) => value.starts_with(text),
+                Test::EndsWith(text) => value.ends_with(text),
+                Test::Contains(_) => finder.as_ref()?.find(value).is_some(),
+            };
+            if !passes {
+                return Some(false);
+            }
+        }
+        Some(true)
+    }
+}
+
+/// The u16 at an offset.
+#[inline]
+fn number(bytes: &[u8], at: usize) -> Option<usize> {
+    bytes.get(at..)?.first_chunk().map(|raw| u16::from_le_bytes(*raw).into())
+}
+
+#[inline]
+fn signed(value: &[u8]) -> Option<i64> {
+    match *value {
+        [a] => Some(a.cast_signed().into()),
+        [a, b] => Some(i16::from_le_bytes([a, b]).into()),
+        [a, b, c, d] => Some(i32::from_le_bytes([a, b, c, d]).into()),
+        _ => value.try_into().ok().map(i64::from_le_bytes),
+    }
+}

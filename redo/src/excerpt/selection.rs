@@ -1,0 +1,159 @@
+//! Which columns and rows of a table a scan wants. Tests only spare the engine rows: it asks all its conditions of those that come.
+//!
+//! ```text
+//! varint  columns, and for each a byte: its size << 1 | wanted
+//! ..      tests: varint column, tag, operands
+//! ```
+
+use std::ops::RangeInclusive;
+
+use super::shape::Shape;
+use crate::codec::{DecodeError, Reader, put_byte_string, put_varint};
+
+/// More than a table can have.
+const COLUMNS_MAX: usize = 2048;
+/// The size of a column has seven bits.
+const SIZE_MAX: u8 = 127;
+/// Tests of a selection, values of a test, and bytes of a value: so a storage node's work for a row is bounded.
+const TESTS_MAX: usize = 16;
+const VALUES_MAX: usize = 16;
+const TEXT_MAX: usize = 256;
+
+const NULL: u8 = 0;
+const NOT_NULL: u8 = 1;
+const WITHIN: u8 = 2;
+const AMONG: u8 = 3;
+const STARTS_WITH: u8 = 4;
+const ENDS_WITH: u8 = 5;
+const CONTAINS: u8 = 6;
+
+/// A column of a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Column {
+    /// Bytes of each value; zero where that varies.
+    pub size: u8,
+    /// Somebody looks at it.
+    pub is_wanted: bool,
+}
+
+/// What a value must be for its row to be wanted. NULL passes the first alone.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Test {
+    /// NULL.
+    Null,
+    /// Anything else.
+    NotNull,
+    /// A signed number of 1, 2, 4 or 8 bytes in one of these ranges.
+    Within(Vec<RangeInclusive<i64>>),
+    /// Of varying size, as those below: one of these.
+    Among(Vec<Vec<u8>>),
+    /// With these bytes at its start.
+    StartsWith(Vec<u8>),
+    /// At its end.
+    EndsWith(Vec<u8>),
+    /// Anywhere.
+    Contains(Vec<u8>),
+}
+
+/// See the module.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Selection {
+    columns: Vec<Column>,
+    pub(super) shape: Shape,
+    /// By column.
+    pub(super) tests: Vec<(usize, Test)>,
+}
+
+impl Selection {
+    /// Of all rows of a table with these columns; `None` if a request cannot describe them.
+    #[must_use]
+    pub fn new(columns: Vec<Column>) -> Option<Selection> {
+        let fits = columns.len() <= COLUMNS_MAX && columns.iter().all(|column| column.size <= SIZE_MAX);
+        fits.then(|| Selection { shape: Shape::new(&columns), columns, tests: Vec::new() })
+    }
+
+    /// Leaves out the rows that fail a test. False, and nothing changes, if it does not suit the column or is beyond the limits.
+    pub fn require(&mut self, column: usize, test: Test) -> bool {
+        let Some(Column { size, .. }) = self.columns.get(column) else { return false };
+        let is_text = |text: &Vec<u8>| *size == 0 && text.len() <= TEXT_MAX;
+        let suits = match &test {
+            Test::Null | Test::NotNull => true,
+            Test::Within(ranges) => matches!(size, 1 | 2 | 4 | 8) && ranges.len() <= VALUES_MAX,
+            Test::Among(texts) => texts.iter().all(is_text) && (1..=VALUES_MAX).contains(&texts.len()),
+            Test::StartsWith(text) | Test::EndsWith(text) | Test::Contains(text) => is_text(text),
+        };
+        let is_taken = suits && self.tests.len() < TESTS_MAX;
+        self.tests.extend(is_taken.then_some((column, test)));
+        is_taken
+    }
+
+    /// Whether it leaves nothing out.
+    #[must_use]
+    pub fn is_all(&self) -> bool {
+        self.tests.is_empty() && self.columns.iter().all(|column| column.is_wanted)
+    }
+
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
+        put_varint(out, self.columns.len() as u64);
+        out.extend(self.columns.iter().map(|column| column.size << 1 | u8::from(column.is_wanted)));
+        for (column, test) in &self.tests {
+            put_varint(out, *column as u64);
+            test.encode(out);
+        }
+    }
+
+    /// Reads all that is left.
+    pub(crate) fn decode(r: &mut Reader<'_>) -> Result<Selection, DecodeError> {
+        let what = "columns of a selection";
+        let column = |byte: &u8| Column { size: byte >> 1, is_wanted: byte & 1 == 1 };
+        let columns = r.byte_string(COLUMNS_MAX, what)?.iter().map(column).collect();
+        let mut selection = Selection::new(columns).ok_or(DecodeError::OutOfRange { what })?;
+        while !r.is_empty() {
+            let what = "test of a selection";
+            if !selection.require(r.varint_at_most(COLUMNS_MAX, what)?, Test::decode(r)?) {
+                return Err(DecodeError::OutOfRange { what });
+            }
+        }
+        Ok(selection)
+    }
+}
+
+impl Test {
+    fn encode(&self, out: &mut Vec<u8>) {
+        let mut with_text = |tag, text| {
+            out.push(tag);
+            put_byte_string(out, text);
+        };
+        match self {
+            Test::StartsWith(text) => with_text(STARTS_WITH, text),
+            Test::EndsWith(text) => with_text(ENDS_WITH, text),
+            Test::Contains(text) => with_text(CONTAINS, text),
+            Test::Null => out.push(NULL),
+            Test::NotNull => out.push(NOT_NULL),
+            Test::Within(ranges) => {
+                out.extend([WITHIN, ranges.len() as u8]);
+                let ends = ranges.iter().flat_map(|range| [range.start(), range.end()]);
+                out.extend(ends.flat_map(|end| end.to_le_bytes()));
+            }
+            Test::Among(texts) => {
+                out.extend([AMONG, texts.len() as u8]);
+                texts.iter().for_each(|text| put_byte_string(out, text));
+            }
+        }
+    }
+
+    fn decode(r: &mut Reader<'_>) -> Result<Test, DecodeError> {
+        let text = |r: &mut Reader<'_>| r.byte_string(TEXT_MAX, "text of a test").map(<[u8]>::to_vec);
+        let range = |r: &mut Reader<'_>| Ok(r.u64()?.cast_signed()..=r.u64()?.cast_signed());
+        Ok(match r.u8()? {
+            NULL => Test::Null,
+            NOT_NULL => Test::NotNull,
+            WITHIN => Test::Within((0..r.u8()?).map(|_| range(r)).collect::<Result<_, DecodeError>>()?),
+            AMONG => Test::Among((0..r.u8()?).map(|_| text(r)).collect::<Result<_, _>>()?),
+            STARTS_WITH => Test::StartsWith(text(r)?),
+            ENDS_WITH => Test::EndsWith(text(r)?),
+            CONTAINS => Test::Contains(text(r)?),
+            tag => return Err(DecodeError::UnknownTag { what: "test", tag: tag.into() }),
+        })
+    }
+}
