@@ -2,7 +2,7 @@
 //! equal; what counts is how much longer each query takes.
 //!
 //! What our cache lacks comes from the device. PostgreSQL has the kernel's cache behind its own, so it is timed twice: with the table in
-//! there, and without.
+//! there, and without. So is Sextant: with storage nodes that filter rows, and with whole pages.
 
 use std::path::Path;
 use std::time::Instant;
@@ -55,7 +55,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     let (rounds, _) = args.rounds();
     let postgres = Postgres::start(Replication::Alone)?;
     let mut table = Table::new(
-        "Scans: median milliseconds of Sextant; of PostgreSQL alone; of that when it reads the device",
+        "Scans: median milliseconds of Sextant; of PostgreSQL alone; of that when it reads the device; of Sextant without filters in storage",
     );
     table.configuration.push(format!("{rows} rows, {rounds} rounds by turns"));
     load(&postgres, rows)?;
@@ -72,15 +72,18 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
             let ours = sql::connect(&cluster.target()).await.map_err(failed("cannot connect to Sextant"))?;
             let theirs =
                 sql::connect(&postgres.target()).await.map_err(failed("cannot connect to PostgreSQL"))?;
+            let unfiltered =
+                sql::connect(&cluster.target()).await.map_err(failed("cannot connect to Sextant"))?;
             let mut sides = vec![
                 Side { client: &ours, name: "", evicts: None },
                 Side { client: &theirs, name: "pg_alone", evicts: None },
             ];
-            sides.extend((!is_held).then_some(Side {
-                client: &theirs,
-                name: "pg_device",
-                evicts: Some(&postgres),
-            }));
+            if !is_held {
+                let off = "set sextant.storage_filters = off";
+                unfiltered.batch_execute(off).await.map_err(failed(off))?;
+                sides.push(Side { client: &theirs, name: "pg_device", evicts: Some(&postgres) });
+                sides.push(Side { client: &unfiltered, name: "whole_pages", evicts: None });
+            }
             compare(&sides, name, rounds, &mut table).await
         })?;
     }

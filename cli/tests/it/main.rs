@@ -16,6 +16,7 @@
 //! | [`operating`] | storage nodes are asked about, drained and removed; processes tell their settings |
 //! | [`members`] | a metadata member is replaced; maintenance, zones, placement and settings of a cluster that runs |
 //! | [`replicas`] | read replicas follow the writer, and one takes over |
+//! | [`reports`] | storage nodes filter the rows of a table that is too large for the cache |
 //! | [`audit`] | who changed what, and who was not let in, is known after the engine has gone |
 //! | [`regions`] | a volume follows one of another cluster, takes its place, and is followed by it |
 //! | [`resting`] | engines that nobody uses rest, and go on for the next client |
@@ -63,6 +64,7 @@ mod prometheus;
 mod regions;
 mod replacing;
 mod replicas;
+mod reports;
 mod resting;
 mod routing;
 mod scaling;

@@ -518,7 +518,8 @@ impl Session {
 }
 
 /// Settings that statements are run by.
-const OF_STATEMENTS: [&str; 4] = ["hash_mem_multiplier", "maintenance_work_mem", "row_security", "work_mem"];
+const OF_STATEMENTS: [&str; 5] =
+    ["hash_mem_multiplier", "maintenance_work_mem", "row_security", "sextant.storage_filters", "work_mem"];
 
 fn show_columns(name: &str) -> Vec<Column> {
     if name == "all" {

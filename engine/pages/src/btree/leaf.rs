@@ -60,6 +60,8 @@ pub struct Leaves {
     pub pages: Vec<PageId>,
     /// About how many the whole tree has.
     pub in_all: usize,
+    /// The least key of the leaf behind them, if there is one.
+    pub behind: Option<Vec<u8>>,
 }
 
 impl Tree {
@@ -96,8 +98,13 @@ impl Tree {
             if node.level() == 1 {
                 let end = end.filter(|end| key < *end && node.high().is_none_or(|high| *end < high));
                 let end = end.map_or(node.count(), |end| node.search(end).unwrap_or_else(|n| n));
-                let pages = (first..end).take(most).filter_map(|n| node.child(n)).collect();
-                return Ok(Leaves { pages, in_all });
+                let end = end.min(first.saturating_add(most));
+                let pages = (first..end).filter_map(|n| node.child(n)).collect();
+                let behind = match end < node.count() {
+                    true => Some([node.prefix(), node.suffix(end)].concat()),
+                    false => node.high().map(<[u8]>::to_vec),
+                };
+                return Ok(Leaves { pages, in_all, behind });
             }
             let Some(child) = node.child(first) else { return Ok(Leaves::default()) };
             page = child;

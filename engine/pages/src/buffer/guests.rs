@@ -19,16 +19,16 @@ const ROWS: usize = 4;
 
 impl BufferPool {
     /// Whether so many pages are too many to stay beside anything else.
-    pub(super) fn is_too_small_for(&self, pages: usize) -> bool {
+    #[must_use]
+    pub fn is_too_small_for(&self, pages: usize) -> bool {
         pages > self.arena.len() / 4 * 3
     }
 
     /// A frame for a page of a scan that is too large for the cache.
     pub(super) async fn claim_for_scan(&self) -> Result<Claimed<'_>, StorageError> {
         let has_room = self.arena.free() > self.lent.load(Ordering::Relaxed);
-        let may_move = || (self.passed_by.fetch_add(1, Ordering::Relaxed) / ROW).is_multiple_of(ROWS);
         let stays = if has_room { self.arena.claim_free() } else { None };
-        if let Some(claimed) = stays.or_else(|| may_move().then(|| self.claim_at_hand()).flatten()) {
+        if let Some(claimed) = stays.or_else(|| self.claim_in_passing()) {
             return Ok(claimed);
         }
         if let Some(claimed) = self.arena.claim_free() {
@@ -39,6 +39,20 @@ impl BufferPool {
             Some(claimed) => Ok(claimed.for_guest()),
             None => Ok(self.claim_frame(PATIENCE_WITH_PINS).await?.for_guest()),
         }
+    }
+
+    /// For how many of so many pages that such a scan lacks there are frames to stay in. The hand moves as if all were read.
+    pub(super) fn room_for_scan(&self, pages: usize) -> usize {
+        let promised = self.lent.load(Ordering::Relaxed) + self.ahead.load(Ordering::Relaxed);
+        let room = || self.arena.free().saturating_sub(promised).min(pages);
+        (room()..pages).for_each(|_| drop(self.claim_in_passing()));
+        room()
+    }
+
+    /// The frame at the clock's hand, now and then, if nobody uses its page.
+    fn claim_in_passing(&self) -> Option<Claimed<'_>> {
+        let may_move = (self.passed_by.fetch_add(1, Ordering::Relaxed) / ROW).is_multiple_of(ROWS);
+        may_move.then(|| self.claim_at_hand()).flatten()
     }
 
     /// A scan is through with a page: the frame of a guest is free for the next one.

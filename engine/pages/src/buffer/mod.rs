@@ -9,6 +9,7 @@
 //! | `fetch` | one request a page however many ask; why no stale image is ever installed |
 //! | `ahead` | pages that a scan will want, asked for together |
 //! | `guests` | pages of scans that are too large for the cache: they push nobody out |
+//! | `excerpts` | what storage cuts out of such pages, instead of sending them |
 //! | `replay` | another engine's log, applied to what is resident |
 //! | `size` | more frames or fewer while the cache is in use |
 //! | `left` | which pages left a short time ago |
@@ -18,6 +19,7 @@
 
 mod ahead;
 mod error;
+mod excerpts;
 mod fetch;
 mod frame;
 mod guests;
@@ -34,6 +36,7 @@ mod table;
 mod tests;
 
 pub use error::StorageError;
+pub use excerpts::Ordered;
 pub(crate) use frame::Exclusive;
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;

@@ -8,7 +8,7 @@ use sextant_tables::turn::{self, Pace};
 use sextant_values::row::has_large;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::columns::{ROWS, Sieve};
+use super::columns::{ROWS, Sieve, selection};
 use super::inverted::Finder;
 use super::lock::lock_row;
 use super::range::{KeyRange, ranges};
@@ -137,6 +137,7 @@ impl Scanner {
                 return Ok(true);
             }
             reading.taken = 0;
+            reading.scan.select(|| selection(&self.scan, cx));
             if !reading.scan.next_rows(&self.scan.table.store, &mut reading.batch, ROWS).await? {
                 self.state = State::Done;
             }
@@ -517,6 +518,7 @@ impl Reading {
             let sieve = Sieve::new(scan, wanted, &cx.eval());
             self.sieve = sieve.map_or(Sieving::No, |sieve| Sieving::Yes(Box::new(sieve)));
         }
+        self.scan.select(|| selection(scan, cx));
         let enough = if matches!(self.sieve, Sieving::Yes(_)) { ROWS } else { 1 };
         while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
             let Some((from, end)) = self.parts.next() else { return Ok(false) };

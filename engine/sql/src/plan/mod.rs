@@ -69,6 +69,8 @@ pub(crate) struct Scan {
     pub(crate) locking: Option<RowLocking>,
     /// Rows end with their ids.
     pub(crate) with_id: bool,
+    /// It finds the rows that a statement changes.
+    pub(crate) is_target: bool,
     /// Nobody needs the order of an index that is read: rows that lie together are read together.
     pub(crate) in_row_order: bool,
 }
@@ -248,6 +250,7 @@ pub(crate) fn plan_target(
         filter: Expr::and(filters),
         locking: None,
         with_id: false,
+        is_target: true,
         in_row_order: true,
     })
 }
@@ -469,8 +472,19 @@ fn scan(
     let filter = Expr::and(filters);
     let fetched = wanted.clone();
     let in_row_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
-    let scan =
-        Scan { table, alias, access, filter, answered, wanted, fetched, locking, with_id, in_row_order };
+    let scan = Scan {
+        table,
+        alias,
+        access,
+        filter,
+        answered,
+        wanted,
+        fetched,
+        locking,
+        with_id,
+        is_target: false,
+        in_row_order,
+    };
     filtered(Plan::Scan(Arc::new(scan)), above)
 }
 

@@ -14,6 +14,7 @@ mod databases;
 mod ddl;
 mod dml;
 mod errors;
+mod excerpts;
 mod explain;
 mod expressions;
 mod foreign_keys;

@@ -6,7 +6,7 @@ use super::*;
 const ROWS: u32 = 3000;
 
 /// Numbers that are the same in each run: xorshift.
-struct Dice(u64);
+pub(super) struct Dice(pub(super) u64);
 
 impl Dice {
     fn below(&mut self, n: usize) -> usize {
@@ -49,7 +49,7 @@ impl Dice {
         }
     }
 
-    fn condition(&mut self, depth: usize) -> String {
+    pub(super) fn condition(&mut self, depth: usize) -> String {
         if depth > 0 && self.chance(2) {
             let (left, right) = (self.condition(depth - 1), self.condition(depth - 1));
             return match self.below(3) {
@@ -75,7 +75,7 @@ impl Dice {
         }
     }
 
-    fn aggregate(&mut self) -> String {
+    pub(super) fn aggregate(&mut self) -> String {
         let ty = self.of(&["smallint", "int", "bigint", "float8", "numeric"]);
         let call = match self.below(7) {
             0 => "count(*)".to_owned(),

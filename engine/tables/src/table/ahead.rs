@@ -14,7 +14,7 @@ use crate::txn::{TransactionSystem, TxnError};
 const FIRST: usize = 4;
 const MOST: usize = 256;
 /// Leaves of one request. They can be read when it is answered, whatever becomes of the others.
-const REQUEST: usize = 64;
+pub(super) const REQUEST: usize = 64;
 /// Leaves that a scan lies behind its reading before the cache may give up what it kept for the scan alone: whoever changes the rows that it
 /// has found comes back to them.
 const BEHIND: usize = 32;
@@ -29,6 +29,8 @@ pub(super) struct ReadAhead {
     unread: usize,
     /// Leaves that the cache keeps for this scan alone.
     guests: VecDeque<Spot>,
+    /// The scan has shown that it reads on, in a table that is too large for the cache.
+    pub(super) passes_by: bool,
     /// The first key that is not the scan's. What lies there is another scan's, which may be through with it.
     pub(super) end: Option<[u8; 8]>,
 }
@@ -94,11 +96,12 @@ impl ReadAhead {
     /// Asks for the leaves behind those that were asked for.
     fn ask(&mut self, table: &Table, from: &Bound<Vec<u8>>) {
         let keys = (from, self.end.as_ref().map(|end| &end[..]));
-        let Leaves { pages, in_all } = leaves_from(&table.system, &table.tree, keys, self.leaves);
+        let Leaves { pages, in_all, .. } = leaves_from(&table.system, &table.tree, keys, self.leaves);
         for some in pages[self.unread.min(pages.len())..].chunks(REQUEST) {
             table.system.shared_pool().read_ahead(some, in_all);
         }
         (self.asked, self.unread) = (pages.len(), pages.len());
+        self.passes_by |= self.leaves >= REQUEST && table.system.pool().is_too_small_for(in_all);
         self.leaves = (self.leaves * 2).min(MOST);
     }
 }

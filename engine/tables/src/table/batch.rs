@@ -81,6 +81,11 @@ impl RowBatch {
         (Entries(&mut self.entries), &self.bytes)
     }
 
+    /// The same for rows that are still to be put there.
+    pub(super) fn parts_mut(&mut self) -> (Entries<'_>, &mut Vec<u8>) {
+        (Entries(&mut self.entries), &mut self.bytes)
+    }
+
     pub(super) fn push(&mut self, row: RowId, bytes: &[u8]) {
         let start = self.bytes.len();
         self.bytes.extend_from_slice(bytes);

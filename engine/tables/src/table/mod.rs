@@ -27,6 +27,7 @@ mod row_id;
 mod rows;
 mod run;
 mod scan;
+mod selecting;
 mod several;
 mod sweep;
 mod unique;
@@ -53,6 +54,7 @@ pub use row_id::RowId;
 pub(crate) use row_id::{RowIds, row_key};
 pub use run::NewKeys;
 pub use scan::TableScan;
+pub use sextant_redo::excerpt;
 pub use vacuum::VacuumReport;
 pub use values::MAX_KEY_SOURCE;
 

@@ -2,11 +2,15 @@
 //! the copy.
 
 use std::ops::Bound;
+use std::sync::Arc;
 
 use sextant_pages::btree::{Copied, Leaf, Resume};
+use sextant_pages::buffer::StorageError;
 use sextant_redo::PAGE_SIZE;
+use sextant_redo::excerpt::{ROWS_END, Selection, row_from};
 
 use super::ahead::ReadAhead;
+use super::selecting::Selecting;
 use super::values::is_value;
 use super::{RowBatch, RowId, Table, row_key};
 use crate::turn;
@@ -23,6 +27,10 @@ pub struct TableScan {
     unsettled: Vec<usize>,
     last: Last,
     ahead: ReadAhead,
+    /// What reads ahead instead, while storage selects.
+    selecting: Option<Box<Selecting>>,
+    /// It was told what is wanted of its rows.
+    is_told: bool,
 }
 
 /// What the snapshot makes of the transaction that it met last: most rows were written beside others of the same one.
@@ -37,6 +45,15 @@ pub(super) fn row_of(key: &[u8]) -> Option<RowId> {
     key.try_into().ok().map(|raw| RowId(u64::from_be_bytes(raw)))
 }
 
+/// The least row id from a bound on.
+fn first_id(from: &Bound<Vec<u8>>) -> u64 {
+    match from {
+        Bound::Included(key) => row_from(key),
+        Bound::Excluded(key) => row_from(&[key, &[0][..]].concat()),
+        Bound::Unbounded => 0,
+    }
+}
+
 impl TableScan {
     /// From the first row on.
     #[must_use]
@@ -49,6 +66,8 @@ impl TableScan {
             // No row has this one's id.
             last: Last { id: TxId(0), seen: false },
             ahead: ReadAhead::default(),
+            selecting: None,
+            is_told: false,
         }
     }
 
@@ -64,6 +83,19 @@ impl TableScan {
     pub fn go_to(&mut self, from: RowId, end: RowId) {
         (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
         self.ahead.end = Some(row_key(end.0));
+        if let Some(selecting) = &mut self.selecting {
+            **selecting = Selecting::new(selecting.selection.clone(), from.0..end.0);
+        }
+    }
+
+    /// To be called before each batch by who does not need all of all rows. Once the table has proved too large for the cache, `wanted` is
+    /// asked. From then on rows that fail the selection's tests may be missing, and columns that it does not want may be NULL.
+    pub fn select(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
+        if let (true, false, Some(from)) = (self.ahead.passes_by, self.is_told, &self.from) {
+            self.is_told = true;
+            self.selecting =
+                wanted().map(|selection| Box::new(Selecting::new(selection, first_id(from)..self.end)));
+        }
     }
 
     /// The table's next rows into `out`, those of one leaf. False at the end; a batch may be empty before it.
@@ -86,7 +118,12 @@ impl TableScan {
             tracked.reads(table.oid, &KeyRange::all())?;
         }
         while let Some(from) = self.from.take() {
-            self.read_leaf(table, from, out).await?;
+            if self.selecting.is_none() || !Box::pin(self.read_excerpt(table, first_id(&from), out)).await? {
+                self.read_leaf(table, from, out).await?;
+            }
+            if self.from.is_none() {
+                self.ahead.end(table.system.pool());
+            }
             if out.len() >= enough || turn::is_over() {
                 break;
             }
@@ -99,7 +136,28 @@ impl TableScan {
         Ok(true)
     }
 
-    /// Appends the rows of one leaf, and says where the next one begins.
+    /// Appends the rows of one leaf from its excerpt, and says where the next one begins. False if there is none.
+    async fn read_excerpt(&mut self, table: &Table, from: u64, out: &mut RowBatch) -> Result<bool, TxnError> {
+        self.selecting.take_if(|selecting| selecting.is_vain());
+        let Some(selecting) = &mut self.selecting else { return Ok(false) };
+        let Some(excerpt) = selecting.excerpt_at(table, &self.snapshot, from).await? else {
+            return Ok(false);
+        };
+        let (ours, (mut entries, arena)) = (from..self.end.min(ROWS_END), out.parts_mut());
+        let enter = |row, place| {
+            if ours.contains(&row) {
+                entries.push(RowId(row), place);
+            }
+        };
+        let what = "storage sent an excerpt that cannot be read";
+        let unpacked = excerpt.unpack(&selecting.selection, arena, enter);
+        unpacked.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
+        let next = excerpt.ids.end;
+        self.from = ours.contains(&next).then(|| Bound::Included(row_key(next).to_vec()));
+        Ok(true)
+    }
+
+    /// The same from the cache.
     async fn read_leaf(
         &mut self,
         table: &Table,
@@ -107,7 +165,9 @@ impl TableScan {
         out: &mut RowBatch,
     ) -> Result<(), TxnError> {
         let system = &table.system;
-        self.ahead.next(table, &from);
+        if self.selecting.is_none() {
+            self.ahead.next(table, &from);
+        }
         let start = out.room();
         let copy = |out: &mut RowBatch| {
             let from = from.as_ref().map(Vec::as_slice);
@@ -115,6 +175,7 @@ impl TableScan {
         };
         let Copied { first, next, guest } = match copy(out) {
             Ok(copied) => copied,
+            Err(_) if self.selecting.is_some() => Box::pin(system.pool().run(|| copy(out))).await?,
             // It has to be read: those behind it, too.
             Err(_) => Box::pin(self.ahead.read(table, &from, || copy(out))).await?,
         };
@@ -124,9 +185,6 @@ impl TableScan {
             Resume::Continue(Bound::Included(next)) if is_value(&next) || self.is_end(&next) => {}
             Resume::Continue(next) => self.from = Some(next),
             Resume::Done | Resume::Stopped => {}
-        }
-        if self.from.is_none() {
-            self.ahead.end(system.pool());
         }
         Ok(())
     }

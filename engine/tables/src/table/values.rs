@@ -29,7 +29,7 @@ use crate::txn::{Transaction, TxId, TxnError};
 /// Bytes of a value in one entry: two fit a leaf, also one that keeps a tenth free.
 const CHUNK: usize = 3600;
 /// In a table's tree, what is less is a row.
-const FIRST: u64 = 1 << 63;
+const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
 /// Longest value that an index makes keys of.
 pub const MAX_KEY_SOURCE: usize = 256 << 10;
 /// Most bytes that are set aside for a value before any of it was seen.

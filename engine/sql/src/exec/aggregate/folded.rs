@@ -41,9 +41,8 @@ impl Pass {
             return Ok(None);
         }
         let Some(scanner) = input.scanner() else { return Ok(None) };
-        let table = scanner.scan().table.clone();
         let budget = hash_budget(cx);
-        match parallel::fold(program, (&table.store, cx.snapshot), &budget).await? {
+        match parallel::fold(program, (scanner.scan(), cx), &budget).await? {
             Ok(Outcome { program, foldings, left }) => {
                 let is_done = left.is_empty();
                 scanner.read_parts(left, cx);

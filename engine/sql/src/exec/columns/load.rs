@@ -48,7 +48,8 @@ impl Places {
     }
 }
 
-fn fixed_len(ty: SqlType) -> usize {
+/// Bytes of each value of a type in a row; zero where that varies.
+pub(super) fn fixed_len(ty: SqlType) -> usize {
     if ty.is_fixed() { ty.len() as usize } else { 0 }
 }
 

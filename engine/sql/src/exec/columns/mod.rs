@@ -14,6 +14,7 @@
 //! | `eval`, `calculate`, `compare`, `choose` | running them |
 //! | `pattern` | LIKE |
 //! | `sieve` | the filter of a scan |
+//! | `selection` | what of it storage can ask |
 //! | `groups`, `totals`, `sums` | rows to groups, and what aggregates keep of them |
 //! | `held`, `probe` | the right rows of a join, and left rows that look for theirs |
 //! | `pipeline` | a scan with joins |
@@ -35,6 +36,7 @@ pub(super) mod parallel;
 mod pattern;
 mod pipeline;
 mod probe;
+mod selection;
 mod sieve;
 mod sums;
 mod totals;
@@ -45,6 +47,7 @@ pub(super) use fold::{Folded, Folding, Next, Program};
 pub(super) use held::{Held, Typed};
 pub use parallel::allow_processors;
 pub(super) use pipeline::Pipeline;
+pub(super) use selection::selection;
 pub(super) use sieve::Sieve;
 
 /// Rows that are worked on at a time: their vectors fit the processor's cache.

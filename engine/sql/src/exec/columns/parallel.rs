@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::thread::available_parallelism;
 
 use sextant_tables::spill::Budget;
+use sextant_tables::table::excerpt::Selection;
 use sextant_tables::table::{RowBatch, RowId, Table, TableScan};
 use sextant_tables::txn::{Snapshot, TxnError};
 use sextant_values::{SqlError, SqlResult};
@@ -14,8 +15,10 @@ use sextant_volume::statement;
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use super::ROWS;
 use super::fold::{Folding, Next, Program};
+use super::{ROWS, selection};
+use crate::exec::Cx;
+use crate::plan::Scan;
 
 /// Rows of a piece, at most. At the start of each a worker waits for pages that are not in the cache.
 const PIECE: u64 = 256 * ROWS as u64;
@@ -43,6 +46,7 @@ struct Shared {
     program: Program,
     table: Table,
     snapshot: Snapshot,
+    selection: Option<Arc<Selection>>,
     /// The first row id that is still to be dealt out, and the first that is none.
     next: AtomicU64,
     end: u64,
@@ -76,9 +80,10 @@ pub(crate) struct Outcome {
 /// Folds all of a table, if it is worth more than one worker and there is another; the program comes back if not.
 pub(crate) async fn fold(
     program: Program,
-    (table, snapshot): (&Table, &Snapshot),
+    (scan, cx): (&Scan, &Cx<'_>),
     budget: &Budget,
 ) -> SqlResult<Result<Outcome, Program>> {
+    let (table, snapshot) = (&scan.table.store, cx.snapshot);
     let rows = table.rows_at_most().await?;
     if rows < ROWS_MIN || program.is_ordered() || snapshot.is_tracked() {
         return Ok(Err(program));
@@ -97,6 +102,7 @@ pub(crate) async fn fold(
         program,
         table: table.clone(),
         snapshot: snapshot.clone(),
+        selection: selection(scan, cx),
         next: AtomicU64::new(1),
         end: rows + 1,
         piece: PIECE.min(rows / (PIECES * (permits.len() as u64 + 1)) + 1),
@@ -158,6 +164,7 @@ async fn work(shared: &Shared, budget: Budget) -> Result<Done, TxnError> {
         while !shared.is_over.load(Ordering::Relaxed)
             && scan.next_rows(&shared.table, &mut batch, ROWS).await?
         {
+            scan.select(|| shared.selection.clone());
             let mut taken = 0;
             while taken < batch.len() {
                 let next = folding.take(&shared.program, &batch, &mut taken);

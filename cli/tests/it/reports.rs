@@ -1,0 +1,58 @@
+//! Reports over a table that is too large for the cache: storage nodes filter its rows, for the writer and for a replica.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use sextant_node::http_get;
+
+use crate::cluster::Cluster;
+use crate::replicas::{any_engine, run, text, until};
+
+/// Some 2,000 leaves, four times the cache.
+const ROWS: &str = "create table t (id int primary key, k int, n int, pad text); \
+                    insert into t select i, i % 10, 100, repeat('x', 450) from generate_series(1, 30000) i";
+const REPORT: &str = "select count(*) || ' ' || sum(n) from t where k = 3";
+const ANSWER: &str = "3000 300000";
+
+/// Leaves of which excerpts have come to an engine.
+async fn excerpts(http: SocketAddr) -> f64 {
+    let all = http_get::metrics(&http.to_string(), Duration::from_secs(30)).await.expect("metrics");
+    let lines = all
+        .lines()
+        .filter(|line| line.starts_with("sextant_volume_page_reads_total") && line.contains("excerpt"));
+    lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok()).sum()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn storage_filters_rows_while_they_change() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1", "--cache-bytes", "4194304"]);
+    let (writer, changer) = (cluster.connect().await, cluster.connect().await);
+    run(&writer, ROWS).await;
+    let replica = any_engine(cluster.port() + 1).await;
+    until(&replica, REPORT, ANSWER).await;
+    // Each round takes a row out of the report and another one in, and moves an amount: the answer stays.
+    let changes = async {
+        for round in 0..200 {
+            let (out, other) = (140 * round + 3, 29_993 - 140 * round);
+            let update = |set: &str, id: u32| format!("update t set {set} where id = {id};");
+            let all = [update("k = 4", out), update("k = 3, n = n + 1", out + 1), update("n = n - 1", other)];
+            run(&changer, &all.concat()).await;
+        }
+    };
+    let reports = async {
+        for _ in 0..8 {
+            assert_eq!(text(&writer, REPORT).await, ANSWER);
+            assert_eq!(text(&replica, REPORT).await, ANSWER);
+        }
+    };
+    tokio::join!(changes, reports);
+    for engine in cluster.role("engine") {
+        assert!(excerpts(engine.http).await > 2000.0);
+    }
+
+    run(&writer, "set sextant.storage_filters = off").await;
+    let before = excerpts(cluster.engine().http).await;
+    assert_eq!(text(&writer, REPORT).await, ANSWER);
+    assert_eq!(excerpts(cluster.engine().http).await, before);
+}

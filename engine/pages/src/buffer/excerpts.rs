@@ -1,0 +1,50 @@
+//! Excerpts of leaves that a scan would be the only one to read: they pass the cache by.
+//!
+//! A page that is neither resident nor on its way has no change that storage lacks (see `fetch`). So its excerpt shows it as it was at some
+//! moment after the question, like a copy that was taken under its latch. On a replica that moment must not lie ahead of the other pages.
+
+use std::sync::Arc;
+
+use sextant_redo::PageId;
+use sextant_redo::excerpt::{Excerpt, Selection};
+use sextant_volume::Excerpts;
+
+use super::BufferPool;
+use crate::sync::Wait;
+
+/// Excerpts on their way.
+pub struct Ordered {
+    pages: Vec<PageId>,
+    answer: Excerpts,
+}
+
+impl BufferPool {
+    /// Asks storage for excerpts of those leaves that are not there and would not stay; those that would are read ahead. `in_all` is as for
+    /// [`BufferPool::read_ahead`].
+    pub fn order_excerpts(
+        self: &Arc<Self>,
+        leaves: &[PageId],
+        in_all: usize,
+        selection: &Arc<Selection>,
+    ) -> Ordered {
+        let is_missing = |page: &PageId| !self.table.shard(*page).knows(*page);
+        let mut pages: Vec<PageId> = leaves.iter().copied().filter(is_missing).collect();
+        let staying = self.room_for_scan(pages.len());
+        if staying > 0 {
+            self.read_ahead(&pages[..staying], in_all);
+            pages.retain(is_missing);
+        }
+        Ordered { answer: self.store.read_excerpts(&pages, selection), pages }
+    }
+}
+
+impl Ordered {
+    /// Each page that was asked for, with its excerpt unless it has to be read whole.
+    pub async fn arrive(self, pool: &BufferPool) -> Vec<(PageId, Option<Excerpt>)> {
+        let _waits = Wait::for_page();
+        let excerpts = self.answer.await.into_iter();
+        let replayed = pool.store.replayed();
+        let in_time = excerpts.map(|excerpt| excerpt.filter(|excerpt| excerpt.lsn <= replayed));
+        self.pages.into_iter().zip(in_time).collect()
+    }
+}
