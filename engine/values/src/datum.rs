@@ -117,7 +117,7 @@ impl Datum {
             Datum::Text(s) => s.len(),
             Datum::Bytea(b) => b.len(),
             Datum::Bits(bits) => bits.bytes().len(),
-            Datum::Numeric(n) => 2 * n.digits().groups.len(),
+            Datum::Numeric(n) => n.memory(),
             Datum::Jsonb(json) => json.bytes().len(),
             Datum::Shape(shape) => shape.memory(),
             Datum::TsVector(vector) => vector.memory(),

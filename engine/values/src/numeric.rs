@@ -3,9 +3,11 @@
 //! A number is an unscaled integer and a display scale (digits after the point): 1.50 is 150 at scale 2 and stays
 //! "1.50".
 
+mod digits;
 mod math;
 mod series;
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::fmt;
 
@@ -38,7 +40,12 @@ enum Repr {
 }
 
 fn pow10(n: u32) -> BigInt {
-    BigInt::from(10u8).pow(n)
+    10u64.checked_pow(n).map_or_else(|| BigInt::from(10u8).pow(n), BigInt::from)
+}
+
+/// With so many zeros behind it.
+fn shifted(n: &BigInt, zeros: u32) -> Cow<'_, BigInt> {
+    if zeros == 0 { Cow::Borrowed(n) } else { Cow::Owned(n * pow10(zeros)) }
 }
 
 fn overflow() -> SqlError {
@@ -73,6 +80,23 @@ impl Numeric {
     #[must_use]
     pub fn from_parts(unscaled: i128, scale: u32) -> Numeric {
         Numeric::finite(BigInt::from(unscaled), scale)
+    }
+
+    /// The reverse, for a number whose digits fit a machine word.
+    #[must_use]
+    pub fn small_parts(&self) -> Option<(i64, u32)> {
+        match &self.0 {
+            Repr::Finite { unscaled, scale } => Some((unscaled.try_into().ok()?, *scale)),
+            _ => None,
+        }
+    }
+
+    /// Bytes that its digits take in memory.
+    pub(crate) fn memory(&self) -> usize {
+        match &self.0 {
+            Repr::Finite { unscaled, .. } => unscaled.bits().div_ceil(8) as usize,
+            _ => 0,
+        }
     }
 
     /// True for NaN.
@@ -202,7 +226,7 @@ impl Numeric {
         let drop = i64::from(*scale) - i64::from(digits);
         let shown = digits.max(0) as u32;
         if drop <= 0 {
-            return Numeric::finite(unscaled * pow10(drop.unsigned_abs() as u32), shown);
+            return Numeric::finite(shifted(unscaled, drop.unsigned_abs() as u32).into_owned(), shown);
         }
         let kept = divide(unscaled, &pow10(drop as u32));
         if digits < 0 {
@@ -262,10 +286,10 @@ impl Numeric {
         }
     }
 
-    fn aligned(&self, other: &Numeric, f: impl FnOnce(BigInt, BigInt) -> BigInt) -> Numeric {
+    fn aligned(&self, other: &Numeric, f: impl FnOnce(&BigInt, &BigInt) -> BigInt) -> Numeric {
         self.with_both(other, |a, s, b, t| {
             let scale = s.max(t);
-            Numeric::finite(f(a * pow10(scale - s), b * pow10(scale - t)), scale)
+            Numeric::finite(f(&shifted(a, scale - s), &shifted(b, scale - t)), scale)
         })
     }
 
@@ -426,62 +450,6 @@ impl Numeric {
     pub fn is_zero(&self) -> bool {
         matches!(&self.0, Repr::Finite { unscaled, .. } if unscaled.sign() == Sign::NoSign)
     }
-
-    /// The digits as PostgreSQL stores and sends them; none for zero, infinity and NaN.
-    #[must_use]
-    pub(super) fn digits(&self) -> Digits {
-        let Repr::Finite { unscaled, scale } = &self.0 else {
-            return Digits::default();
-        };
-        if unscaled.sign() == Sign::NoSign {
-            return Digits::default();
-        }
-        let mut text = unscaled.magnitude().to_string();
-        // The point must fall between groups of four.
-        let pad = (4 - *scale as usize % 4) % 4;
-        text.push_str(&"0".repeat(pad));
-        let after = (*scale as usize + pad) / 4;
-        let lead = (4 - text.len() % 4) % 4;
-        text.insert_str(0, &"0".repeat(lead));
-        let mut groups: Vec<u16> = text
-            .as_bytes()
-            .chunks(4)
-            .map(|c| c.iter().fold(0, |n, b| n * 10 + u16::from(b - b'0')))
-            .collect();
-        let mut weight = groups.len() as i32 - after as i32 - 1;
-        while groups.last() == Some(&0) {
-            groups.pop();
-        }
-        let zeros = groups.iter().take_while(|g| **g == 0).count();
-        groups.drain(..zeros);
-        weight -= zeros as i32;
-        Digits { weight, groups }
-    }
-
-    /// The reverse of [`Numeric::digits`].
-    pub(super) fn from_digits(negative: bool, weight: i32, groups: &[u16], scale: u32) -> Numeric {
-        let mut unscaled = BigInt::from(0u8);
-        for g in groups {
-            unscaled = unscaled * 10_000u32 + u32::from(*g);
-        }
-        // The value is unscaled * 10000^(weight + 1 - groups).
-        let exponent = (i64::from(weight) + 1 - groups.len() as i64) * 4;
-        let shift = exponent + i64::from(scale);
-        unscaled = if shift >= 0 {
-            unscaled * pow10(shift as u32)
-        } else {
-            unscaled / pow10(shift.unsigned_abs() as u32)
-        };
-        Numeric::finite(if negative { -unscaled } else { unscaled }, scale)
-    }
-}
-
-/// Base-10000 digits, most significant first, with leading and trailing zeros removed; the first has the value
-/// `groups[0] * 10000^weight`.
-#[derive(Debug, Default)]
-pub(super) struct Digits {
-    pub(super) weight: i32,
-    pub(super) groups: Vec<u16>,
 }
 
 impl From<i64> for Numeric {
