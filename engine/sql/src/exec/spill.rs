@@ -12,8 +12,8 @@ use sextant_tables::spill::{Budget, Payload, Run, RunReader, RunWriter, Spill, S
 use sextant_values::large::LargeRef;
 use sextant_values::row::{from_stored, stored};
 use sextant_values::{
-    Array, Bits, Datum, Dimension, EnumLabel, Formatting, Interval, RowField, RowShape, SqlError, SqlResult,
-    SqlType, TimeTz, UserTypes, decode_binary, encode_binary,
+    Array, Bits, Datum, Dimension, EnumLabel, Formatting, Interval, Numeric, RowField, RowShape, SqlError,
+    SqlResult, SqlType, TimeTz, UserTypes, decode_binary, encode_binary,
 };
 
 use super::Cx;
@@ -100,6 +100,10 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
         Datum::TimestampTz(n) => fixed(10, &n.to_le_bytes()),
         Datum::Text(s) => put_string(11, s.as_bytes(), out),
         Datum::Bytea(b) => put_string(12, b, out),
+        Datum::Numeric(n) if let Some((unscaled, scale)) = n.small_parts() => {
+            fixed(40, &unscaled.to_le_bytes());
+            out.extend_from_slice(&scale.to_le_bytes());
+        }
         Datum::Numeric(_) => {
             let mut bytes = BytesMut::new();
             encode_binary(datum, SqlType::NUMERIC, &mut bytes);
@@ -220,6 +224,11 @@ impl<'b> Rest<'b> {
                 let plain = Formatting::default();
                 decode_binary(self.string()?, SqlType::NUMERIC, &plain).map_err(|_| damaged())?
             }
+            40 => {
+                let (unscaled, scale) =
+                    (i64::from_le_bytes(self.fixed()?), u32::from_le_bytes(self.fixed()?));
+                Datum::numeric(Numeric::from_parts(unscaled.into(), scale))
+            }
             14 => Datum::Large(LargeRef {
                 writer: u64::from_le_bytes(self.fixed()?),
                 number: u32::from_le_bytes(self.fixed()?),
@@ -301,11 +310,16 @@ impl<'b> Rest<'b> {
 }
 
 fn take_row(bytes: &[u8]) -> SqlResult<Vec<Datum>> {
-    let (mut rest, mut row) = (Rest(bytes), Vec::new());
+    let mut row = Vec::new();
+    take_into(bytes, &mut row).map(|()| row)
+}
+
+fn take_into(bytes: &[u8], out: &mut Vec<Datum>) -> SqlResult<()> {
+    let mut rest = Rest(bytes);
     while !rest.0.is_empty() {
-        row.push(rest.datum()?);
+        out.push(rest.datum()?);
     }
-    Ok(row)
+    Ok(())
 }
 
 /// A key's hash at a level, of which the lowest bits say the partition.
@@ -439,7 +453,7 @@ impl StoredRows {
         while out.len() < BATCH && bytes < self.batch {
             let Some(record) = self.reader.next().await? else { break };
             bytes += record.len();
-            out.push(take_row(record)?);
+            out.push_with(|row| take_into(record, row).map(|()| true))?;
         }
         Ok((!out.is_empty()).then_some(out))
     }

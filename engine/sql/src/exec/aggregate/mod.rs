@@ -136,6 +136,9 @@ struct Pass {
     level: u32,
     groups: Vec<Group>,
     by_key: HashMap<Vec<u8>, usize, RandomState>,
+    /// The keys of the row at hand, and their bytes.
+    keys: Vec<Datum>,
+    key: Vec<u8>,
     partitions: Option<Partitions>,
     /// Arguments to be sorted: by group, call and what sorts them.
     sorter: Sorter<Row>,
@@ -156,8 +159,8 @@ impl Pass {
             groups.push(Group::new(keys.clone(), &plan.calls));
         }
         let sorter = Sorter::new(budget.another(), usize::MAX);
-        let (partitions, waiting) = (None, Vec::new());
-        Pass { plan, budget, level: 0, groups, by_key, partitions, sorter, waiting }
+        let (keys, key, partitions, waiting) = (Vec::new(), Vec::new(), None, Vec::new());
+        Pass { plan, budget, level: 0, groups, by_key, keys, key, partitions, sorter, waiting }
     }
 
     async fn take(&mut self, batch: &RowBatch, cx: &mut Cx<'_>) -> SqlResult<()> {
@@ -198,13 +201,13 @@ impl Pass {
             let row = batch.row(*at);
             *at += 1;
             let need = match self.group_of(row, &eval)? {
-                Ok(n) => self.add(n, row, &eval)?.then_some(Need::Room),
-                Err(key) => {
+                Some(n) => self.add(n, row, &eval)?.then_some(Need::Room),
+                None => {
                     let partitions = match &mut self.partitions {
                         Some(partitions) => partitions,
                         None => self.partitions.insert(Partitions::new(&self.budget, self.level)?),
                     };
-                    partitions.push(&key, row).map(Need::Flush)
+                    partitions.push(&self.key, row).map(Need::Flush)
                 }
             };
             if need.is_some() {
@@ -214,30 +217,30 @@ impl Pass {
         Ok(None)
     }
 
-    /// The row's group; its key when that is not there and there is no room for it.
-    fn group_of(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Result<usize, Vec<u8>>> {
-        let plan = &self.plan;
+    /// The row's group; `None` when that is not there and there is no room for it.
+    fn group_of(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Option<usize>> {
+        let Pass { plan, keys, key, .. } = self;
         if plan.keys.is_empty() {
-            return Ok(Ok(0));
+            return Ok(Some(0));
         }
-        let mut bytes = Vec::with_capacity(16);
-        let mut keys = Vec::with_capacity(plan.keys.len());
+        keys.clear();
+        key.clear();
         for (expr, ty) in &plan.keys {
             let value = expr.eval(row, eval)?;
-            key::encode(&value, *ty, KeyOrder::default(), &mut bytes);
+            key::encode(&value, *ty, KeyOrder::default(), key);
             keys.push(value.into_owned());
         }
-        if let Some(n) = self.by_key.get(&bytes) {
-            return Ok(Ok(*n));
+        if let Some(n) = self.by_key.get(key) {
+            return Ok(Some(*n));
         }
         if self.budget.is_full() && self.level < LEVELS && !self.groups.is_empty() {
-            return Ok(Err(bytes));
+            return Ok(None);
         }
         self.budget
-            .take(bytes.len() + held(&keys) + plan.calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
-        self.groups.push(Group::new(keys, &plan.calls));
-        self.by_key.insert(bytes, self.groups.len() - 1);
-        Ok(Ok(self.groups.len() - 1))
+            .take(key.len() + held(keys) + plan.calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
+        self.groups.push(Group::new(keys.split_off(0), &plan.calls));
+        self.by_key.insert(key.clone(), self.groups.len() - 1);
+        Ok(Some(self.groups.len() - 1))
     }
 
     /// Adds a row to its group. True when the arguments that are to be sorted need room.
