@@ -112,7 +112,7 @@ async fn compare(
     rounds: u32,
     table: &mut Table,
 ) -> Result<(), BenchError> {
-    let (mut ratios, mut equal) = (Vec::new(), 0);
+    let (mut ratios, mut equal, mut total) = (Vec::new(), 0, (0.0, 0.0));
     for n in 1..=QUERIES.len() {
         let text = query(n, scale);
         let mut times = [Series::default(), Series::default()];
@@ -139,7 +139,13 @@ async fn compare(
         if verdict == "equal" {
             equal += 1;
             ratios.push(ratio);
+            total = (total.0 + own, total.1 + other);
         }
+    }
+    if equal > 0 {
+        let (own, other) = total;
+        table.row(format!("in all   {own:>9.1} {other:>9.1}   {:>6.2} x", own / other));
+        table.figure("tpch_total_vs_pg", own / other, "ratio");
     }
     ratios.sort_by(f64::total_cmp);
     table.figure("tpch_equal_answers", f64::from(equal), "queries");
