@@ -249,6 +249,7 @@ impl Probe {
                     "epoch": volume.get("epoch"),
                     "problem": volume.get("problem"),
                     "open_to_all": open.server.is_open_to_all(),
+                    "broken_definitions": broken_definitions(&open.server),
                     "volume": volume,
                     "replicas": open.source.as_ref().map(|source| source.replicas()),
                 })
@@ -270,6 +271,15 @@ fn oldest_transaction(server: &Server) -> Option<Value> {
     let mut shown = serde_json::to_value(oldest).ok()?;
     shown.as_object_mut()?.remove("query");
     Some(shown)
+}
+
+/// The first stored definitions that could not be loaded. The causes may quote literals, so only the log and SQL show them.
+fn broken_definitions(server: &Server) -> Value {
+    const LISTED_MAX: usize = 100;
+    let first = server.database().broken_definitions().into_iter().take(LISTED_MAX);
+    first
+        .map(|(database, one)| json!({ "database": *database, "object": one.object, "effect": one.effect }))
+        .collect()
 }
 
 /// Why an engine serves no longer.

@@ -14,7 +14,7 @@ use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 use sextant_volume::{BoxFuture, LogStore};
 
 use crate::analyze;
-use crate::catalog::{Catalog, DatabaseInfo, Relation};
+use crate::catalog::{BrokenDefinition, Catalog, DatabaseInfo, Relation};
 use crate::database_name;
 use crate::databases::{Around, Databases, Users};
 use crate::ddl::drop_leftovers;
@@ -134,11 +134,41 @@ impl Database {
     async fn clean_up(self: &Arc<Database>) -> SqlResult<()> {
         Box::pin(drop_leftovers(self)).await?;
         self.name_old_indexes();
+        self.log_broken_definitions();
         let weak = Arc::downgrade(self);
         let tables = move || weak.upgrade().map(|database| database.cleanable()).unwrap_or_default();
         self.txns.clean_in_background(Box::new(tables));
         analyze::watch(self);
         Ok(())
+    }
+
+    /// The stored definitions that could not be loaded, in all open databases of the volume, each with the name of its database.
+    #[must_use]
+    pub fn broken_definitions(&self) -> Vec<(Arc<str>, BrokenDefinition)> {
+        let view = self.catalog.view(None);
+        let name_of = |oid: u32| match view.database(oid) {
+            Some(listed) => Some(listed.name.as_str().into()),
+            // The database has been dropped.
+            None if view.has_several_databases() => None,
+            None => Some(self.name().unwrap_or_else(|| database_name::DEFAULT.into())),
+        };
+        let all = self.catalog.broken_in_all_databases().into_iter();
+        all.filter_map(|(database, broken)| Some((name_of(database)?, broken))).collect()
+    }
+
+    fn log_broken_definitions(&self) {
+        let database = self.name().unwrap_or_default();
+        for BrokenDefinition { object, cause, effect, repair } in self.catalog.view(None).broken_definitions()
+        {
+            tracing::error!(
+                database = &*database,
+                object,
+                cause,
+                effect,
+                repair,
+                "a stored definition cannot be loaded"
+            );
+        }
     }
 
     /// Says which indexes are not read, because another version of the rules has put their text in order.
@@ -214,6 +244,11 @@ impl Database {
         })
     }
 
+    /// Replaces the in-memory catalog by what its stored rows say, as a restart would. For tests: no DDL may commit meanwhile.
+    pub fn reload_catalog(&self) -> BoxFuture<'_, SqlResult<()>> {
+        Box::pin(async move { self.catalog.read_again(&[], self.txns.pool().store().vdl(), || ()).await })
+    }
+
     /// Says, before the first session, how the other engines of the volume are asked. Once.
     pub fn set_replication(&self, replication: Arc<dyn Replication>) {
         let _ = self.catalog.others.set(replication.clone());
@@ -262,10 +297,7 @@ impl Database {
             _ => None,
         });
         tables
-            .map(|table| Cleanable {
-                table: table.store.clone(),
-                indexes: table.indexes.iter().map(|index| index.store.clone()).collect(),
-            })
+            .map(|table| Cleanable { table: table.store.clone(), indexes: table.indexes_to_vacuum() })
             .collect()
     }
 }

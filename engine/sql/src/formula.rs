@@ -24,6 +24,8 @@ pub struct Formula {
     ty: SqlType,
     inputs: Vec<usize>,
     shown: String,
+    /// Why the text could not be bound; `expr` is only a placeholder then.
+    failure: Option<SqlError>,
 }
 
 /// The columns of a view of the system's own.
@@ -83,7 +85,15 @@ impl Formula {
         inputs.dedup();
         let cx = EvalCx::detached(&NOBODY).with_view(&types);
         let shown = deparse::key(&cx, &types, Over::Columns(0, table, columns), text, true)?;
-        Ok(Formula { text: text.to_owned(), expr, ty, inputs, shown })
+        Ok(Formula { text: text.to_owned(), expr, ty, inputs, shown, failure: None })
+    }
+
+    /// The placeholder for a stored text that could not be bound. It reads the columns that the text names, and has no value.
+    pub(crate) fn broken(text: &str, columns: &[ColumnInfo], failure: SqlError) -> Formula {
+        let named = kept::column_names(text);
+        let inputs = (0..columns.len()).filter(|n| named.contains(&columns[*n].name)).collect();
+        let (expr, shown) = (Expr::Const(Datum::Null), format!("({text})"));
+        Formula { text: text.to_owned(), expr, ty: SqlType::TEXT, inputs, shown, failure: Some(failure) }
     }
 
     /// As SQL text.
@@ -116,6 +126,9 @@ impl Formula {
 
     /// Its value for a row of the table.
     pub fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
+        if let Some(failure) = &self.failure {
+            return Err(failure.clone());
+        }
         let cx = EvalCx::detached(&NOBODY);
         Ok(self.expr.eval(row, &cx)?.into_owned())
     }

@@ -13,6 +13,7 @@
 //! | changes of the catalog | `ddl`; who hears of them: `audit` |
 //! | SQL that the catalog keeps | `kept`; as PostgreSQL writes it: `deparse` |
 //! | what is done along with a change, or instead of it | `rules` |
+//! | consistency checks of definitions, rows and indexes | `check` |
 //! | values that are read and written in parts | `large_objects` |
 //!
 //! What must hold: a prepared plan is immutable and shared; it names the catalog version that it was made for and is
@@ -24,6 +25,7 @@ mod audit;
 mod bind;
 pub mod catalog;
 mod chance;
+mod check;
 mod context;
 mod cursors;
 mod database;

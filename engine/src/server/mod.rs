@@ -131,6 +131,11 @@ impl Server {
         let _ = self.pasts.set(pasts);
     }
 
+    /// The database that the engine opened first.
+    pub(crate) fn database(&self) -> &Database {
+        &self.database
+    }
+
     /// Why everybody who reaches the port from elsewhere is let in, if that is so.
     pub(crate) fn is_open_to_all(&self) -> Option<String> {
         self.door.is_open_to_all(&self.database)

@@ -71,17 +71,22 @@ impl Places {
     }
 }
 
-/// A value's bytes as a column of variable size has them, to be kept elsewhere.
+/// The bytes of one value as a row stores them, for storage outside a row.
 #[must_use]
 pub fn stored(datum: &Datum, ty: SqlType) -> Vec<u8> {
     let mut bytes = Vec::new();
-    put_var(datum, ty, &mut bytes);
+    if ty.is_fixed() {
+        bytes.resize(ty.len() as usize, 0);
+        put_fixed(datum, &mut bytes);
+    } else {
+        put_var(datum, ty, &mut bytes);
+    }
     bytes
 }
 
-/// Reads what [`stored`] gave.
+/// Decodes what [`stored`] returned.
 pub fn from_stored(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
-    get_var(bytes, ty, user_types)
+    if ty.is_fixed() { get_fixed(bytes, ty, user_types) } else { get_var(bytes, ty, user_types) }
 }
 
 /// How the rows of a table are laid out. Columns are never removed from it, only added at the end.

@@ -6,7 +6,7 @@ use sextant_parser::ast;
 use sextant_values::{Collation, SqlResult, SqlType};
 
 use super::{Binder, Scope, ScopeColumn, Typed};
-use crate::catalog::{ColumnInfo, DomainInfo, TypeInfo};
+use crate::catalog::{ColumnInfo, Definition, DomainInfo, TypeInfo};
 use crate::expr::{DomainRules, Expr};
 use crate::kept;
 
@@ -44,8 +44,10 @@ impl Binder<'_> {
             rules.not_null |= domain.not_null;
             let mut checks = Vec::with_capacity(domain.checks.len());
             for check in &domain.checks {
-                let tree = kept::expression(&check.condition)?;
-                let condition = self.stored(|binder| binder.domain_check(domain.base, &tree))?;
+                let bound = self
+                    .stored(|binder| binder.domain_check(domain.base, &kept::expression(&check.condition)?));
+                let place = || format!("check constraint \"{}\" of domain \"{}\"", check.name, info.name);
+                let condition = bound.map_err(|error| error.within(place()))?;
                 checks.push((check.name.clone(), condition));
             }
             rules.checks.splice(0..0, checks);
@@ -71,6 +73,9 @@ impl Binder<'_> {
         typed: Typed,
         declared: Option<&TypeInfo>,
     ) -> SqlResult<Typed> {
+        if let Some(info) = declared {
+            self.view.require(Definition::Type(info.oid))?;
+        }
         if let Some(info) = declared.filter(|declared| declared.is_element_of(typed.ty)) {
             let rules = self.domain_rules(info)?.filter(|rules| !rules.is_empty());
             let Some(rules) = rules else { return Ok(typed) };

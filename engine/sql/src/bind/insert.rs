@@ -311,7 +311,10 @@ impl Binder<'_> {
             binder.assign(typed, column)
         };
         // The values of an identity column are drawn for everybody.
-        let expr = self.unused(|binder| binder.stored(bind))?;
+        let expr = self.unused(|binder| binder.stored(bind)).map_err(|error| match text {
+            Some(_) => error.within(format!("default value of column \"{}\"", column.name)),
+            None => error,
+        })?;
         self.use_calls(&expr);
         Ok(expr)
     }

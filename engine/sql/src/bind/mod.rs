@@ -30,6 +30,7 @@
 //! | `foreign` | what foreign keys want of a change |
 //! | `uses` | what a statement needs rights for |
 //! | `policy` | row-level security |
+//! | `verify` | stored definitions, for `sextant check` |
 
 mod aggregate;
 mod alter;
@@ -78,6 +79,7 @@ mod trigger;
 mod types;
 mod uses;
 mod variables;
+mod verify;
 mod view;
 mod view_rows;
 mod window;
@@ -430,6 +432,7 @@ impl<'a> Binder<'a> {
             let message = format!("cannot {what} materialized view \"{}\"", table.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
+        self.view.require_readable(&table)?;
         self.tables.push((table.oid, lock));
         Ok(table)
     }

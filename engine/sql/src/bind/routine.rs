@@ -11,7 +11,7 @@ use super::set::is_bare;
 use super::types::Declared;
 use super::variables::{Use, VariableType, Variables, find};
 use super::{Binder, MadeAggregate, Scope, Typed};
-use crate::catalog::{DeclaredType, Names, PG_CATALOG, RoutineInfo};
+use crate::catalog::{DeclaredType, Definition, Names, PG_CATALOG, RoutineInfo};
 use crate::context::TEMPORARY;
 use crate::expr::cast::Context;
 use crate::expr::{Callee, DomainRules, Expr, RoutineCall, RowsForm, RowsItem, RowsSource, functions};
@@ -143,6 +143,12 @@ impl Binder<'_> {
             return Ok(Vec::new());
         }
         let mut found = self.routines_called(&call.name);
+        if let Some(oid) = kept::routine_of_name(&call.name).filter(|_| found.is_empty()) {
+            return Err(SqlError::new(
+                sqlstate::UNDEFINED_FUNCTION,
+                format!("function with OID {oid} does not exist"),
+            ));
+        }
         if call.name.schema().is_none_or(|schema| schema == "pg_catalog") {
             let is_free =
                 |own: &&Arc<RoutineInfo>| found.iter().all(|made| made.input_oids() != own.input_oids());
@@ -332,6 +338,7 @@ impl Binder<'_> {
         types: Vec<SqlType>,
         result: SqlType,
     ) -> SqlResult<Arc<Callee>> {
+        self.view.require(Definition::Routine(routine.oid))?;
         let shape = routine.columns().map(|shape| {
             let settled = |field: &RowField| RowField {
                 name: field.name.clone(),
@@ -538,6 +545,9 @@ impl Binder<'_> {
 
     /// The routine that the catalog keeps a call by; `None` where only its name can say which.
     pub(super) fn routine_kept(&self, call: &FunctionCall) -> Option<u32> {
+        if let Some(chosen) = self.spellings.as_ref().and_then(|spellings| spellings.called(&call.name)) {
+            return Some(chosen);
+        }
         let found = self.routines_meant(call).ok()?;
         let fit: Vec<_> = found.iter().filter(|routine| Candidate::of(routine, call).is_some()).collect();
         match fit[..] {

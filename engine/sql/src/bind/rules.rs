@@ -6,7 +6,7 @@ use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, Typed};
-use crate::catalog::{CatalogView, ColumnInfo, Partitions, TableInfo};
+use crate::catalog::{CatalogView, CheckInfo, ColumnInfo, Partitions, TableInfo};
 use crate::expr::{DomainRules, Expr};
 use crate::{Formula, kept, limits};
 
@@ -21,6 +21,8 @@ pub(crate) struct Rules {
     pub(crate) partition: Option<Membership>,
     /// Columns of domains, and what these want of values that no expression has made.
     pub(crate) domains: Vec<(usize, Arc<DomainRules>)>,
+    /// The error for every new row, if a definition that the row needs could not be loaded.
+    pub(crate) broken: Option<SqlError>,
 }
 
 impl Rules {
@@ -51,11 +53,9 @@ pub(crate) struct Check {
 impl Binder<'_> {
     /// The rules of a table.
     pub(crate) fn rules(&mut self, table: &TableInfo) -> SqlResult<Rules> {
-        let mut rules = Rules::default();
+        let mut rules = Rules { broken: self.view.require_writable(table).err(), ..Rules::default() };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
-            let text = column.default.as_deref().unwrap_or("NULL");
-            let tree = kept::expression(text)?;
-            rules.generated.push((n, self.stored(|binder| binder.generation(table, column, &tree))?));
+            rules.generated.push((n, self.stored_generation(table, column)?));
         }
         for (n, column) in table.live_columns() {
             let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
@@ -64,14 +64,31 @@ impl Binder<'_> {
         }
         rules.partition = self.membership(table);
         for check in &table.checks {
-            let tree = kept::expression(&check.condition)?;
-            let condition = self.stored(|binder| binder.check(table, &tree))?;
-            rules.checks.push(Check { name: check.name.clone(), condition });
+            rules
+                .checks
+                .push(Check { name: check.name.clone(), condition: self.stored_check(table, check)? });
         }
         Ok(rules)
     }
 
-    fn membership(&self, table: &TableInfo) -> Option<Membership> {
+    /// Binds the stored expression of a generated column.
+    pub(crate) fn stored_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<Expr> {
+        let text = column.default.as_deref().unwrap_or("NULL");
+        let bound = self.stored(|binder| binder.generation(table, column, &kept::expression(text)?));
+        bound.map_err(|error| {
+            error.within(format!("generated column \"{}\" of relation \"{}\"", column.name, table.name))
+        })
+    }
+
+    /// Binds the stored condition of a CHECK constraint.
+    pub(crate) fn stored_check(&mut self, table: &TableInfo, check: &CheckInfo) -> SqlResult<Expr> {
+        let bound = self.stored(|binder| binder.check(table, &kept::expression(&check.condition)?));
+        bound.map_err(|error| {
+            error.within(format!("check constraint \"{}\" of relation \"{}\"", check.name, table.name))
+        })
+    }
+
+    pub(super) fn membership(&self, table: &TableInfo) -> Option<Membership> {
         let mut levels = Vec::new();
         let (mut child, mut of) = (table.oid, table.partition_of.clone());
         while let Some(up) = of {

@@ -61,7 +61,7 @@ fn asking(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
     BoundTrigger { info: Arc::new(info), does: Does::Exclude, condition: None, columns: Vec::new() }
 }
 
-fn function_of(info: &TriggerInfo, view: &CatalogView) -> SqlResult<Arc<RoutineInfo>> {
+pub(super) fn function_of(info: &TriggerInfo, view: &CatalogView) -> SqlResult<Arc<RoutineInfo>> {
     let missing = || SqlError::corrupt(format!("trigger \"{}\" has no function", info.name));
     view.routine(info.routine).cloned().ok_or_else(missing)
 }

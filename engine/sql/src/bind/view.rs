@@ -240,6 +240,9 @@ impl Binder<'_> {
         self.note_in(|notes| {
             notes.routines.insert(name.at.0, routine.oid);
         });
+        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            spellings.note_call(name, routine.oid);
+        }
         self.note(written(name.schema(), name.name()) + "()", routine.oid);
     }
 

@@ -1,5 +1,5 @@
-//! The system's functions that run a query which they are given. They are written in PL/pgSQL, and are part of the program and not of
-//! the catalog's tables.
+//! Built-in functions that run queries or read tables. They are part of the program and have no rows in the system tables. Those of
+//! text search are written in PL/pgSQL; [`crate::check`] implements the others.
 
 use std::sync::{Arc, LazyLock};
 
@@ -9,6 +9,11 @@ use sextant_values::functions::Volatility;
 use super::PG_CATALOG;
 use super::routine::{Body, DeclaredType, Language, Parameter, RoutineInfo, Way};
 use crate::routines::Program;
+
+/// The OID of `sextant_check_definitions`, from the range that PostgreSQL leaves to its forks.
+pub(crate) const CHECK_DEFINITIONS: u32 = 9_900;
+/// The OID of `sextant_check_rows`.
+pub(crate) const CHECK_ROWS: u32 = 9_901;
 
 /// Without weights a word that has no places counts once.
 const TS_STAT: &str = "BEGIN RETURN QUERY EXECUTE
@@ -73,13 +78,23 @@ fn routine(
     })
 }
 
-/// With PostgreSQL's OIDs.
-static ALL: LazyLock<[Arc<RoutineInfo>; 3]> = LazyLock::new(|| {
+/// The functions that PostgreSQL has too keep its OIDs.
+static ALL: LazyLock<[Arc<RoutineInfo>; 5]> = LazyLock::new(|| {
     let (query, weights) = (("query", SqlType::TEXT), ("weights", SqlType::TEXT));
     let words =
         (SqlType::RECORD, &[("word", SqlType::TEXT), ("ndoc", SqlType::INT4), ("nentry", SqlType::INT4)][..]);
     let rewritten = [("query", SqlType::TSQUERY), ("rules", SqlType::TEXT)];
+    let (checked, findings) = (("checked", SqlType::INT8), ("findings", SqlType::JSON));
+    let rows = [("relation", SqlType::REGCLASS), ("first_row", SqlType::INT8), ("max_rows", SqlType::INT8)];
+    let of_rows = [checked, ("next_row", SqlType::INT8), findings];
     [
+        routine(
+            (CHECK_DEFINITIONS, "sextant_check_definitions"),
+            &[],
+            (SqlType::RECORD, &[checked, findings]),
+            String::new(),
+        ),
+        routine((CHECK_ROWS, "sextant_check_rows"), &rows, (SqlType::RECORD, &of_rows), String::new()),
         routine((3689, "ts_stat"), &[query], words, TS_STAT.replace("WEIGHTS", "''")),
         routine((3690, "ts_stat"), &[query, weights], words, TS_STAT.replace("WEIGHTS", "weights")),
         routine((3685, "ts_rewrite"), &rewritten, (SqlType::TSQUERY, &[]), TS_REWRITE.to_owned()),

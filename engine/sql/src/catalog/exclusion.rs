@@ -83,6 +83,15 @@ impl Exclusion {
         self.operators.iter().take_while(|symbol| *symbol == "=").count()
     }
 
+    /// The start of the index key: the columns that are compared by `=`.
+    fn prefix(&self, index: &IndexInfo, values: &[Datum]) -> Vec<u8> {
+        let mut prefix = Vec::new();
+        for (part, value) in index.columns.iter().zip(values).take(self.equal()) {
+            key::encode(value, part.ty, part.order, &mut prefix);
+        }
+        prefix
+    }
+
     /// Whether two rows exclude each other. NULL excludes nothing.
     fn excludes(&self, one: &[Datum], other: &[Datum]) -> bool {
         self.tests
@@ -192,20 +201,39 @@ async fn look(
 ) -> SqlResult<Option<Looked>> {
     let Some(of) = index.exclusion.as_deref() else { return Ok(None) };
     let Some(values) = values_of(index, row)? else { return Ok(None) };
-    let (mut prefix, equal) = (Vec::new(), of.equal());
-    for (part, value) in index.columns.iter().zip(&values).take(equal) {
-        key::encode(value, part.ty, part.order, &mut prefix);
-    }
     if !is_alone {
         let mut hasher = DefaultHasher::new();
-        prefix.hash(&mut hasher);
+        of.prefix(index, &values).hash(&mut hasher);
         txn.lock_row_key(index.oid, hasher.finish(), RowLock::Update, LockWait::Block).await?;
     }
     txn.begin_statement();
-    let newest = txn.newest();
+    search((table, index, of), (row, values), is_there, &txn.newest()).await
+}
+
+/// Whether the snapshot sees a row that excludes this one, and that was inserted before it. Takes no locks.
+pub(crate) async fn is_excluded_by_earlier_row(
+    (table, index): (&TableInfo, &IndexInfo),
+    (id, row): (RowId, &[Datum]),
+    snapshot: &Snapshot,
+) -> SqlResult<bool> {
+    let Some(of) = index.exclusion.as_deref() else { return Ok(false) };
+    let Some(values) = values_of(index, row)? else { return Ok(false) };
+    let looked = search((table, index, of), (row, values), true, snapshot).await?;
+    // Of two equal rows, the search takes the first for the row itself.
+    Ok(looked.and_then(|looked| looked.found.other).is_some_and(|(other, _)| other <= id))
+}
+
+/// Searches a snapshot for rows that exclude one with these values in the index.
+async fn search(
+    (table, index, of): (&TableInfo, &IndexInfo, &Exclusion),
+    (row, values): (&[Datum], Vec<Datum>),
+    is_there: bool,
+    newest: &Snapshot,
+) -> SqlResult<Option<Looked>> {
+    let (prefix, equal) = (of.prefix(index, &values), of.equal());
     let excludes_itself = of.excludes(&values, &values);
     let found = Found { has_own: !is_there, other: None };
-    let mut search = Search { table, index, of, row, values: &values, newest: &newest, found };
+    let mut search = Search { table, index, of, row, values: &values, newest, found };
     let among = |prefix: &Vec<u8>| match prefix.is_empty() {
         true => Bound::Unbounded,
         false => Bound::Included(prefix.clone()),

@@ -83,7 +83,13 @@ impl CatalogView {
         };
         let partitioning = Arc::new(Partitioning { strategy: Strategy::List, keys: Vec::new() });
         let parts = all.into_iter().map(part).collect();
-        Some(Arc::new(Partitions { table: table.clone(), partitioning, parts, inherited: true }))
+        Some(Arc::new(Partitions {
+            table: table.clone(),
+            partitioning,
+            parts,
+            inherited: true,
+            broken: None,
+        }))
     }
 }
 

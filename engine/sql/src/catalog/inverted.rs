@@ -122,7 +122,7 @@ impl IndexInfo {
     }
 
     /// The keys that a row has in it, ascending and each once; none in other indexes.
-    pub(super) fn inverted_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
+    pub(crate) fn inverted_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
         if self.entries != Entries::Inverted {
             return Ok(Vec::new());
         }

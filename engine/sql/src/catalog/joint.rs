@@ -42,6 +42,16 @@ impl Joint {
         open.push(Arc::downgrade(state));
     }
 
+    /// The committed state of every open catalog.
+    pub(super) fn views(&self) -> Vec<Arc<CatalogView>> {
+        self.open
+            .lock()
+            .iter()
+            .filter_map(Weak::upgrade)
+            .map(|state| state.committed.read().clone())
+            .collect()
+    }
+
     /// Makes the changes of a transaction that was committed at `lsn` in its database, and in the others what concerns them.
     pub(super) fn publish(&self, own: &Arc<State>, changes: &[Change], lsn: Lsn) {
         let open = self.open.lock();

@@ -1,4 +1,7 @@
-//! From the catalog's tables to the state in memory, at open.
+//! Builds the in-memory catalog from the rows of the system tables.
+//!
+//! What must hold: a definition that cannot be loaded fails alone. It gets a placeholder and is recorded ([`super::broken`]). Only damage
+//! to the system tables themselves, which no statement can cause, keeps a database from opening.
 
 mod attributes;
 mod constraints;
@@ -8,16 +11,19 @@ mod roles;
 mod routines;
 mod types;
 
-use std::collections::HashMap;
+use std::cell::RefCell;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::{Lsn, PageId};
 use sextant_tables::txn::{Isolation, Snapshot, TransactionSystem};
 use sextant_values::collation::DEFAULT_COLLATION;
-use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType};
+use sextant_values::types::ROW_OF;
+use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::analyzed::{self, KeptStatistics};
+use super::broken::{Definition, LoadFailures};
 use super::database::{DatabaseChange, DatabaseInfo};
 use super::index::IndexInfo;
 use super::long_names::ShortNames;
@@ -35,7 +41,7 @@ use indexes::indexes;
 use partitions::{heirs, partitionings, partitions};
 use roles::{ownership, roles};
 use routines::{routines, triggers};
-use types::{composites, domains, enum_types};
+use types::{domains_and_composites, enum_types};
 
 type Rows = Vec<Vec<Datum>>;
 
@@ -76,11 +82,26 @@ struct Loader<'a> {
     system: &'a Arc<TransactionSystem>,
     roots: HashMap<u32, PageId>,
     rows: HashMap<u32, Rows>,
+    failures: RefCell<LoadFailures>,
 }
 
 impl Loader<'_> {
     fn rows(&self, def: &'static SystemTable) -> impl Iterator<Item = SystemRow<'_>> {
         self.rows.get(&def.oid).into_iter().flatten().map(move |row| SystemRow { table: def, row })
+    }
+
+    /// Records that a definition could not be loaded. Its first failure counts.
+    fn fail(&self, definition: Definition, cause: SqlError) {
+        self.failures.borrow_mut().entry(definition).or_insert(cause);
+    }
+
+    /// The value, or `None` after recording the failure.
+    fn attempt<T>(&self, definition: Definition, loaded: SqlResult<T>) -> Option<T> {
+        loaded.map_err(|cause| self.fail(definition, cause)).ok()
+    }
+
+    fn has_failed(&self, definition: Definition) -> bool {
+        self.failures.borrow().contains_key(&definition)
     }
 
     async fn read(&mut self, def: &'static SystemTable, root: PageId, snapshot: &Snapshot) -> SqlResult<()> {
@@ -101,7 +122,8 @@ pub(super) async fn load(
     txn.begin_statement();
     let mut snapshot = txn.snapshot();
     snapshot.lsn = at.unwrap_or(snapshot.lsn);
-    let mut loader = Loader { system, roots: HashMap::new(), rows: HashMap::new() };
+    let mut loader =
+        Loader { system, roots: HashMap::new(), rows: HashMap::new(), failures: RefCell::default() };
     loader.read(&system::PG_CLASS, pg_class, &snapshot).await?;
     let roots = loader
         .rows(&system::PG_CLASS)
@@ -138,6 +160,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
         last_oid = last_oid.max(row.oid("oid"));
         view.apply(&Change::PutNamespace(row.text("nspname"), row.oid("oid")));
     }
+    last_oid = last_oid.max(add_missing_schemas(loader, &mut view));
     for change in roles(loader) {
         if let RoleChange::Put(role) = &change {
             last_oid = last_oid.max(role.oid);
@@ -154,7 +177,11 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
     }
     for row in loader.rows(&system::PG_POLICY) {
         last_oid = last_oid.max(row.oid("oid"));
-        view.apply(&Change::PutPolicy(Arc::new(PolicyInfo::of_row(&row)?)));
+        let policy = PolicyInfo::of_row(&row);
+        for condition in policy.conditions() {
+            loader.attempt(Definition::Policy(policy.table, policy.oid), condition.definition.condition());
+        }
+        view.apply(&Change::PutPolicy(Arc::new(policy)));
     }
     // Collations are among them.
     for row in loader.rows(&system::PG_DESCRIPTION).chain(loader.rows(&system::PG_SHDESCRIPTION)) {
@@ -172,18 +199,15 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
         last_oid = last_oid.max(info.oid);
         view.apply(&Change::PutType(Arc::new(info)));
     }
-    for info in domains(loader, &view)? {
-        view.apply(&Change::PutType(Arc::new(info)));
-    }
     let names = |table, place: &'static str, name: &'static str| {
         ShortNames::of(|| loader.rows(table).map(move |row| (row.oid(place), row.text(name))))
     };
     let relations = names(&system::PG_CLASS, "relnamespace", "relname");
     let constraints = names(&system::PG_CONSTRAINT, "conrelid", "conname");
     let attributes = Attributes::new(loader, names(&system::PG_ATTRIBUTE, "attrelid", "attname"));
-    composites(loader, &attributes, &mut view)?;
+    domains_and_composites(loader, &attributes, &mut view);
     last_oid = view.types().fold(last_oid, |n, info| n.max(info.oid));
-    for routine in routines(loader, &view)? {
+    for routine in routines(loader, &view) {
         last_oid = last_oid.max(routine.oid);
         view.apply(&Change::PutRoutine(Arc::new(routine)));
     }
@@ -191,9 +215,9 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
         last_oid = last_oid.max(trigger.oid);
         view.apply(&Change::PutTrigger(Arc::new(trigger)));
     }
-    let mut columns = attributes.columns(&view)?;
+    let mut columns = attributes.columns(loader, &view)?;
     let mut partitionings = partitionings(loader, &columns, &Arc::new(view.clone()), &relations)?;
-    let mut partitions = partitions(loader, &partitionings, &view)?;
+    let mut partitions = partitions(loader, &partitionings, &view);
     let mut heirs = heirs(loader);
     let mut indexes = indexes(loader, &columns, &Arc::new(view.clone()), &relations)?;
     let mut checks = checks(loader, &constraints);
@@ -202,6 +226,9 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
         loader.rows(&system::PG_SEQUENCE).map(|r| (r.oid("seqrelid"), r)).collect();
     let rules: HashMap<u32, String> =
         loader.rows(&system::PG_REWRITE).map(|row| (row.oid("ev_class"), row.text("ev_action"))).collect();
+    // A new type must not get the OID of a missing one that a broken column still names.
+    let types = loader.rows(&system::PG_ATTRIBUTE).map(|row| row.oid("atttypid"));
+    last_oid = types.filter(|oid| *oid < ROW_OF).fold(last_oid, u32::max);
     for row in loader.rows(&system::PG_CONSTRAINT) {
         last_oid = last_oid.max(row.oid("oid"));
     }
@@ -218,7 +245,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
                 }
                 let materialized = match kind {
                     "m" => {
-                        let definition = Arc::new(definition(&rules, oid)?);
+                        let definition = Arc::new(definition(loader, &rules, oid));
                         Some(Materialized { definition, populated: row.flag("relispopulated") })
                     }
                     _ => None,
@@ -267,7 +294,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
                     schema: view.namespace_name(namespace).unwrap_or_default().to_owned(),
                     name: relations.short(namespace, row.text("relname")),
                     columns: columns.remove(&oid).unwrap_or_default(),
-                    definition: Arc::new(definition(&rules, oid)?),
+                    definition: Arc::new(definition(loader, &rules, oid)),
                     options: options(&row),
                 };
                 view.apply(&Change::Put(Relation::View(Arc::new(info))));
@@ -276,6 +303,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId) -> SqlResult<(CatalogView, u32)>
         }
     }
     know_fields(&mut view);
+    view.load_failures = Arc::new(loader.failures.take());
     Ok((view, last_oid + 1))
 }
 
@@ -293,10 +321,33 @@ fn know_fields(view: &mut CatalogView) {
     }
 }
 
-/// What a view shows.
-fn definition(rules: &HashMap<u32, String>, view: u32) -> SqlResult<ViewDefinition> {
-    let missing = || SqlError::corrupt(format!("view {view} is not listed in pg_rewrite"));
-    ViewDefinition::read(rules.get(&view).ok_or_else(missing)?)
+/// Gives a name to each schema that was dropped with objects left in it, so that these can be moved or dropped. Returns the highest OID.
+fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogView) -> u32 {
+    let places = [
+        (&system::PG_CLASS, "relnamespace"),
+        (&system::PG_TYPE, "typnamespace"),
+        (&system::PG_PROC, "pronamespace"),
+    ];
+    let mut known: HashSet<u32> = view.namespaces().map(|(_, oid)| oid).collect();
+    let mut highest = 0;
+    for (table, column) in places {
+        for oid in loader.rows(table).map(|row| row.oid(column)) {
+            if oid >= super::FIRST_USER_OID && known.insert(oid) {
+                view.apply(&Change::PutNamespace(format!("dropped_schema_{oid}"), oid));
+                let cause = "it was dropped while another transaction created objects in it";
+                loader.fail(Definition::Schema(oid), SqlError::new(sqlstate::DATA_CORRUPTED, cause));
+                highest = highest.max(oid);
+            }
+        }
+    }
+    highest
+}
+
+/// The query of a view.
+fn definition(loader: &Loader<'_>, rules: &HashMap<u32, String>, view: u32) -> ViewDefinition {
+    let definition = ViewDefinition::read(rules.get(&view).map_or("", String::as_str));
+    loader.attempt(Definition::View(view), definition.query());
+    definition
 }
 
 /// A list that the catalog keeps as JSON.

@@ -13,6 +13,7 @@ mod activity;
 mod aggregate;
 mod analyzed;
 mod bootstrap;
+mod broken;
 mod builtin;
 mod builtin_routines;
 mod cast;
@@ -44,6 +45,7 @@ mod names;
 mod operator;
 mod ownership;
 mod partition;
+mod partition_bound;
 mod partition_hash;
 mod policy;
 pub(crate) mod relation;
@@ -77,7 +79,9 @@ pub use activity::Activity;
 pub use aggregate::{AggregateInfo, Steps};
 pub(crate) use analyzed::place_of as place_of_statistics;
 pub use analyzed::{ColumnStatistics, KeptStatistics, TableStatistics};
-pub(crate) use builtin_routines::builtin_routines;
+pub use broken::BrokenDefinition;
+pub(crate) use broken::Definition;
+pub(crate) use builtin_routines::{CHECK_DEFINITIONS, CHECK_ROWS, builtin_routines};
 pub(crate) use cast::CAST;
 pub use cast::CastInfo;
 pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable};
@@ -91,7 +95,7 @@ pub use domain::{DomainCheck, DomainInfo};
 pub(crate) use event::{CatalogEvent, EventObject};
 pub(crate) use event_trigger::EventTrigger;
 pub use exclusion::Exclusion;
-pub(crate) use exclusion::must_exclude;
+pub(crate) use exclusion::{is_excluded_by_earlier_row, must_exclude};
 pub(crate) use extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 pub(crate) use family::is_index_like;
 pub(crate) use firing::{ENABLED, fires, is_state};
@@ -111,6 +115,7 @@ pub use operator::OperatorInfo;
 pub(crate) use ownership::DefaultPlace;
 pub use partition::{Limit, PartitionBound, PartitionOf, Partitioning, Strategy};
 pub(crate) use partition::{Part, Partitions, Places, against, compare_limits, same_columns};
+pub use partition_bound::UnreadableBound;
 pub(crate) use partition_hash::{folded, hash_seeded};
 pub use policy::{PolicyCommand, PolicyInfo, RowSecurity};
 pub(crate) use policy::{PolicyCondition, condition as policy_condition, condition_text, shown_condition};
@@ -275,6 +280,15 @@ impl Catalog {
             store.durable(lsn).await.map_err(|error| TxnError::Storage(error.into()))?;
         }
         Ok(())
+    }
+
+    /// The definitions that could not be loaded in any open database of the volume, each with the OID of its database.
+    pub(crate) fn broken_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
+        let in_one = |view: Arc<CatalogView>| {
+            let database = view.own_database();
+            view.broken_definitions().into_iter().map(move |broken| (database, broken))
+        };
+        self.joint.views().into_iter().flat_map(in_one).collect()
     }
 
     /// The database that it is of, as something that has an owner.

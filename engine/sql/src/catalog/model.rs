@@ -3,13 +3,15 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-use sextant_tables::table::Table;
+use sextant_tables::table::{Index, Table};
 use sextant_values::row::RowLayout;
 use sextant_values::types::{ARRAY_OF, ROW_OF};
 use sextant_values::{Collation, Datum, SqlType, UserTypes};
 
+use super::access_method::Entries;
 use super::activity::Activity;
 use super::analyzed::KeptStatistics;
+use super::broken::LoadFailures;
 use super::comment::{Comments, Place};
 use super::database::{DatabaseChange, Databases};
 use super::domain::DomainInfo;
@@ -410,7 +412,19 @@ impl TableInfo {
     pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
         let defaults = self.columns.iter().filter_map(|column| column.default.as_deref());
         let checks = self.checks.iter().map(|check| check.condition.as_str());
-        defaults.chain(checks).chain(self.indexes.iter().flat_map(|index| index.texts()))
+        let indexes = self.indexes.iter().flat_map(|index| index.texts());
+        defaults.chain(checks).chain(indexes).chain(self.partition_key_texts())
+    }
+
+    /// The expressions of its partition key, as text.
+    pub(crate) fn partition_key_texts(&self) -> impl Iterator<Item = &str> {
+        self.partitioning.iter().flat_map(|by| &by.keys).filter_map(|key| Some(key.formula()?.text()))
+    }
+
+    /// The index trees that vacuum removes entries from. It must not judge the entries of an index whose keys cannot be computed.
+    pub(crate) fn indexes_to_vacuum(&self) -> Vec<Index> {
+        let with_entries = self.indexes.iter().filter(|index| index.entries != Entries::None);
+        with_entries.map(|index| index.store.clone()).collect()
     }
 
     /// The primary key's index.
@@ -457,6 +471,8 @@ pub struct CatalogView {
     pub(super) databases: Arc<Databases>,
     /// What the database orders text by, which never changes.
     pub(super) default_collation: Collation,
+    /// The definitions that could not be loaded.
+    pub(super) load_failures: Arc<LoadFailures>,
 }
 
 impl CatalogView {
@@ -643,6 +659,7 @@ impl CatalogView {
                 self.types.remove(oid);
             }
         }
+        self.forget_repaired(change);
     }
 
     /// Whatever is in a schema knows its name.

@@ -4,12 +4,12 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use sextant_values::{
-    Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, compare, row, sqlstate, text_of,
-};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, compare, sqlstate, text_of};
 
+use super::broken::Definition;
 use super::index::IndexColumn;
 use super::model::{CatalogView, TableInfo};
+use super::partition_bound::UnreadableBound;
 use super::partition_hash::hash_row;
 
 /// PARTITION BY.
@@ -59,6 +59,8 @@ pub enum PartitionBound {
     },
     /// What belongs to no other partition.
     Default,
+    /// The stored bound could not be read, so the partition may hold any row.
+    Unreadable(Arc<UnreadableBound>),
 }
 
 /// What a partition is of its table.
@@ -80,6 +82,8 @@ pub(crate) struct Partitions {
     pub(crate) parts: Vec<Part>,
     /// They are itself and the tables that inherit it: rows stay where they are.
     pub(crate) inherited: bool,
+    /// The error for routing a row, if the key or a bound could not be loaded. No partition may be pruned then.
+    pub(crate) broken: Option<SqlError>,
 }
 
 /// Where a partitioned table's columns are in a partition; `None` for one that was dropped.
@@ -167,7 +171,7 @@ impl PartitionBound {
     /// Whether a row with these keys belongs to it; to the default one belongs what belongs to no other.
     pub(crate) fn has(&self, key: &[Datum], by: &Partitioning) -> bool {
         match self {
-            PartitionBound::Default => false,
+            PartitionBound::Default | PartitionBound::Unreadable(_) => false,
             PartitionBound::In(values) => values.iter().any(|value| match (value, &key[0]) {
                 (Datum::Null, Datum::Null) => true,
                 (value, of) => compare(value, of, by.keys[0].ty) == Some(Ordering::Equal),
@@ -202,6 +206,7 @@ impl PartitionBound {
         let limits = |limits: &[Limit]| limits.iter().zip(&by.keys).map(limit).collect::<Vec<_>>().join(", ");
         match self {
             PartitionBound::Default => "DEFAULT".to_owned(),
+            PartitionBound::Unreadable(_) => "FOR VALUES <unreadable>".to_owned(),
             PartitionBound::In(values) => {
                 let values = values.iter().map(|datum| value((datum, &by.keys[0])));
                 format!("FOR VALUES IN ({})", values.collect::<Vec<_>>().join(", "))
@@ -256,12 +261,24 @@ impl Partitions {
         found.or_else(|| self.parts.last().filter(|part| part.bound == PartitionBound::Default))
     }
 
+    /// The partition that a row of the table belongs to, and the row's key. Fails if a broken definition leaves that open.
+    pub(crate) fn route(&self, row: &[Datum]) -> SqlResult<(Option<&Part>, Vec<Datum>)> {
+        let key = self.partitioning.key(row);
+        let part = key.as_ref().ok().and_then(|key| self.part_of(key));
+        match &self.broken {
+            Some(error) if part.is_none_or(|part| part.bound == PartitionBound::Default) => {
+                Err(error.clone())
+            }
+            _ => Ok((part, key?)),
+        }
+    }
+
     /// The table, not divided any more, that a row belongs to: 23514 when there is none.
     pub(crate) fn leaf(&self, row: &[Datum]) -> SqlResult<&Arc<TableInfo>> {
         let (mut level, mut row) = (self, Cow::Borrowed(row));
         loop {
-            let key = level.partitioning.key(&row)?;
-            let Some(part) = level.part_of(&key) else { return Err(level.no_part(&key)) };
+            let (part, key) = level.route(&row)?;
+            let Some(part) = part else { return Err(level.no_part(&key)) };
             match &part.below {
                 None => return Ok(&part.table),
                 Some(below) => {
@@ -321,74 +338,22 @@ impl CatalogView {
                 Some(Part { below: self.partitions(&part), table: part, bound, columns })
             })
             .collect();
+        let rank = |part: &Part| match part.bound {
+            PartitionBound::Default => 2,
+            PartitionBound::Unreadable(_) => 1,
+            _ => 0,
+        };
         parts.sort_by(|a, b| match (&a.bound, &b.bound) {
-            (PartitionBound::Default, PartitionBound::Default) => Ordering::Equal,
-            (PartitionBound::Default, _) => Ordering::Greater,
-            (_, PartitionBound::Default) => Ordering::Less,
             (PartitionBound::Range(a, _), PartitionBound::Range(b, _)) => {
                 compare_limits(a, b, &partitioning.keys)
             }
-            _ => a.table.oid.cmp(&b.table.oid),
+            _ => (rank(a), a.table.oid).cmp(&(rank(b), b.table.oid)),
         });
-        Some(Arc::new(Partitions { table: table.clone(), partitioning, parts, inherited: false }))
-    }
-}
-
-/// A bound as `pg_inherits.inhbound` keeps it: JSON, in which a value is its stored bytes in hexadecimal digits.
-pub(super) fn stored_bound(of: &PartitionOf) -> String {
-    let value = |(value, ty): (&Datum, &SqlType)| match value {
-        Datum::Null => serde_json::Value::Null,
-        value => row::stored(value, *ty).iter().map(|byte| format!("{byte:02x}")).collect::<String>().into(),
-    };
-    let limit = |(limit, ty): (&Limit, &SqlType)| match limit {
-        Limit::Least => "min".into(),
-        Limit::Greatest => "max".into(),
-        Limit::At(datum) => value((datum, ty)),
-    };
-    let limits = |limits: &[Limit]| limits.iter().zip(&of.types).map(limit).collect::<Vec<_>>();
-    match &of.bound {
-        PartitionBound::Default => serde_json::json!({}),
-        PartitionBound::In(values) => {
-            let values = values.iter().map(|datum| value((datum, &of.types[0])));
-            serde_json::json!({ "in": values.collect::<Vec<_>>() })
-        }
-        PartitionBound::Range(from, to) => serde_json::json!({ "from": limits(from), "to": limits(to) }),
-        PartitionBound::Hash { modulus, remainder } => {
-            serde_json::json!({ "modulus": modulus, "remainder": remainder })
-        }
-    }
-    .to_string()
-}
-
-/// What [`stored_bound`] wrote.
-pub(super) fn read_bound(text: &str, types: &[SqlType], user_types: &UserTypes) -> SqlResult<PartitionBound> {
-    let damaged = || SqlError::corrupt(format!("the bound {text} of a partition"));
-    let json: serde_json::Value = serde_json::from_str(text).map_err(|_| damaged())?;
-    let value = |json: &serde_json::Value, ty: SqlType| {
-        let Some(digits) = json.as_str() else { return Ok(Datum::Null) };
-        let byte = |n: usize| u8::from_str_radix(digits.get(n..n + 2)?, 16).ok();
-        let bytes = (0..digits.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>();
-        row::from_stored(&bytes.ok_or_else(damaged)?, ty, user_types)
-    };
-    let limits = |name: &str| {
-        let all = json.get(name).and_then(serde_json::Value::as_array).ok_or_else(damaged)?;
-        let limits = all.iter().zip(types).map(|(one, ty)| match one.as_str() {
-            Some("min") => Ok(Limit::Least),
-            Some("max") => Ok(Limit::Greatest),
-            _ => value(one, *ty).map(Limit::At),
-        });
-        limits.collect::<SqlResult<Vec<Limit>>>()
-    };
-    let number = |name: &str| json.get(name).and_then(serde_json::Value::as_u64).map(|n| n as u32);
-    if let Some(values) = json.get("in").and_then(serde_json::Value::as_array) {
-        let ty = *types.first().ok_or_else(damaged)?;
-        return Ok(PartitionBound::In(values.iter().map(|one| value(one, ty)).collect::<SqlResult<_>>()?));
-    }
-    if let (Some(modulus), Some(remainder)) = (number("modulus"), number("remainder")) {
-        return Ok(PartitionBound::Hash { modulus, remainder });
-    }
-    match json.get("from") {
-        Some(_) => Ok(PartitionBound::Range(limits("from")?, limits("to")?)),
-        None => Ok(PartitionBound::Default),
+        let bounds = parts.iter().map(|part| Definition::PartitionBound(part.table.oid));
+        let broken = [Definition::PartitionKey(table.oid)]
+            .into_iter()
+            .chain(bounds)
+            .find_map(|one| self.require(one).err());
+        Some(Arc::new(Partitions { table: table.clone(), partitioning, parts, inherited: false, broken }))
     }
 }

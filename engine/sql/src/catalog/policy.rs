@@ -103,7 +103,7 @@ pub(crate) fn condition(table: u32, definition: ViewDefinition) -> PolicyConditi
 
 /// The condition that a column of `pg_policy` shows; `None` for text that is none.
 pub(crate) fn shown_condition(table: u32, stored: &str) -> Option<PolicyCondition> {
-    let definition = stored.starts_with('[').then(|| ViewDefinition::read(stored).ok())??;
+    let definition = stored.starts_with('[').then(|| ViewDefinition::read(stored))?;
     definition.condition().is_ok().then(|| condition(table, definition))
 }
 
@@ -142,22 +142,21 @@ impl PolicyInfo {
     }
 
     /// What [`PolicyInfo::row`] wrote.
-    pub(super) fn of_row(row: &SystemRow<'_>) -> SqlResult<PolicyInfo> {
+    pub(super) fn of_row(row: &SystemRow<'_>) -> PolicyInfo {
         let table = row.oid("polrelid");
         let read = |column: &str| {
-            let stored = row.get(column).as_str().map(ViewDefinition::read).transpose()?;
-            Ok::<_, SqlError>(stored.map(|definition| condition(table, definition)))
+            row.get(column).as_str().map(|stored| condition(table, ViewDefinition::read(stored)))
         };
-        Ok(PolicyInfo {
+        PolicyInfo {
             oid: row.oid("oid"),
             name: row.text("polname"),
             table,
             command: PolicyCommand::of_letter(&row.text("polcmd")),
             permissive: row.flag("polpermissive"),
             roles: row.text("polroles").split(' ').filter_map(|oid| oid.parse().ok()).collect(),
-            using: read("polqual")?,
-            check: read("polwithcheck")?,
-        })
+            using: read("polqual"),
+            check: read("polwithcheck"),
+        }
     }
 
     /// Its conditions.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use sextant_parser::{ast, truncate_identifier};
 use sextant_values::{SqlError, SqlResult};
 
-use super::model::ColumnInfo;
+use super::model::{ColumnInfo, TableInfo};
 use crate::{kept, names, quoted};
 
 /// A view.
@@ -37,6 +37,21 @@ pub struct Materialized {
     pub definition: Arc<ViewDefinition>,
     /// False until they are: nobody may read it.
     pub populated: bool,
+}
+
+impl TableInfo {
+    /// A materialized view as the plain view that has its query.
+    pub(crate) fn as_view(&self) -> Option<Arc<ViewInfo>> {
+        Some(Arc::new(ViewInfo {
+            oid: self.oid,
+            namespace: self.namespace,
+            schema: self.schema.clone(),
+            name: self.name.clone(),
+            columns: self.columns.clone(),
+            definition: self.materialized.as_ref()?.definition.clone(),
+            options: Vec::new(),
+        }))
+    }
 }
 
 impl ViewInfo {
@@ -115,10 +130,15 @@ impl ViewDefinition {
         serde_json::json!([text, meant]).to_string()
     }
 
-    /// What [`ViewDefinition::stored`] wrote.
-    pub(super) fn read(stored: &str) -> SqlResult<ViewDefinition> {
-        let (stored, meant): (String, Vec<Stored>) = serde_json::from_str(stored)
-            .map_err(|error| SqlError::corrupt(format!("a view's definition cannot be read: {error}")))?;
+    /// What [`ViewDefinition::stored`] wrote. If that cannot be read, [`ViewDefinition::query`] gives the error.
+    pub(super) fn read(stored: &str) -> ViewDefinition {
+        let (stored, meant): (String, Vec<Stored>) = match serde_json::from_str(stored) {
+            Ok(parts) => parts,
+            Err(error) => {
+                let query = Err(SqlError::corrupt(format!("a view's definition cannot be read: {error}")));
+                return ViewDefinition { text: stored.to_owned(), query, meant: Vec::new() };
+            }
+        };
         // Which names are in quotes depends on the keywords of the time. They once were as long as they were written.
         // A routine has no columns, and `()` behind its name, which earlier versions took into the quotes.
         let requoted = |written: String, has_columns: bool| match names::split(&written) {
@@ -141,7 +161,7 @@ impl ViewDefinition {
         };
         let query = kept::query_from_stored(&stored);
         let text = query.as_ref().map_or(stored, ToString::to_string);
-        Ok(ViewDefinition { text, query, meant: meant.into_iter().map(one).collect() })
+        ViewDefinition { text, query, meant: meant.into_iter().map(one).collect() }
     }
 
     /// The query as text, with the names of its time.

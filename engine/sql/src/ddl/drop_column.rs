@@ -12,6 +12,14 @@ use super::cascade::others_depend;
 use super::partition::refuse_of_partition_key;
 use crate::Notice;
 use crate::catalog::{Relation, TableInfo};
+use crate::expr::Expr;
+
+/// Whether a stored expression reads one of the columns. An expression that no longer binds must not keep a column from being dropped.
+fn reads_any(bound: SqlResult<Expr>, columns: &[usize]) -> bool {
+    let mut read = Vec::new();
+    bound.iter().for_each(|expr| expr.columns(&mut read));
+    read.iter().any(|n| columns.contains(n))
+}
 
 impl Ddl<'_> {
     pub(super) async fn drop_column(
@@ -72,13 +80,10 @@ impl Ddl<'_> {
 
     /// The generated columns that are computed of a column; 2BP01 without CASCADE.
     fn computed_of(&mut self, table: &TableInfo, n: usize, cascade: bool) -> SqlResult<Vec<usize>> {
-        let rules = self.binder()?.rules(table)?;
         let mut computed = Vec::new();
-        for (generated, value) in &rules.generated {
-            let mut columns = Vec::new();
-            value.columns(&mut columns);
-            if columns.contains(&n) {
-                computed.push(*generated);
+        for (generated, column) in table.live_columns().filter(|(_, column)| column.generated) {
+            if reads_any(self.binder()?.stored_generation(table, column), &[n]) {
+                computed.push(generated);
             }
         }
         let of_table = |n: usize| format!("column {} of table {}", table.columns[n].name, table.name);
@@ -95,13 +100,8 @@ impl Ddl<'_> {
     /// The table without some columns and all of its own that stands on them.
     fn without(&mut self, table: &TableInfo, gone: &[usize]) -> SqlResult<TableInfo> {
         let mut changed = table.clone();
-        let rules = self.binder()?.rules(table)?;
-        changed.checks.retain(|check| {
-            let bound = rules.checks.iter().find(|bound| bound.name == check.name);
-            let mut columns = Vec::new();
-            bound.into_iter().for_each(|bound| bound.condition.columns(&mut columns));
-            !columns.iter().any(|n| gone.contains(n))
-        });
+        let mut binder = self.binder()?;
+        changed.checks.retain(|check| !reads_any(binder.stored_check(table, check), gone));
         changed.foreign_keys.retain(|key| !key.columns.iter().any(|n| gone.contains(n)));
         changed.indexes.retain(|index| !index.inputs.iter().chain(&index.include).any(|n| gone.contains(n)));
         for n in gone {

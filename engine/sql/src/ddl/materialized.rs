@@ -11,7 +11,7 @@ use super::create_as::{Asked, Source};
 use super::temporary::is_temporary;
 use super::view::refuse_locking;
 use crate::bind::undefined_table;
-use crate::catalog::{Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition, ViewInfo};
+use crate::catalog::{Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition};
 use crate::exec::{Cx, Remembered, become_rows};
 use crate::plan;
 
@@ -73,18 +73,9 @@ impl Ddl<'_> {
         refresh: &RefreshMaterializedView,
         table: Arc<TableInfo>,
     ) -> SqlResult<()> {
-        let Some(of) = table.materialized.clone() else {
+        let (Some(of), Some(view)) = (table.materialized.clone(), table.as_view()) else {
             return Err(unsupported(&format!("\"{}\" is not a materialized view", table.name)));
         };
-        let view = Arc::new(ViewInfo {
-            oid: table.oid,
-            namespace: table.namespace,
-            schema: table.schema.clone(),
-            name: table.name.clone(),
-            columns: table.columns.clone(),
-            definition: of.definition.clone(),
-            options: Vec::new(),
-        });
         if refresh.concurrently {
             let key = key_to_refresh_by(&table, of.populated)?;
             let source = self.source(Asked::View(&view)).await?;

@@ -12,6 +12,7 @@ use sextant_volume::BoxFuture;
 use super::Ddl;
 use super::index::{KeyColumn, KeySpec};
 use super::inherit::refuse_unlike_columns;
+use super::partition_repair::has_lost_bound;
 use crate::catalog::{
     AccessMethod, ForeignKeyInfo, IndexColumn, IndexInfo, KeySource, Limit, NewForeignKey, PartitionBound,
     PartitionOf, Partitioning, Relation, Strategy, TableInfo, compare_limits, is_index_like, stored,
@@ -123,7 +124,11 @@ impl Ddl<'_> {
     }
 
     /// FOR VALUES, of the keys' types.
-    fn bound(&mut self, by: &Partitioning, bound: &ast::PartitionBound) -> SqlResult<PartitionBound> {
+    pub(super) fn bound(
+        &mut self,
+        by: &Partitioning,
+        bound: &ast::PartitionBound,
+    ) -> SqlResult<PartitionBound> {
         let wrong = |what: &str| {
             let message = format!("invalid bound specification for a {what} partition");
             SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message)
@@ -194,13 +199,14 @@ impl Ddl<'_> {
     }
 
     /// Refuses a bound that has nothing, or something of another partition.
-    fn refuse_overlap(
+    pub(super) fn refuse_overlap(
         &mut self,
         parent: &TableInfo,
         by: &Partitioning,
         name: &str,
         bound: &PartitionBound,
     ) -> SqlResult<()> {
+        self.view().require(crate::catalog::Definition::PartitionKey(parent.oid))?;
         if let PartitionBound::Range(from, to) = bound
             && compare_limits(from, to, &by.keys).is_ge()
         {
@@ -290,7 +296,7 @@ impl Ddl<'_> {
     }
 
     /// Whether a table, or one of its partitions, has a row whose keys pass a test.
-    async fn rows_with(
+    pub(super) async fn rows_with(
         &mut self,
         parent: &TableInfo,
         table: &Arc<TableInfo>,
@@ -383,6 +389,9 @@ impl Ddl<'_> {
         let (parent, by) = self.lock_partitioned(name).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
         let Some(bound) = bound else { return Err(SqlError::unsupported("ATTACH PARTITION of an index")) };
+        if has_lost_bound(&parent, &table) {
+            return self.replace_lost_bound((&parent, &by), &table, bound).await;
+        }
         if table.partition_of.is_some() {
             let message = format!("\"{}\" is already a partition", table.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));

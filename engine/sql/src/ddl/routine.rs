@@ -9,19 +9,18 @@ use sextant_parser::ast::{
 use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::is_determined;
 use sextant_values::types::ROW_OF;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::Ddl;
 use super::cascade::others_depend;
+use super::routine_body::check_sql_body;
 use crate::SessionContext;
-use crate::bind::Variables;
 use crate::catalog::{Body, Commented, DeclaredType, Language, Parameter, RoutineInfo, Way};
-use crate::parse::parse;
 use crate::parse::setting_value;
-use crate::prepare::{may_use_language, prepare, undefined_language};
+use crate::prepare::{may_use_language, undefined_language};
 use crate::quoted;
-use crate::routines::{Program, check_body, check_result, take_path};
+use crate::routines::{Program, check_body};
 
 /// A definition that cannot be.
 pub(super) fn invalid(message: impl Into<String>) -> SqlError {
@@ -436,45 +435,11 @@ impl Ddl<'_> {
         match (&routine.body, routine.language) {
             (Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_), _) => Ok(()),
             (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.within(shown)),
-            (body, Language::Sql) => {
-                let checked = self.check_statements(&routine, body).await;
+            (_, Language::Sql) => {
+                let checked = check_sql_body(self.db, self.ctx, self.txn, &routine).await;
                 checked.map_err(|error| error.unplaced().within(format!("SQL function \"{}\"", routine.name)))
             }
         }
-    }
-
-    async fn check_statements(&mut self, routine: &Arc<RoutineInfo>, body: &Body) -> SqlResult<()> {
-        let statements = match body {
-            Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_) => Vec::new(),
-            Body::Text(text) => parse(text)?,
-            Body::Statements(texts, _) => {
-                let all = texts.iter().map(|text| parse(text)).collect::<SqlResult<Vec<_>>>()?;
-                all.into_iter().flatten().collect()
-            }
-        };
-        let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
-        // What the arguments are is known only when it is called.
-        if types.iter().any(|ty| ty.class() == TypeClass::Pseudo) {
-            return Ok(());
-        }
-        let view = self.view();
-        let mut ctx = self.ctx.clone();
-        ctx.set_view(view);
-        if matches!(body, Body::Text(_)) {
-            take_path(&mut ctx, routine);
-        }
-        let variables = Arc::new(Variables::of_arguments(routine, &types, &ctx.names()));
-        let mut last = None;
-        for mut statement in statements {
-            if !statement.kind.is_executed() {
-                last = None;
-                continue;
-            }
-            statement.variables = Some(variables.clone());
-            let prepared = prepare(self.db, &ctx, Some(self.txn), &statement, &[]).await?;
-            last = Some(prepared);
-        }
-        check_result(routine, last.as_ref().map(|prepared| &prepared.columns[..]), &ctx.names())
     }
 
     /// The routine that a signature means.

@@ -195,6 +195,9 @@ fn of_table(
     keeps: &dyn Fn(&str) -> bool,
     declared: &dyn Fn(&ColumnInfo) -> bool,
 ) -> Vec<Need> {
+    if table.partition_key_texts().any(keeps) {
+        return vec![Need::Table];
+    }
     let mut found = Vec::new();
     for (n, column) in table.live_columns() {
         let text = column.default.as_deref().unwrap_or_default();

@@ -156,13 +156,19 @@ impl Ddl<'_> {
             let text = |text: &str| rename(text, &bind);
             *index = index.rebound(&table.name, &table.columns, after, &text)?;
         }
+        if table.partition_key_texts().any(|text| has_literal(text, names.0)) {
+            return Err(SqlError::unsupported(format!(
+                "renaming an enum label used by the partition key of \"{}\"",
+                table.name
+            )));
+        }
         Ok(changed)
     }
 }
 
 /// The tables that have something to do with a type and a literal like one of its labels.
 fn tables_naming(view: &CatalogView, oid: u32, label: &str) -> Vec<Arc<TableInfo>> {
-    let of_type = |column: &ColumnInfo| column.ty.oid == oid;
+    let of_type = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).oid == oid;
     let concerns = |table: &TableInfo| {
         let texts: Vec<&str> = table.texts().collect();
         let uses = table.columns.iter().any(of_type) || texts.iter().any(|text| names_type(text, oid));

@@ -55,6 +55,9 @@ impl Rules {
 
     /// Asks a row that is whole: 23502 for a NULL where none may be, 23514 for what a CHECK forbids.
     pub(crate) async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+        if let Some(error) = &self.broken {
+            return Err(error.clone());
+        }
         if let Some(Membership(levels)) = &self.partition {
             check_partition(table, levels, row)?;
         }
@@ -103,7 +106,7 @@ fn above(places: &[Option<usize>], row: &[Datum]) -> Vec<Datum> {
 
 fn belongs(levels: &[Above], row: &[Datum]) -> SqlResult<bool> {
     for (partitions, own, places) in levels {
-        let part = partitions.part_of(&partitions.partitioning.key(&above(places, row))?);
+        let (part, _) = partitions.route(&above(places, row))?;
         if part.is_none_or(|part| part.table.oid != *own) {
             return Ok(false);
         }
@@ -123,7 +126,7 @@ fn check_partition(table: &TableInfo, levels: &[Above], row: &[Datum]) -> SqlRes
         .table(table.name.clone()))
 }
 
-pub(super) fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
+pub(crate) fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
     let missing =
         |(n, column): &(usize, &ColumnInfo)| column.not_null && !column.dropped && row[*n].is_null();
     let Some((_, column)) = table.columns.iter().enumerate().find(missing) else { return Ok(()) };

@@ -107,8 +107,7 @@ async fn one(db: &Arc<Database>, table: &TableInfo, skip_locked: bool) -> SqlRes
     // Dropped, or truncated, while the lock was waited for.
     let view = db.catalog.view(None);
     if let Some(table) = view.table(table.oid) {
-        let indexes: Vec<_> = table.indexes.iter().map(|i| i.store.clone()).collect();
-        table.store.vacuum(&indexes).await?;
+        table.store.vacuum(&table.indexes_to_vacuum()).await?;
     }
     txn.rollback();
     Ok(())

@@ -2,6 +2,7 @@
 
 use sextant_parser::ast::{Expr, ExprKind, Literal, Query};
 use sextant_parser::{Node, walk_expression, walk_query};
+use sextant_values::{Array, Datum, Formatting, SqlType, decode_text, text_of};
 
 /// Of so many literals each is tried as a label or not.
 const TRIED_MAX: usize = 8;
@@ -14,11 +15,29 @@ fn literal<'a>(node: Node<'a>) -> Option<&'a mut String> {
     }
 }
 
-/// Whether a text has a string literal of this value.
+/// A literal with another name for a label, if it is that label or an array with it.
+fn renamed(literal: &str, from: &str, to: &str) -> Option<String> {
+    if literal == from {
+        return Some(to.to_owned());
+    }
+    let (ty, plain) = (SqlType::TEXT_ARRAY, Formatting::default());
+    let Ok(Datum::Array(array)) = decode_text(literal, ty, &plain) else { return None };
+    let mut array = Array::clone(&array);
+    let mut labels = array.items.iter_mut().filter(|value| value.as_str() == Some(from)).peekable();
+    labels.peek()?;
+    labels.for_each(|label| *label = Datum::text(to));
+    Some(text_of(&Datum::array(array), ty, &plain))
+}
+
+fn mentions(node: Node<'_>, label: &str) -> bool {
+    literal(node).is_some_and(|text| renamed(text, label, label).is_some())
+}
+
+/// Whether a text has a string literal that is this value, or an array with it.
 pub(crate) fn has_literal(text: &str, value: &str) -> bool {
     let mut found = false;
     if let Ok(mut expr) = super::expression(text) {
-        walk_expression(&mut expr, &mut |node| found |= literal(node).is_some_and(|text| text == value));
+        walk_expression(&mut expr, &mut |node| found |= mentions(node, value));
     }
     found
 }
@@ -26,7 +45,7 @@ pub(crate) fn has_literal(text: &str, value: &str) -> bool {
 /// The same of a view's query.
 pub(crate) fn query_has_literal(query: &Query, value: &str) -> bool {
     let mut found = false;
-    walk_query(&mut query.clone(), &mut |node| found |= literal(node).is_some_and(|text| text == value));
+    walk_query(&mut query.clone(), &mut |node| found |= mentions(node, value));
     found
 }
 
@@ -38,9 +57,11 @@ pub(crate) fn relabelled(text: &str, from: &str, to: &str, same: &dyn Fn(&str) -
     let written = |chosen: u32| {
         let (mut expr, mut count) = (expr.clone(), 0);
         walk_expression(&mut expr, &mut |node| {
-            if let Some(text) = literal(node).filter(|text| *text == from) {
+            if let Some(text) = literal(node)
+                && let Some(new) = renamed(text, from, to)
+            {
                 if count < TRIED_MAX && chosen & 1 << count != 0 {
-                    to.clone_into(text);
+                    *text = new;
                 }
                 count += 1;
             }

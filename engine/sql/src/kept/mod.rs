@@ -55,6 +55,19 @@ fn unreadable(text: &str, error: &SyntaxError) -> SqlError {
     SqlError::corrupt(format!("the definition {text} cannot be read: {error}"))
 }
 
+/// The names of the columns that a stored expression refers to.
+pub(crate) fn column_names(text: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    if let Ok(mut expr) = expression(text) {
+        walk_expression(&mut expr, &mut |node| {
+            if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
+                found.extend(names.last().cloned());
+            }
+        });
+    }
+    found
+}
+
 /// The name of a routine in a kept text.
 pub(crate) fn name_of_routine(oid: u32) -> Vec<String> {
     vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]

@@ -90,7 +90,7 @@ impl Pruning {
     }
 
     fn may_have(&self, part: &Part, known: Known<'_>) -> bool {
-        self.may_go_on(part, &mut Vec::new(), known)
+        self.of.broken.is_some() || self.may_go_on(part, &mut Vec::new(), known)
     }
 
     /// Whether the partition may have rows whose leading keys are these.
@@ -120,7 +120,7 @@ impl Pruning {
             })
             .collect();
         match &part.bound {
-            PartitionBound::Default | PartitionBound::Hash { .. } => true,
+            PartitionBound::Default | PartitionBound::Hash { .. } | PartitionBound::Unreadable(_) => true,
             PartitionBound::In(values) => values.iter().any(|value| match value {
                 // No comparison lets NULL through.
                 Datum::Null => restrictions.is_empty(),

@@ -15,6 +15,7 @@ use super::settings::{Before, configure};
 use super::statement::Flow;
 use crate::bind::signature;
 use crate::catalog::{Commented, Names, RoutineInfo};
+use crate::check;
 use crate::exec::{Cx, Returned, ReturnedRows, loading};
 use crate::expr::Callee;
 use crate::{Database, RowBatch, SessionContext};
@@ -92,6 +93,10 @@ pub(super) async fn run(
     let routine = &callee.routine;
     // It may look for rows that the statement has inserted.
     loading::settle(cx.txn).await?;
+    if check::implements(routine) {
+        let rows = Box::pin(check::run(routine, &args, cx)).await?;
+        return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
+    }
     let code = routine.program.of(routine)?;
     let mut ctx = cx.ctx.deeper()?;
     if !routine.is_procedure || routine.definer || !routine.settings.is_empty() {

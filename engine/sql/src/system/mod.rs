@@ -171,8 +171,9 @@ impl SystemRelation {
     fn shown(&self, stored: &[(&str, SqlType)], row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let value = |(name, ty): &(&str, SqlType)| match stored.iter().position(|(stored, _)| stored == name)
         {
-            Some(n) => converted(&row[n], *ty),
-            None => Ok(nothing(*ty)),
+            // The stored text is not an array: `relations::attributes` fills this column in.
+            Some(n) if *name != "attmissingval" => converted(&row[n], *ty),
+            _ => Ok(nothing(*ty)),
         };
         self.columns.iter().map(value).collect()
     }

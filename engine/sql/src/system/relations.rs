@@ -7,7 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_parser::ast::{ExprKind, Literal};
 use sextant_values::types::ROW_OF;
-use sextant_values::{Array, Datum, SqlResult, SqlType};
+use sextant_values::{Array, Datum, SqlResult, SqlType, text_of};
 
 use super::types::collation_of;
 use super::{Definition, Seen, SystemRelation, all, char};
@@ -268,12 +268,18 @@ fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
     let (ty, dims, collation) = (place("atttypid"), place("attndims"), place("attcollation"));
     let (identity, has_default) = (place("attidentity"), place("atthasdef"));
     let (of, number, acl) = (place("attrelid"), place("attnum"), place("attacl"));
-    let modifier = place("atttypmod");
+    let (modifier, missing) = (place("atttypmod"), place("attmissingval"));
     let (name, times, local) = (place("attname"), place("attinhcount"), place("attislocal"));
     for row in &mut rows {
         if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
             row[acl] = seen.acl(Commented::Relation(oid, i32::from(n)));
             row[times] = Datum::Int4(0);
+            let column =
+                seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
+            if let Some(column) = column.filter(|column| !column.missing.is_null()) {
+                let text = text_of(&column.missing, column.ty, &seen.cx.formatting());
+                row[missing] = Datum::array(Array::of(SqlType::TEXT, vec![Datum::text(text)]));
+            }
             if let Some(table) = seen.view.table(oid)
                 && (table.partition_of.is_some() || !table.inherits.is_empty())
                 && let Some(name) = row[name].as_str()

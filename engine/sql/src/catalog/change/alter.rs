@@ -9,6 +9,7 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::rows::{self, Row};
 use super::{Catalog, name_taken, relations};
+use crate::catalog::broken::Definition;
 use crate::catalog::index::IndexInfo;
 use crate::catalog::model::{Change, Relation, TableInfo};
 use crate::catalog::system::SystemTable;
@@ -35,6 +36,15 @@ impl Catalog {
         old: &TableInfo,
         new: TableInfo,
     ) -> SqlResult<Arc<TableInfo>> {
+        let view = self.view(Some(txn));
+        for (n, (before, after)) in old.columns.iter().zip(&new.columns).enumerate() {
+            // The type of a broken column is a placeholder, which may be stored only once the column is dropped.
+            let definition = Definition::Column(old.oid, n);
+            let stored = |column| rows::attribute(old.oid, n, column).1;
+            if view.is_broken(definition) && !after.dropped && stored(before) != stored(after) {
+                view.require(definition)?;
+            }
+        }
         let written = self.write_changes(txn, rows::of_whole_table(old), rows::of_whole_table(&new)).await;
         written.map_err(|error| name_taken(error, &new.name))?;
         for index in &old.indexes {
@@ -92,6 +102,7 @@ impl Catalog {
         old: &TableInfo,
         mut new: TableInfo,
     ) -> SqlResult<TableInfo> {
+        self.view(Some(txn)).require_writable(&new)?;
         txn.emptied(relations(old))?;
         let tree = self.fresh_tree(txn, old.store.tree).await?;
         new.store = self.system.table(old.oid, tree);
@@ -113,6 +124,7 @@ impl Catalog {
     ) -> SqlResult<()> {
         let mut changed = table.clone();
         for index in changed.indexes.iter_mut().filter(|index| which.contains(&index.oid)) {
+            self.view(Some(txn)).require(Definition::Index(index.oid))?;
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.entries_of(index.method, &index.columns).await?;
             let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.over(tree.root, &table.columns);

@@ -258,6 +258,7 @@ impl Catalog {
         new: NewIndex,
         valid: bool,
     ) -> SqlResult<Arc<IndexInfo>> {
+        self.view(Some(txn)).require_readable(table)?;
         let tree = txn.create_tree().await?;
         let oid = self.fresh_oid();
         let entries = self.entries_of(new.method, &new.columns).await?;

@@ -10,7 +10,8 @@ use crate::catalog::index::{IndexColumn, IndexInfo, KeySource};
 use crate::catalog::inverted;
 use crate::catalog::kept_type::to_kept;
 use crate::catalog::model::{CheckInfo, ColumnInfo, ForeignKeyInfo, SequenceInfo, TableInfo};
-use crate::catalog::partition::{PartitionOf, Partitioning, stored_bound};
+use crate::catalog::partition::{PartitionOf, Partitioning};
+use crate::catalog::partition_bound;
 use crate::catalog::system::{self, SystemTable};
 use crate::catalog::types::{TypeInfo, TypeKind};
 use crate::catalog::view::{ViewDefinition, ViewInfo};
@@ -133,7 +134,7 @@ fn of_partition(table: &TableInfo, of: &PartitionOf) -> Row {
         ("inhrelid", Datum::Oid(table.oid)),
         ("inhparent", Datum::Oid(of.parent)),
         ("inhseqno", Datum::Int4(1)),
-        ("inhbound", Datum::text(stored_bound(of))),
+        ("inhbound", Datum::text(partition_bound::encode(of))),
     ]);
     (&system::PG_INHERITS, row)
 }

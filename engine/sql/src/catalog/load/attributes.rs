@@ -3,10 +3,13 @@
 use std::collections::{BTreeMap, HashMap};
 
 use sextant_values::types::ROW_OF;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, decode_text, row as rows};
+use sextant_values::{
+    Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, decode_text, row as rows, sqlstate,
+};
 
 use super::Loader;
 use crate::catalog::FIRST_USER_OID;
+use crate::catalog::broken::Definition;
 use crate::catalog::kept_type::{from_kept, to_kept};
 use crate::catalog::long_names::ShortNames;
 use crate::catalog::model::{CatalogView, ColumnInfo};
@@ -32,23 +35,49 @@ impl<'l> Attributes<'l> {
         Attributes { rows: rows.collect(), defaults: defaults.collect(), names }
     }
 
-    /// The columns of one table.
-    pub(super) fn of(&self, table: u32, view: &CatalogView) -> SqlResult<Vec<ColumnInfo>> {
-        let rows = self.rows.range((table, i64::MIN)..=(table, i64::MAX));
-        rows.map(|((_, number), row)| self.column(table, *number, row, view)).collect()
+    /// The fields of a composite type. The error of the first field that cannot be loaded comes with them.
+    pub(super) fn fields(&self, of: u32, view: &CatalogView) -> (Vec<ColumnInfo>, Option<SqlError>) {
+        let (mut fields, mut failure) = (Vec::new(), None);
+        for ((_, number), row) in self.rows.range((of, i64::MIN)..=(of, i64::MAX)) {
+            fields.push(self.column(of, *number, row, view).unwrap_or_else(|cause| {
+                failure.get_or_insert(cause);
+                self.placeholder(of, row)
+            }));
+        }
+        (fields, failure)
     }
 
-    /// Columns by table, in order.
-    pub(super) fn columns(&self, view: &CatalogView) -> SqlResult<HashMap<u32, Vec<ColumnInfo>>> {
+    /// The columns of every relation, in order.
+    pub(super) fn columns(
+        &self,
+        loader: &Loader<'_>,
+        view: &CatalogView,
+    ) -> SqlResult<HashMap<u32, Vec<ColumnInfo>>> {
         let mut by_table: HashMap<u32, Vec<ColumnInfo>> = HashMap::new();
         for ((table, number), row) in &self.rows {
             let columns = by_table.entry(*table).or_default();
-            columns.push(self.column(*table, *number, row, view)?);
+            let column = self.column(*table, *number, row, view).and_then(|column| match &column.declared {
+                Some(ty) if !column.dropped && loader.has_failed(Definition::Type(ty.oid)) => {
+                    let cause = format!("its type \"{}\" cannot be loaded", ty.name);
+                    Err(SqlError::new(sqlstate::DATA_CORRUPTED, cause))
+                }
+                _ => Ok(column),
+            });
+            let column = loader.attempt(Definition::Column(*table, columns.len()), column);
+            columns.push(column.unwrap_or_else(|| self.placeholder(*table, row)));
             if columns.len() as i64 != *number {
                 return Err(SqlError::corrupt(format!("table {table} misses column {}", columns.len())));
             }
         }
         Ok(by_table)
+    }
+
+    /// A column that cannot be loaded, with a type that takes the same room in rows.
+    fn placeholder(&self, table: u32, row: &SystemRow<'_>) -> ColumnInfo {
+        let builtin = SqlType::from_oid(row.oid("atttypid")).filter(|ty| !ty.is_enum());
+        let ty = builtin.unwrap_or_else(|| type_of_width(row.number("attlen")));
+        let name = self.names.short(table, row.text("attname"));
+        ColumnInfo { dropped: row.flag("attisdropped"), ..ColumnInfo::of_type(&name, ty) }
     }
 
     fn column(
@@ -66,12 +95,11 @@ impl<'l> Attributes<'l> {
             Some(declared) if of == own => Some(declared.value_type()),
             Some(declared) if declared.domain().is_some() => declared.value_type().array(),
             // The type may be gone with the column: then it matters only how the values lie in rows.
-            None if row.flag("attisdropped") && of >= ROW_OF => Some(lying_so(row.number("attlen"))),
+            None if row.flag("attisdropped") && of >= ROW_OF => Some(type_of_width(row.number("attlen"))),
             _ => SqlType::from_stored_oid(own)
-                .or_else(|| row.flag("attisdropped").then(|| lying_so(row.number("attlen")))),
+                .or_else(|| row.flag("attisdropped").then(|| type_of_width(row.number("attlen")))),
         };
-        let ty = known
-            .ok_or_else(|| SqlError::corrupt(format!("column \"{name}\" has a type that is not known")))?;
+        let ty = known.ok_or_else(|| missing_type(own))?;
         let ty = match declared.as_ref().filter(|_| of == own).and_then(|declared| declared.domain()) {
             Some(_) => ty,
             None => from_kept(SqlType { typmod: row.number("atttypmod") as i32, ..ty }),
@@ -96,13 +124,15 @@ impl<'l> Attributes<'l> {
     }
 }
 
-/// A type whose values lie in rows as those of a user's type of this length.
-fn lying_so(len: i64) -> SqlType {
+/// A built-in type that takes the same room in a row as a user-defined type of this length.
+pub(super) fn type_of_width(len: i64) -> SqlType {
     match len {
         1 => SqlType::BOOL,
         2 => SqlType::INT2,
         4 => SqlType::INT4,
+        6 => SqlType::MACADDR,
         8 => SqlType::INT8,
+        12 => SqlType::TIMETZ,
         16 => SqlType::UUID,
         _ => SqlType::BYTEA,
     }
@@ -127,4 +157,8 @@ fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResul
         }
         None => decode_text(text, to_kept(ty).plain(), &Formatting::default()),
     }
+}
+
+pub(super) fn missing_type(oid: u32) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type with OID {oid} does not exist"))
 }

@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_values::key::KeyOrder;
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Loader;
 use super::constraints::timing;
 use crate::Formula;
-use crate::catalog::access_method::AccessMethod;
+use crate::catalog::access_method::{AccessMethod, Entries};
+use crate::catalog::broken::Definition;
 use crate::catalog::exclusion::Exclusion;
 use crate::catalog::index::{self, IndexColumn, IndexInfo, KeySource};
 use crate::catalog::inverted;
@@ -49,27 +50,33 @@ pub(super) fn indexes(
         let class = classes.get(&oid).ok_or_else(damaged)?;
         let of_table = columns.get(&table).ok_or_else(damaged)?;
         let of = classes.get(&table).map(name_of).ok_or_else(damaged)?;
-        let mut parts = index_columns(&row, &of, of_table, view)?.ok_or_else(damaged)?;
+        let definition = Definition::Index(oid);
+        let bind = |text: &str| loader.formula(definition, text, (&of, of_table), view);
+        let options = row.numbers("indoption");
+        let parts = key_columns((&row.numbers("indkey"), &options), &row.text("indexprs"), of_table, &bind);
+        let mut parts = parts.ok_or_else(damaged)?;
         let (version, collations) = view.collations_of_index(oid);
         for (part, own) in parts.iter_mut().zip(collations) {
-            if let Some(own) = own {
-                part.ty = part.ty.with_collation(view.collation(own)?);
+            if let Some(collation) = own.and_then(|own| loader.attempt(definition, view.collation(own))) {
+                part.ty = part.ty.with_collation(collation);
                 part.recollated = true;
             }
         }
-        let predicate = match row.get("indpred") {
-            Datum::Text(text) => Some(Arc::new(Formula::of_text(&from_stored(text), &of, of_table, view)?)),
-            _ => None,
-        };
+        let predicate = row.get("indpred").as_str().map(bind);
+        let inputs = index::inputs(&parts, predicate.as_deref());
+        if let Some(n) = inputs.iter().find(|n| loader.has_failed(Definition::Column(table, **n))) {
+            let cause = format!("its column \"{}\" cannot be loaded", of_table[*n].name);
+            loader.fail(definition, SqlError::new(sqlstate::DATA_CORRUPTED, cause));
+        }
         let unique = row.flag("indisunique");
         let nulls_equal = row.flag("indnullsnotdistinct");
         let method = AccessMethod::of_oid(class.oid("relam"));
-        let entries = inverted::read_options(method, &row.numbers("indoption"), &mut parts);
+        let entries = inverted::read_options(method, &options, &mut parts);
+        let exclusion = exclusions.get(&oid).map(|text| Exclusion::read(text, &parts, view));
+        let exclusion = exclusion.and_then(|read| loader.attempt(definition, read)).map(Arc::new);
+        // Neither queries nor vacuum touch the entries of an index whose keys cannot be computed.
+        let entries = if loader.has_failed(definition) { Entries::None } else { entries };
         let kind = (entries, unique, nulls_equal);
-        let exclusion = match exclusions.get(&oid) {
-            Some(text) => Some(Arc::new(Exclusion::read(text, &parts, view)?)),
-            None => None,
-        };
         let index = IndexInfo {
             oid,
             namespace: class.oid("relnamespace"),
@@ -87,7 +94,7 @@ pub(super) fn indexes(
             valid: row.flag("indisvalid"),
             ready: row.flag("indisready"),
             store: index::store(oid, loader.roots[&oid], kind, &parts, predicate.as_ref(), of_table),
-            inputs: index::inputs(&parts, predicate.as_deref()),
+            inputs,
             include: included(&row, of_table),
             columns: parts,
             predicate,
@@ -105,41 +112,44 @@ fn included(row: &SystemRow<'_>, columns: &[ColumnInfo]) -> Vec<usize> {
     others.filter_map(|n| usize::try_from(n - 1).ok()).filter(|n| *n < columns.len()).collect()
 }
 
-/// The columns of an index; `None` when they are not the table's.
-fn index_columns(
-    row: &SystemRow<'_>,
-    table: &str,
-    columns: &[ColumnInfo],
-    view: &Arc<CatalogView>,
-) -> SqlResult<Option<Vec<IndexColumn>>> {
-    let options = row.numbers("indoption");
-    key_columns((&row.numbers("indkey"), &options), &row.text("indexprs"), table, columns, view)
+impl Loader<'_> {
+    /// Binds a stored expression of a definition over the columns of a table; a placeholder if that fails.
+    pub(super) fn formula(
+        &self,
+        definition: Definition,
+        stored: &str,
+        (table, columns): (&str, &[ColumnInfo]),
+        view: &Arc<CatalogView>,
+    ) -> Arc<Formula> {
+        let text = from_stored(stored);
+        Arc::new(Formula::of_text(&text, table, columns, view).unwrap_or_else(|cause| {
+            self.fail(definition, cause.clone());
+            Formula::broken(&text, columns, cause)
+        }))
+    }
 }
 
-/// Columns and expressions by their numbers, 0 for an expression; as many as there are options.
+/// The key columns for these attribute numbers, where 0 stands for the next expression; as many as there are options. `None` if the
+/// numbers are not those of the table.
 pub(super) fn key_columns(
     (attributes, options): (&[i16], &[i16]),
     texts: &str,
-    table: &str,
     columns: &[ColumnInfo],
-    view: &Arc<CatalogView>,
-) -> SqlResult<Option<Vec<IndexColumn>>> {
+    bind: &dyn Fn(&str) -> Arc<Formula>,
+) -> Option<Vec<IndexColumn>> {
     let texts: Vec<String> = serde_json::from_str(texts).unwrap_or_default();
     let mut texts = texts.iter();
     let mut parts = Vec::new();
     for (attnum, option) in attributes.iter().zip(options) {
         let order = KeyOrder { descending: option & 1 != 0, nulls_first: option & 2 != 0 };
         if *attnum == 0 {
-            let Some(text) = texts.next() else { return Ok(None) };
-            let formula = Formula::of_text(&from_stored(text), table, columns, view)?;
-            let ty = formula.ty();
-            let source = KeySource::Expr(Arc::new(formula));
+            let formula = bind(texts.next()?);
+            let (ty, source) = (formula.ty(), KeySource::Expr(formula));
             parts.push(IndexColumn { source, ty, order, class: None, recollated: false });
             continue;
         }
-        let column = usize::try_from(*attnum - 1).ok().filter(|n| *n < columns.len());
-        let Some(column) = column else { return Ok(None) };
+        let column = usize::try_from(*attnum - 1).ok().filter(|n| *n < columns.len())?;
         parts.push(IndexColumn::of(columns, column, order));
     }
-    Ok(Some(parts))
+    Some(parts)
 }

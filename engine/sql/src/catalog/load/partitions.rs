@@ -7,10 +7,12 @@ use sextant_values::{SqlError, SqlResult, SqlType, UserTypes};
 
 use super::Loader;
 use super::indexes::key_columns;
+use crate::catalog::broken::Definition;
 use crate::catalog::long_names::ShortNames;
 use crate::catalog::model::{CatalogView, ColumnInfo};
 use crate::catalog::names::Names;
-use crate::catalog::partition::{PartitionOf, Partitioning, Strategy, read_bound};
+use crate::catalog::partition::{PartitionBound, PartitionOf, Partitioning, Strategy};
+use crate::catalog::partition_bound;
 use crate::catalog::system::{self, SystemRow};
 
 /// How tables are divided, by table.
@@ -30,7 +32,8 @@ pub(super) fn partitionings(
         let attributes = row.numbers("partattrs");
         let plain = vec![0; attributes.len()];
         let of_table = columns.get(&oid).ok_or_else(damaged)?;
-        let keys = key_columns((&attributes, &plain), &row.text("partexprs"), &name, of_table, view)?;
+        let bind = |text: &str| loader.formula(Definition::PartitionKey(oid), text, (&name, of_table), view);
+        let keys = key_columns((&attributes, &plain), &row.text("partexprs"), of_table, &bind);
         let strategy = Strategy::of_letter(&row.text("partstrat")).ok_or_else(damaged)?;
         found.insert(oid, Arc::new(Partitioning { strategy, keys: keys.ok_or_else(damaged)? }));
     }
@@ -42,18 +45,26 @@ pub(super) fn partitions(
     loader: &Loader<'_>,
     partitionings: &HashMap<u32, Arc<Partitioning>>,
     view: &CatalogView,
-) -> SqlResult<HashMap<u32, Arc<PartitionOf>>> {
+) -> HashMap<u32, Arc<PartitionOf>> {
     let mut found = HashMap::new();
     for row in loader.rows(&system::PG_INHERITS).filter(|row| !row.get("inhbound").is_null()) {
-        let (oid, parent) = (row.oid("inhrelid"), row.oid("inhparent"));
-        let by = partitionings.get(&parent);
-        let by = by.ok_or_else(|| SqlError::corrupt(format!("table {oid} is a partition of none")))?;
+        let (oid, parent, stored) = (row.oid("inhrelid"), row.oid("inhparent"), row.text("inhbound"));
+        // A partition that outlived its table is an ordinary table.
+        let Some(by) = partitionings.get(&parent) else { continue };
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
         let user_types = UserTypes::needed(types.iter().copied(), &Names::new(Some(view), &[]));
-        let bound = read_bound(&row.text("inhbound"), &types, &user_types)?;
+        let bound = match loader.has_failed(Definition::PartitionKey(parent)) {
+            // The types of the values are not known.
+            true => None,
+            false => loader.attempt(
+                Definition::PartitionBound(oid),
+                partition_bound::decode(&stored, &types, &user_types),
+            ),
+        };
+        let bound = bound.unwrap_or_else(|| PartitionBound::unreadable(stored));
         found.insert(oid, Arc::new(PartitionOf { parent, types, bound }));
     }
-    Ok(found)
+    found
 }
 
 /// By table, those that it inherits, in the order in which it names them.

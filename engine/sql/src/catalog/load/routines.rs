@@ -1,10 +1,11 @@
 //! Routines and triggers.
 
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, SqlError, SqlType, sqlstate};
 
 use super::{Loader, list};
 use crate::catalog::aggregate::AggregateInfo;
+use crate::catalog::broken::Definition;
 use crate::catalog::cast::CastInfo;
 use crate::catalog::model::CatalogView;
 use crate::catalog::operator::OperatorInfo;
@@ -16,7 +17,7 @@ use crate::kept::from_stored;
 use crate::routines::Program;
 
 /// The routines that users made.
-pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> SqlResult<Vec<RoutineInfo>> {
+pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineInfo> {
     let declared = |oid: u32| {
         let of_user = view.type_info(oid).map(|info| info.value_type());
         DeclaredType {
@@ -26,13 +27,16 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> SqlResult<Vec
     };
     let one = |row: SystemRow<'_>| {
         let name = row.text("proname");
-        let damaged = || SqlError::corrupt(format!("function \"{name}\" cannot be read"));
+        let damaged = || {
+            let cause = SqlError::new(sqlstate::DATA_CORRUPTED, "its row in pg_proc cannot be decoded");
+            loader.fail(Definition::Routine(row.oid("oid")), cause);
+        };
         let types = row.text("proallargtypes");
         let types = types.split_ascii_whitespace().filter_map(|oid| oid.parse().ok()).map(declared);
         let (ways, names) = (row.text("proargmodes"), list(&row, "proargnames"));
         let mut parameters = Vec::new();
         for ((of, way), name) in types.zip(ways.chars()).zip(names) {
-            let way = Way::of_letter(&way.to_string()).ok_or_else(damaged)?;
+            let way = Way::of_letter(&way.to_string()).ok_or_else(damaged).unwrap_or(Way::In);
             let name = (!name.is_empty()).then_some(name);
             parameters.push(Parameter { name, way, of, default: None });
         }
@@ -42,36 +46,29 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> SqlResult<Vec
         for (parameter, default) in inputs.zip(defaults.iter().rev()) {
             parameter.default = Some(from_stored(default));
         }
-        let body = match row.get("prosqlbody") {
-            _ if row.text("prokind") == "a" => {
-                let of = AggregateInfo::read(&row.text("prosrc"), &declared).ok_or_else(damaged)?;
-                Body::Aggregate(Box::new(of))
+        let source = row.text("prosrc");
+        let body = match (row.text("prokind").as_str(), row.get("prosqlbody")) {
+            ("a", _) => AggregateInfo::read(&source, &declared).map(Box::new).map(Body::Aggregate),
+            ("c", _) => CastInfo::read(&source).map(Box::new).map(Body::Cast),
+            ("r", _) => RuleInfo::read(&source).map(Box::new).map(Body::Rule),
+            ("o", _) => OperatorInfo::read(&source).map(Box::new).map(Body::Operator),
+            (_, Datum::Text(text)) => {
+                serde_json::from_str(text).ok().map(|(statements, is_return): (Vec<String>, bool)| {
+                    Body::Statements(statements.iter().map(|text| from_stored(text)).collect(), is_return)
+                })
             }
-            _ if row.text("prokind") == "c" => {
-                Body::Cast(Box::new(CastInfo::read(&row.text("prosrc")).ok_or_else(damaged)?))
-            }
-            _ if row.text("prokind") == "r" => {
-                Body::Rule(Box::new(RuleInfo::read(&row.text("prosrc")).ok_or_else(damaged)?))
-            }
-            _ if row.text("prokind") == "o" => {
-                Body::Operator(Box::new(OperatorInfo::read(&row.text("prosrc")).ok_or_else(damaged)?))
-            }
-            Datum::Text(text) => {
-                let (statements, is_return): (Vec<String>, bool) =
-                    serde_json::from_str(text).map_err(|_| damaged())?;
-                Body::Statements(statements.iter().map(|text| from_stored(text)).collect(), is_return)
-            }
-            _ => Body::Text(row.text("prosrc")),
+            _ => Some(Body::Text(source.clone())),
         };
+        let body = body.ok_or_else(damaged).unwrap_or(Body::Text(source));
         let real = |column: &str| match row.get(column) {
             Datum::Float4(number) => *number,
             _ => 0.0,
         };
-        Ok(RoutineInfo {
+        RoutineInfo {
             oid: row.oid("oid"),
             namespace: row.oid("pronamespace"),
             is_procedure: row.text("prokind") == "p",
-            language: Language::of_oid(row.oid("prolang")).ok_or_else(damaged)?,
+            language: Language::of_oid(row.oid("prolang")).ok_or_else(damaged).unwrap_or(Language::Sql),
             parameters,
             result: declared(row.oid("prorettype")),
             gives_rows: row.flag("proretset"),
@@ -90,7 +87,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> SqlResult<Vec
             body,
             program: Program::default(),
             name,
-        })
+        }
     };
     loader.rows(&system::PG_PROC).map(one).collect()
 }

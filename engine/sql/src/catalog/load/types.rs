@@ -1,12 +1,13 @@
 //! The types that users made.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 
-use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlType, sqlstate};
 
 use super::Loader;
-use super::attributes::Attributes;
+use super::attributes::{Attributes, missing_type, type_of_width};
+use crate::catalog::broken::Definition;
 use crate::catalog::domain::{DomainCheck, DomainInfo};
 use crate::catalog::kept_type::from_kept;
 use crate::catalog::model::{CatalogView, Change};
@@ -14,38 +15,46 @@ use crate::catalog::system::{self, SystemRow};
 use crate::catalog::types::{TypeInfo, TypeKind};
 use crate::kept::from_stored;
 
-/// The composite types that users made, each behind those of its fields.
-pub(super) fn composites(
+/// Adds the domains and composite types, each after the types that it is built on.
+pub(super) fn domains_and_composites(
     loader: &Loader<'_>,
     attributes: &Attributes<'_>,
     view: &mut CatalogView,
-) -> SqlResult<()> {
-    let made = loader.rows(&system::PG_TYPE).filter(|row| row.text("typtype") == "c");
-    let mut left: Vec<SystemRow<'_>> = made.collect();
-    left.sort_by_key(|row| row.oid("oid"));
-    while !left.is_empty() {
-        let before = left.len();
-        let mut last = None;
-        for row in std::mem::take(&mut left) {
+) {
+    let checks = domain_checks(loader);
+    let rows = loader.rows(&system::PG_TYPE).filter(|row| matches!(row.text("typtype").as_str(), "c" | "d"));
+    let mut waiting: Vec<SystemRow<'_>> = rows.collect();
+    waiting.sort_by_key(|row| row.oid("oid"));
+    // Once a whole pass adds nothing, the remaining types get placeholders.
+    let mut is_stuck = false;
+    while !waiting.is_empty() {
+        let before = waiting.len();
+        waiting.retain(|row| {
             let (oid, namespace, name) = (row.oid("oid"), row.oid("typnamespace"), row.text("typname"));
-            let fields = match attributes.of(oid, view) {
-                Ok(fields) => fields,
-                // Of a type that comes later.
-                Err(error) => {
-                    left.push(row);
-                    last = Some(error);
-                    continue;
+            let (kind, failure) = match row.text("typtype").as_str() {
+                "c" => {
+                    let (fields, failure) = attributes.fields(oid, view);
+                    (TypeKind::Composite(fields.into()), failure)
                 }
+                _ => domain(row, checks.get(&oid).cloned().unwrap_or_default(), view),
             };
+            if failure.is_some() && !is_stuck {
+                return true;
+            }
             let schema = view.namespace_name(namespace).unwrap_or_default().to_owned();
-            let kind = TypeKind::Composite(fields.into());
-            view.apply(&Change::PutType(Arc::new(TypeInfo { oid, namespace, schema, name, kind })));
-        }
-        if let Some(error) = last.filter(|_| left.len() == before) {
-            return Err(error);
-        }
+            let info = TypeInfo { oid, namespace, schema, name, kind };
+            if is_stuck {
+                let cause = "a type that it is built on cannot be loaded";
+                loader.fail(
+                    Definition::Type(oid),
+                    failure.unwrap_or_else(|| SqlError::new(sqlstate::DATA_CORRUPTED, cause)),
+                );
+            }
+            view.apply(&Change::PutType(Arc::new(info)));
+            false
+        });
+        is_stuck = waiting.len() == before;
     }
-    Ok(())
 }
 
 /// The enum types that users made, with their labels.
@@ -71,8 +80,8 @@ pub(super) fn enum_types(loader: &Loader<'_>, view: &CatalogView) -> Vec<TypeInf
     .collect()
 }
 
-/// The domains, each behind those that it is over.
-pub(super) fn domains(loader: &Loader<'_>, view: &CatalogView) -> SqlResult<Vec<TypeInfo>> {
+/// The CHECK constraints of each domain.
+fn domain_checks(loader: &Loader<'_>) -> HashMap<u32, Vec<DomainCheck>> {
     let mut checks: HashMap<u32, Vec<DomainCheck>> = HashMap::new();
     for row in loader.rows(&system::PG_CONSTRAINT).filter(|row| row.oid("contypid") != 0) {
         checks.entry(row.oid("contypid")).or_default().push(DomainCheck {
@@ -82,34 +91,27 @@ pub(super) fn domains(loader: &Loader<'_>, view: &CatalogView) -> SqlResult<Vec<
             valid: row.flag("convalidated"),
         });
     }
-    let mut rows: Vec<SystemRow<'_>> =
-        loader.rows(&system::PG_TYPE).filter(|row| row.text("typtype") == "d").collect();
-    // What a domain is over is older than it.
-    rows.sort_by_key(|row| row.oid("oid"));
-    let mut made: BTreeMap<u32, Arc<TypeInfo>> = BTreeMap::new();
-    for row in rows {
-        let (oid, namespace, name) = (row.oid("oid"), row.oid("typnamespace"), row.text("typname"));
-        let of = row.oid("typbasetype");
-        let below = made.get(&of).or_else(|| view.type_info(of)).cloned();
-        let typmod = row.number("typtypmod") as i32;
-        let base = match &below {
-            Some(below) => Some(below.value_type()),
-            None => SqlType::from_stored_oid(of).map(|ty| from_kept(SqlType { typmod, ..ty })),
-        };
-        let base = base.ok_or_else(|| {
-            SqlError::corrupt(format!("domain \"{name}\" is over a type that is not known"))
-        })?;
-        let base = match row.oid("typcollation") {
-            0 if below.is_some() => base,
-            oid => view.collated(base, oid)?,
-        };
-        let default = row.get("typdefault").as_str().map(from_stored);
-        let domain =
-            DomainInfo { base, below, not_null: row.flag("typnotnull"), default, checks: Vec::new() };
-        let domain = domain.with_checks(checks.remove(&oid).unwrap_or_default());
-        let schema = view.namespace_name(namespace).unwrap_or_default().to_owned();
-        let kind = TypeKind::Domain(Arc::new(domain));
-        made.insert(oid, Arc::new(TypeInfo { oid, namespace, schema, name, kind }));
-    }
-    Ok(made.into_values().map(|info| TypeInfo::clone(&info)).collect())
+    checks
+}
+
+/// A domain. If its base type or collation cannot be found, the error comes with a placeholder.
+fn domain(row: &SystemRow<'_>, checks: Vec<DomainCheck>, view: &CatalogView) -> (TypeKind, Option<SqlError>) {
+    let of = row.oid("typbasetype");
+    let below = view.type_info(of).cloned();
+    let typmod = row.number("typtypmod") as i32;
+    let base = match &below {
+        Some(below) => Some(below.value_type()),
+        None => SqlType::from_stored_oid(of).map(|ty| from_kept(SqlType { typmod, ..ty })),
+    };
+    let base = base.ok_or_else(|| missing_type(of)).and_then(|base| match row.oid("typcollation") {
+        0 if below.is_some() => Ok(base),
+        oid => view.collated(base, oid),
+    });
+    let (base, failure) = match base {
+        Ok(base) => (base, None),
+        Err(cause) => (type_of_width(row.number("typlen")), Some(cause)),
+    };
+    let default = row.get("typdefault").as_str().map(from_stored);
+    let domain = DomainInfo { base, below, not_null: row.flag("typnotnull"), default, checks: Vec::new() };
+    (TypeKind::Domain(Arc::new(domain.with_checks(checks))), failure)
 }

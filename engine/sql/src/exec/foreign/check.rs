@@ -1,6 +1,6 @@
 //! Whether a key is there, and whether one is still referred to.
 
-use sextant_tables::txn::{LockWait, RowLock, TxnError};
+use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
 
 use super::rows::{child_rows, parent_rows, same_key};
@@ -22,9 +22,13 @@ pub(crate) fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Dat
 
 /// `23503` if there is no row for a key, for a caller behind whose lock no key of the parent's goes.
 pub(crate) async fn is_there(link: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
-    let newest = cx.txn.newest();
+    is_there_in(link, key, &cx.txn.newest()).await
+}
+
+/// `23503` if the snapshot sees no row for a key.
+pub(crate) async fn is_there_in(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
     match link.holder(key) {
-        Some(holder) if !parent_rows(holder, key, &newest).await?.is_empty() => Ok(()),
+        Some(holder) if !parent_rows(holder, key, snapshot).await?.is_empty() => Ok(()),
         _ => Err(not_there(link, key)),
     }
 }

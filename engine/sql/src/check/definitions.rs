@@ -1,0 +1,197 @@
+//! Binds every stored definition of a database, as the statements that use it would.
+
+use std::sync::Arc;
+
+use sextant_tables::turn;
+use sextant_values::{Datum, SqlResult};
+
+use super::{Finding, as_json};
+use crate::bind::{Binder, signature};
+use crate::catalog::{
+    Body, CatalogView, Definition, FIRST_USER_OID, Names, Relation, RoutineInfo, TableInfo, TypeInfo,
+};
+use crate::ddl::check_sql_body;
+use crate::exec::Cx;
+use crate::{Database, SessionContext, kept, quoted};
+
+struct Checker<'a> {
+    db: &'a Arc<Database>,
+    ctx: &'a SessionContext,
+    view: Arc<CatalogView>,
+    checked: i64,
+    findings: Vec<Finding>,
+}
+
+/// Returns the number of definitions that were checked, and the findings.
+pub(super) async fn check(cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+    let view = cx.db.catalog.view(Some(cx.txn));
+    let findings = view.broken_definitions().into_iter().map(|broken| Finding {
+        kind: "broken_definition",
+        object: broken.object,
+        row: None,
+        problem: format!("cannot be loaded: {}. {}", broken.cause, broken.effect),
+        repair: broken.repair,
+    });
+    let ctx = cx.ctx.seeing(view.clone());
+    let mut checker =
+        Checker { db: cx.db, ctx: &ctx, view: view.clone(), checked: 0, findings: findings.collect() };
+    let mut relations: Vec<&Relation> = view.relations().filter(|one| one.oid() >= FIRST_USER_OID).collect();
+    relations.sort_by_key(|relation| relation.oid());
+    for relation in relations {
+        checker.relation(relation);
+        turn::give_way().await;
+    }
+    let mut types: Vec<&Arc<TypeInfo>> = view.types().collect();
+    types.sort_by_key(|info| info.oid);
+    types.into_iter().for_each(|info| checker.domain(info));
+    let mut routines: Vec<&Arc<RoutineInfo>> = view.routines().collect();
+    routines.sort_by_key(|routine| routine.oid);
+    for routine in routines {
+        // A body that is a string is resolved at each call, as in PostgreSQL, so it may name what does not exist yet.
+        let body = match routine.body {
+            Body::Statements(..) => Box::pin(check_sql_body(cx.db, &ctx, cx.txn, routine)).await,
+            _ => Ok(()),
+        };
+        checker.routine(routine, body);
+        turn::give_way().await;
+    }
+    Ok(vec![Datum::Int8(checker.checked), as_json(checker.findings)])
+}
+
+impl Checker<'_> {
+    /// Binds one definition, and records a failure.
+    fn bind<T>(&mut self, object: String, repair: String, bind: impl FnOnce(Binder<'_>) -> SqlResult<T>) {
+        self.checked += 1;
+        if let Err(error) = Binder::new(self.db, self.ctx, self.view.clone(), &[]).and_then(bind) {
+            let problem = format!("cannot be bound: {}. Statements that use it fail.", error.message);
+            self.findings.push(Finding { kind: "broken_definition", object, row: None, problem, repair });
+        }
+    }
+
+    fn relation(&mut self, relation: &Relation) {
+        let (word, name) = (relation.word(), self.view.qualified_name(relation.name()));
+        let drop = format!("DROP {} {name};", word.to_uppercase());
+        let is_readable = !self.view.is_broken(Definition::View(relation.oid()));
+        match relation {
+            Relation::View(view) if is_readable => {
+                self.bind(format!("view {name}"), drop, |mut binder| binder.rows_of_view(view));
+            }
+            // What depends on a broken column is not reported a second time.
+            Relation::Table(table) if self.view.require_readable(table).is_err() => return,
+            Relation::Table(table) => {
+                if let Some(view) = table.as_view().filter(|_| is_readable) {
+                    self.bind(format!("{word} {name}"), drop, |mut binder| binder.rows_of_view(&view));
+                }
+                self.table(table, &name);
+            }
+            // The loader has bound all that these have.
+            _ => self.checked += 1,
+        }
+        let view = self.view.clone();
+        for (n, column) in
+            relation.columns().iter().enumerate().filter(|(_, column)| column.default.is_some())
+        {
+            let own = quoted(&column.name);
+            let object = format!("the default of column {own} of {word} {name}");
+            match relation {
+                Relation::Table(table) if column.generated => {
+                    let repair = format!("ALTER TABLE {name} ALTER COLUMN {own} DROP EXPRESSION;");
+                    let object = format!("generated column {own} of table {name}");
+                    self.bind(object, repair, |mut binder| {
+                        binder.stored_generation(table, &table.columns[n])
+                    });
+                }
+                _ => {
+                    let repair = format!("ALTER TABLE {name} ALTER COLUMN {own} DROP DEFAULT;");
+                    self.bind(object, repair, |mut binder| binder.default_of(column));
+                }
+            }
+        }
+        for trigger in view.triggers_on(relation.oid()) {
+            let on = format!("{} ON {name}", quoted(&trigger.name));
+            self.bind(format!("trigger {on}"), format!("DROP TRIGGER {on};"), |mut binder| {
+                binder.check_stored_trigger(relation.columns(), trigger)
+            });
+        }
+    }
+
+    fn table(&mut self, table: &Arc<TableInfo>, name: &str) {
+        self.checked += 1;
+        let constraint = |own: &str| {
+            let own = quoted(own);
+            (
+                format!("constraint {own} on table {name}"),
+                format!("ALTER TABLE {name} DROP CONSTRAINT {own};"),
+            )
+        };
+        for check in &table.checks {
+            let (object, repair) = constraint(&check.name);
+            self.bind(object, repair, |mut binder| binder.stored_check(table, check));
+        }
+        for key in &table.foreign_keys {
+            let (object, repair) = constraint(&key.name);
+            self.bind(object, repair, |mut binder| binder.link(table.clone(), key));
+        }
+        let view = self.view.clone();
+        for policy in view.policies_on(table.oid) {
+            let on = format!("{} ON {name}", quoted(&policy.name));
+            self.bind(format!("policy {on}"), format!("DROP POLICY {on};"), |mut binder| {
+                policy
+                    .conditions()
+                    .try_for_each(|condition| binder.policy_condition(table, condition).map(drop))
+            });
+        }
+    }
+
+    fn domain(&mut self, info: &TypeInfo) {
+        let Some(domain) = info.domain().filter(|_| !self.view.is_broken(Definition::Type(info.oid))) else {
+            self.checked += 1;
+            return;
+        };
+        let name = self.view.qualified_name((info.namespace, &info.name));
+        if let Some(default) = &domain.default {
+            let (object, repair) =
+                (format!("the default of domain {name}"), format!("ALTER DOMAIN {name} DROP DEFAULT;"));
+            self.bind(object, repair, |mut binder| {
+                binder.domain_default(&info.name, domain, &kept::expression(default)?)
+            });
+        }
+        for check in &domain.checks {
+            let own = quoted(&check.name);
+            let (object, repair) = (
+                format!("constraint {own} on domain {name}"),
+                format!("ALTER DOMAIN {name} DROP CONSTRAINT {own};"),
+            );
+            self.bind(object, repair, |mut binder| {
+                binder.domain_check(domain.base, &kept::expression(&check.condition)?)
+            });
+        }
+    }
+
+    /// `body` is the outcome of binding an SQL-standard body.
+    fn routine(&mut self, routine: &Arc<RoutineInfo>, body: SqlResult<()>) {
+        let view = self.view.clone();
+        if let Some(rule) = routine.rule() {
+            let Some(relation) = view.relation(rule.relation) else { return };
+            let on = format!("{} ON {}", quoted(routine.rule_name()), view.qualified_name(relation.name()));
+            let (db, ctx) = (self.db, self.ctx);
+            let binder = || Binder::new(db, ctx, view.clone(), &[]);
+            return self.bind(format!("rule {on}"), format!("DROP RULE {on};"), |_| {
+                if let Some(condition) = &rule.condition {
+                    binder()?.check_rule_condition(&kept::expression(condition)?, rule.variables(&view))?;
+                }
+                let mut actions = rule.actions.iter();
+                actions.try_for_each(|action| {
+                    binder()?.check_action(&kept::statement(action)?, rule.variables(&view))
+                })
+            });
+        }
+        let name = signature(&Names::new(Some(&view), &[]), routine);
+        let (object, repair) =
+            (format!("{} {name}", routine.word()), format!("DROP {} {name};", routine.word().to_uppercase()));
+        self.bind(object, repair, |mut binder| {
+            body?;
+            binder.check_stored_routine(routine)
+        });
+    }
+}

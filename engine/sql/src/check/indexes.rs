@@ -1,0 +1,143 @@
+//! Checks a row against the indexes of its table: each of its keys must be found by a search, and be unique where the index says so.
+//!
+//! An entry without a row is no damage. Entries are hints that readers verify, and vacuum removes them later.
+
+use std::ops::Bound;
+
+use sextant_pages::btree::Direction;
+use sextant_tables::table::{IndexScan, RowBatch, RowId};
+use sextant_tables::txn::{Snapshot, TableLock};
+use sextant_values::{Datum, SqlResult};
+
+use super::rows::{CheckedTable, Row, ctid, violation};
+use super::{Finding, describe};
+use crate::catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, relation, stored};
+use crate::exec::Cx;
+use crate::prepare::lock_tables;
+use crate::quoted;
+
+pub(super) async fn check(
+    of: &CheckedTable,
+    row: Row<'_>,
+    findings: &mut Vec<Finding>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    let table = &of.table;
+    for index in table.indexes.iter().filter(|index| index.valid && !index.has_other_rules()) {
+        let name = || format!("{}.{}", quoted(&table.schema), quoted(&index.name));
+        let mut key = Vec::new();
+        let keys = index
+            .key(row.values, &mut key)
+            .and_then(|has_null| Ok((has_null, index.inverted_keys(table, row.values)?)));
+        let (has_null, mut keys) = match violation(keys)? {
+            Ok(keys) => keys,
+            Err(error) => {
+                let problem = format!("its key in index {} cannot be computed: {}", name(), error.message);
+                findings.push(of.bad_row("missing_index_entry", row.id, problem));
+                continue;
+            }
+        };
+        keys.extend(has_null.map(|_| key.clone()));
+        let mut is_indexed = true;
+        for key in keys {
+            is_indexed = is_indexed && has_entry(table, index, key, row.id, cx.snapshot).await?;
+        }
+        if index.unique && has_null == Some(false) {
+            // Of two rows that are both indexed, the later one is reported.
+            let others = rows_with_key(table, index, &key, cx.snapshot).await?;
+            if let Some(other) = others.into_iter().find(|other| *other < row.id || !is_indexed) {
+                let problem = format!(
+                    "{} The other row is {}.",
+                    describe(&relation::duplicate(table, index, row.values)),
+                    ctid(other)
+                );
+                findings.push(of.bad_row("duplicate_key", row.id, problem));
+                continue;
+            }
+        }
+        if !is_indexed {
+            let (problem, repair) =
+                (format!("index {} does not find the row", name()), format!("REINDEX INDEX {};", name()));
+            findings.push(of.finding("missing_index_entry", row.id, problem, repair));
+        }
+        if is_excluded_by_earlier_row((table, index), (row.id, row.values), cx.snapshot).await? {
+            let problem = format!(
+                "row conflicts with an earlier row under exclusion constraint {}",
+                quoted(&index.name)
+            );
+            findings.push(of.bad_row("exclusion_violation", row.id, problem));
+        }
+    }
+    Ok(())
+}
+
+/// The name of a unique index of `table` in which another row has the key of this one.
+pub(super) async fn would_duplicate<'t>(
+    table: &'t TableInfo,
+    row: &[Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<Option<&'t str>> {
+    lock_tables(cx.txn, &[(table.oid, TableLock::AccessShare)]).await?;
+    let now = cx.db.catalog.view(Some(cx.txn));
+    for index in table.indexes.iter().filter(|index| index.unique && index.is_read()) {
+        // DDL may have replaced the index before the lock was granted.
+        let is_current = |now: &IndexInfo| now.store.tree.root == index.store.tree.root;
+        let is_current =
+            now.table(table.oid).is_some_and(|now| now.indexes.iter().any(|one| is_current(one)));
+        let mut key = Vec::new();
+        if is_current
+            && index.key(row, &mut key) == Ok(Some(false))
+            && !rows_with_key(table, index, &key, cx.snapshot).await?.is_empty()
+        {
+            return Ok(Some(&index.name));
+        }
+    }
+    Ok(None)
+}
+
+/// The rows of all entries that begin with `prefix`.
+async fn entries(
+    table: &TableInfo,
+    index: &IndexInfo,
+    prefix: Vec<u8>,
+    snapshot: &Snapshot,
+) -> SqlResult<Vec<RowId>> {
+    let (from, to) = (Bound::Included(prefix.clone()), Bound::Included(prefix));
+    let mut scan = IndexScan::new(snapshot, &index.store, from, to, Direction::Forward);
+    let (mut batch, mut rows) = (RowBatch::new(), Vec::new());
+    while scan.next_batch(&table.store, &mut batch).await? {
+        rows.extend(batch.iter().map(|(id, _)| id));
+    }
+    Ok(rows)
+}
+
+async fn has_entry(
+    table: &TableInfo,
+    index: &IndexInfo,
+    mut key: Vec<u8>,
+    row: RowId,
+    snapshot: &Snapshot,
+) -> SqlResult<bool> {
+    key.extend_from_slice(&row.0.to_be_bytes());
+    Ok(entries(table, index, key, snapshot).await?.contains(&row))
+}
+
+/// The rows that the snapshot sees with exactly this key.
+async fn rows_with_key(
+    table: &TableInfo,
+    index: &IndexInfo,
+    key: &[u8],
+    snapshot: &Snapshot,
+) -> SqlResult<Vec<RowId>> {
+    let (mut found, mut bytes) = (Vec::new(), Vec::new());
+    for id in entries(table, index, key.to_vec(), snapshot).await? {
+        if table.store.get(snapshot, id, &mut bytes).await? {
+            let row = stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?;
+            let mut own = Vec::new();
+            if index.key(&row, &mut own).is_ok_and(|has_null| has_null.is_some()) && own == key {
+                found.push(id);
+            }
+        }
+    }
+    Ok(found)
+}

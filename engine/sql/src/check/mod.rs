@@ -1,0 +1,73 @@
+//! The SQL functions behind `sextant check`, which looks for logical damage in a running database.
+//!
+//! | module | checks |
+//! | --- | --- |
+//! | `definitions` | that every stored definition can be loaded and bound |
+//! | `rows` | a table's rows against its partition bound, generated columns and constraints |
+//! | `indexes` | a row against the table's indexes |
+//!
+//! What must hold: a check changes nothing, blocks no reader or writer, and reports nothing that concurrent transactions could explain.
+//! Code of the table's owner runs with the owner's privileges, never with those of the superuser who runs the check.
+
+mod definitions;
+mod indexes;
+mod rows;
+
+use serde_json::{Value, json};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use crate::RowBatch;
+use crate::catalog::{CHECK_DEFINITIONS, CHECK_ROWS, RoutineInfo};
+use crate::exec::{Cx, Returned, ReturnedRows};
+
+/// One problem that a check found.
+struct Finding {
+    /// The kind of problem, for programs: `missing_index_entry`.
+    kind: &'static str,
+    /// The kind and the qualified name of the object.
+    object: String,
+    /// The `ctid` of the row, if the problem is one of a row.
+    row: Option<String>,
+    problem: String,
+    /// The statement that repairs it.
+    repair: String,
+}
+
+fn as_json(findings: Vec<Finding>) -> Datum {
+    let one = |Finding { kind, object, row, problem, repair }| json!({ "kind": kind, "object": object, "row": row, "problem": problem, "repair": repair });
+    Datum::text(findings.into_iter().map(one).collect::<Value>().to_string())
+}
+
+/// Whether a routine is one of the functions of this module.
+pub(crate) fn implements(routine: &RoutineInfo) -> bool {
+    matches!(routine.oid, CHECK_DEFINITIONS | CHECK_ROWS)
+}
+
+/// Runs one of the functions, and returns its single row.
+pub(crate) async fn run(routine: &RoutineInfo, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<ReturnedRows> {
+    if !cx.db.catalog.view(Some(cx.txn)).is_superuser(cx.ctx.role()) {
+        let message = format!("must be superuser to call {}", routine.name);
+        return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+    }
+    let calling_statement = cx.txn.suspend();
+    let row = match args {
+        [Datum::Oid(table), Datum::Int8(first), Datum::Int8(limit)] => {
+            rows::check(*table, *first, *limit, cx).await
+        }
+        _ => definitions::check(cx).await,
+    };
+    cx.txn.resume(calling_statement);
+    let row = row?;
+    let (mut batch, mut result) = (RowBatch::new(row.len()), Returned::new(row.len()));
+    batch.push(row);
+    result.add(batch, cx).await?;
+    result.finish().await
+}
+
+/// An error's message with its detail, as one text.
+fn describe(error: &SqlError) -> String {
+    match &error.detail {
+        Some(detail) => format!("{}. {detail}", error.message),
+        None => error.message.clone(),
+    }
+}

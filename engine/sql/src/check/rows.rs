@@ -1,0 +1,254 @@
+//! Checks a range of a table's rows, all in one snapshot, against the table's partition bound, generated columns and constraints.
+
+use std::sync::Arc;
+
+use sextant_tables::table::{RowBatch, RowId, TableScan};
+use sextant_tables::turn;
+use sextant_tables::txn::{Snapshot, TableLock};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
+
+use super::{Finding, as_json, describe, indexes};
+use crate::bind::{Binder, Link, Rules};
+use crate::catalog::{CatalogView, ColumnInfo, Commented, TableInfo, stored};
+use crate::exec::{Cx, check_not_null, check_row, is_there_in, key_to_ask};
+use crate::prepare::lock_tables;
+use crate::{SessionContext, quoted};
+
+/// A table with everything that its rows must satisfy. Constraints that are NOT VALID, or cannot be bound, are left out.
+pub(super) struct CheckedTable {
+    pub(super) table: Arc<TableInfo>,
+    view: Arc<CatalogView>,
+    rules: Rules,
+    foreign_keys: Vec<Arc<Link>>,
+}
+
+/// The row that is being checked.
+#[derive(Clone, Copy)]
+pub(super) struct Row<'a> {
+    pub(super) id: RowId,
+    pub(super) values: &'a [Datum],
+}
+
+pub(super) fn ctid(id: RowId) -> String {
+    text_of(&Datum::Int8(id.0 as i64), SqlType::TID, &Formatting::default())
+}
+
+/// Checks at most `limit` rows from row ID `first` on. Returns how many it checked, the ID to continue at or NULL, and the findings.
+pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+    let (Ok(first), 1..) = (u64::try_from(first), limit) else {
+        let message = "first_row must not be negative, and max_rows must be positive";
+        return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+    };
+    let (checked, snapshot) = CheckedTable::lock(table, cx).await?;
+    let owner = checked.as_owner(cx.ctx)?;
+    let mut cx = Cx::plain(cx.db, &owner, cx.txn, &snapshot);
+    let table = &checked.table;
+    let mut scan = TableScan::part(snapshot.clone(), RowId(first), RowId(u64::MAX));
+    let (mut batch, mut count, mut findings) = (RowBatch::new(), 0, Vec::new());
+    while scan.next_batch(&table.store, &mut batch).await? {
+        for (id, bytes) in batch.iter() {
+            if count == limit {
+                return Ok(vec![Datum::Int8(count), Datum::Int8(id.0 as i64), as_json(findings)]);
+            }
+            count += 1;
+            match stored::decode(table, id, bytes, |_| true).await {
+                Ok(values) => checked.row(Row { id, values: &values }, &mut findings, &mut cx).await?,
+                Err(error) if error.sqlstate == sqlstate::DATA_CORRUPTED => {
+                    findings.push(checked.bad_row("unreadable_row", id, describe(&error)));
+                }
+                Err(error) => return Err(error),
+            }
+            turn::give_way_often().await;
+        }
+    }
+    Ok(vec![Datum::Int8(count), Datum::Null, as_json(findings)])
+}
+
+/// Separates an error that a row's values cause from one that ends the check, such as a cancellation or a failed read.
+pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlError>> {
+    match outcome {
+        Err(error) if !["22", "23", "P0"].iter().any(|class| error.sqlstate.starts_with(class)) => Err(error),
+        outcome => Ok(outcome),
+    }
+}
+
+impl CheckedTable {
+    /// Locks a table and those that it refers to against DDL, binds its rules, and takes the snapshot.
+    async fn lock(oid: u32, cx: &mut Cx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
+        loop {
+            let view = match cx.db.is_replica() {
+                // Only the calling statement has a catalog and a snapshot of the same moment.
+                true => cx.ctx.view().cloned().unwrap_or_else(|| cx.db.catalog.view(None)),
+                false => cx.db.catalog.view(Some(cx.txn)),
+            };
+            let missing =
+                || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("table with OID {oid} does not exist"));
+            let table = view.table(oid).cloned().ok_or_else(missing)?;
+            view.require_readable(&table)?;
+            let mut binder = Binder::new(cx.db, cx.ctx, view.clone(), &[])?;
+            let rules = binder.rules_to_verify(&table);
+            let keys =
+                table.foreign_keys.iter().filter(|key| key.valid && view.require_referenced(key).is_ok());
+            let foreign_keys: Vec<Arc<Link>> =
+                keys.filter_map(|key| binder.link(table.clone(), key).ok()).collect();
+            let parents = foreign_keys.iter().map(|link| link.parent.oid);
+            let used = [oid].into_iter().chain(parents).chain(binder.tables.iter().map(|(oid, _)| *oid));
+            let locks: Vec<(u32, TableLock)> = used.map(|oid| (oid, TableLock::AccessShare)).collect();
+            drop(binder);
+            lock_tables(cx.txn, &locks).await?;
+            let checked = CheckedTable { table, view, rules, foreign_keys };
+            if cx.db.is_replica() {
+                return Ok((checked, cx.snapshot.clone()));
+            }
+            if cx.db.catalog.version(Some(cx.txn)) == checked.view.version {
+                cx.db.catalog.settled().await?;
+                cx.txn.begin_statement();
+                return Ok((checked, cx.txn.snapshot()));
+            }
+        }
+    }
+
+    /// The session as the table's owner, who cannot switch back.
+    fn as_owner(&self, ctx: &SessionContext) -> SqlResult<SessionContext> {
+        let mut owner = ctx.deeper()?;
+        owner.let_end(false);
+        owner.set_view(self.view.clone());
+        owner.change(|session| {
+            session.role = self.view.owner_of(Commented::Relation(self.table.oid, 0));
+            session.lends_rights = true;
+        });
+        Ok(owner)
+    }
+
+    pub(super) fn finding(&self, kind: &'static str, id: RowId, problem: String, repair: String) -> Finding {
+        Finding {
+            kind,
+            object: format!("table {}", self.table.qualified_name()),
+            row: Some(ctid(id)),
+            problem,
+            repair,
+        }
+    }
+
+    /// A finding whose repair is to delete the row.
+    pub(super) fn bad_row(&self, kind: &'static str, id: RowId, problem: String) -> Finding {
+        let repair = format!("DELETE FROM ONLY {} WHERE ctid = '{}';", self.table.qualified_name(), ctid(id));
+        self.finding(kind, id, problem, repair)
+    }
+
+    async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        findings.extend(self.partition(row, cx).await?);
+        self.generated_columns(row, findings, cx).await?;
+        let (table, values) = (&self.table, row.values);
+        let columns: Vec<usize> = self.rules.domains.iter().map(|(n, _)| *n).collect();
+        let mut outcomes = vec![
+            ("not_null_violation", check_not_null(table, values)),
+            ("domain_violation", self.rules.ask_domains(&columns, values, cx).await),
+        ];
+        for check in &self.rules.checks {
+            outcomes
+                .push(("check_violation", check_row(table, std::slice::from_ref(check), values, cx).await));
+        }
+        for link in &self.foreign_keys {
+            let outcome = match key_to_ask(link, values) {
+                Ok(Some(key)) => is_there_in(link, &key, cx.snapshot).await,
+                other => other.map(drop),
+            };
+            outcomes.push(("foreign_key_violation", outcome));
+        }
+        for (kind, outcome) in outcomes {
+            if let Err(error) = violation(outcome)? {
+                // The messages are those of INSERT.
+                let problem = describe(&error).replacen("new row", "row", 1).replacen(
+                    "insert or update on",
+                    "row of",
+                    1,
+                );
+                findings.push(self.bad_row(kind, row.id, problem));
+            }
+        }
+        indexes::check(self, row, findings, cx).await
+    }
+
+    async fn generated_columns(
+        &self,
+        row: Row<'_>,
+        findings: &mut Vec<Finding>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
+        for (n, expr) in &self.rules.generated {
+            let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
+            let (name, text) = (quoted(&column.name), |value: &Datum| shown(value, column));
+            let computed = cx.compute(&mut |eval| Ok(expr.eval(row.values, eval)?.into_owned())).await;
+            match violation(computed)? {
+                Ok(computed) if text(&computed) == text(stored) => {}
+                Ok(computed) => {
+                    let problem = format!(
+                        "generated column {name} is {}, but its expression gives {}",
+                        text(stored),
+                        text(&computed)
+                    );
+                    let (table, ctid) = (self.table.qualified_name(), ctid(row.id));
+                    let repair = format!("UPDATE ONLY {table} SET {name} = DEFAULT WHERE ctid = '{ctid}';");
+                    findings.push(self.finding("wrong_generated_value", row.id, problem, repair));
+                }
+                Err(error) => {
+                    let problem = format!("generated column {name} cannot be computed: {}", error.message);
+                    findings.push(self.bad_row("wrong_generated_value", row.id, problem));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// A row that lies outside the bound of its partition. Where a bound is unreadable, nothing can be said.
+    async fn partition(&self, row: Row<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Finding>> {
+        const KIND: &str = "wrong_partition";
+        let Some((root, ..)) = self.rules.top(|_| true) else { return Ok(None) };
+        let place = match self.rules.has_place(row.values) {
+            Ok(true) => return Ok(None),
+            _ => self.rules.place(row.values, |_| true),
+        };
+        let all = || self.table.live_columns().map(|(n, column)| shown(&row.values[n], column));
+        let this = format!("row ({})", all().collect::<Vec<_>>().join(", "));
+        let (target, values) = match place {
+            Ok(Some((oid, values))) => (self.view.table(oid), values),
+            Ok(None) => return Ok(None),
+            Err(error) if error.sqlstate == sqlstate::OBJECT_NOT_IN_STATE => return Ok(None),
+            Err(error) => {
+                return Ok(Some(self.bad_row(
+                    KIND,
+                    row.id,
+                    format!("{this} is outside the bound: {}", error.message),
+                )));
+            }
+        };
+        let Some(target) = target else { return Ok(None) };
+        let problem = format!("{this} belongs in partition {}", target.qualified_name());
+        if let Some(index) = indexes::would_duplicate(target, &values, cx).await? {
+            return Ok(Some(self.bad_row(
+                KIND,
+                row.id,
+                format!("{problem}, which has its key of {} already", quoted(index)),
+            )));
+        }
+        // An UPDATE through the root moves the row without the ON DELETE actions that a DELETE would run.
+        let mut settable =
+            root.table.live_columns().filter(|(_, column)| !column.generated && column.identity != Some('a'));
+        let is_key = |n: usize| root.partitioning.keys.iter().any(|key| key.column() == Some(n));
+        let column =
+            settable.by_ref().max_by_key(|(n, _)| is_key(*n)).map(|(_, column)| quoted(&column.name));
+        let Some(column) = column else { return Ok(Some(self.bad_row(KIND, row.id, problem))) };
+        let (root, own, ctid) = (root.table.qualified_name(), self.table.oid, ctid(row.id));
+        let repair =
+            format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
+        Ok(Some(self.finding(KIND, row.id, problem, repair)))
+    }
+}
+
+fn shown(value: &Datum, column: &ColumnInfo) -> String {
+    match value {
+        Datum::Null => "null".to_owned(),
+        value => text_of(value, column.ty, &Formatting::default()),
+    }
+}
