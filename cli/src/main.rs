@@ -26,6 +26,7 @@
 //! | [`node`] | `sextant node drain`, `remove` and `can-stop`: storage nodes leave, or pause |
 //! | [`instance`] | `sextant instance switchover` and `promote`: another engine writes; `autoscale`: replicas come and go by load |
 //! | [`verify`] | `sextant verify`: the invariants of a live cluster |
+//! | [`check`] | `sextant check`: tables against their indexes and constraints, and stored definitions |
 //! | [`replace`] | `sextant segment replace` and `revert`: the copies of a lost storage node |
 //! | [`volume`] | `sextant volume drop`: a volume goes, and its space comes back |
 //! | `sextant_bench` | `sextant bench`: measurements beside peers |
@@ -48,6 +49,7 @@ mod az;
 mod branch;
 mod certs;
 mod change_key;
+mod check;
 mod config;
 mod dev;
 mod events;
@@ -93,6 +95,7 @@ enum Verb {
     Events(events::Events),
     Audit(audit::Audit),
     Verify(verify::Verify),
+    Check(check::Check),
     Clone(branch::CloneOf),
     Restore(branch::Restore),
     Rewind(branch::Rewind),
@@ -248,6 +251,13 @@ fn main() -> ExitCode {
         Verb::Verify(verify) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(verify::run(verify, None)) {
                 // The report says which invariant.
+                Ok(false) => ExitCode::FAILURE,
+                outcome => report(outcome.map(drop)),
+            }
+        }),
+        Verb::Check(check) => on(Builder::new_current_thread(), |runtime| {
+            match runtime.block_on(check::run(check)) {
+                // The report lists the findings.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }

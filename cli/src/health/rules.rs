@@ -3,7 +3,7 @@
 use super::Limits;
 use crate::status::problems::{Problem, Severity};
 use crate::status::report::{Disk, Node, Report, Volume};
-use crate::table::bytes;
+use crate::table::{bytes, printable};
 
 /// All of it.
 pub(crate) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
@@ -11,7 +11,8 @@ pub(crate) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
     let damage = report.nodes.iter().filter_map(damage);
     let volumes = report.volumes.iter();
     let transactions = volumes.filter_map(|volume| old_transaction(volume, limits));
-    disks.chain(damage).chain(transactions).collect()
+    let definitions = report.volumes.iter().flat_map(broken_definitions);
+    disks.chain(damage).chain(transactions).chain(definitions).collect()
 }
 
 pub(super) fn warning(who: String, what: String, [writes, data, todo]: [&str; 3]) -> Problem {
@@ -51,6 +52,23 @@ fn damage(node: &Node) -> Option<Problem> {
             "Look at this node's log. If it comes back, replace the disk: `sextant segment replace`",
         ],
     ))
+}
+
+fn broken_definitions(volume: &Volume) -> impl Iterator<Item = Problem> {
+    volume.writer.iter().flat_map(|writer| &writer.broken_definitions).map(|broken| {
+        warning(
+            printable(&format!(
+                "volume \"{}\", database {}, {}",
+                volume.name, broken.database, broken.object
+            )),
+            "its stored definition cannot be loaded".to_owned(),
+            [
+                &broken.effect,
+                "No rows are lost, and other objects are not affected",
+                "Run `sextant check`: it prints the cause and the statement that repairs it",
+            ],
+        )
+    })
 }
 
 /// The oldest transaction of a volume's engine, if it is older than it should be.

@@ -174,6 +174,7 @@ async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTree
         connections: detail["connections"].as_u64(),
         // An older engine does not tell.
         open_to_all: detail["open_to_all"].as_str().map(str::to_owned),
+        broken_definitions: serde_json::from_value(detail["broken_definitions"].clone()).unwrap_or_default(),
         oldest_transaction: serde_json::from_value(detail["oldest_transaction"].clone()).ok(),
         region_problem: detail["region"]["problem"].as_str().map(str::to_owned),
         error,

@@ -179,6 +179,9 @@ pub(crate) struct Writer {
     pub(crate) connections: Option<u64>,
     /// Why everybody who reaches its SQL port is let in, if that is so.
     pub(crate) open_to_all: Option<String>,
+    /// The first of the stored definitions that it could not load.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) broken_definitions: Vec<BrokenDefinition>,
     /// The transaction that has been open for longest, if any is.
     pub(crate) oldest_transaction: Option<OldestTransaction>,
     /// Why it does not take the log of the region that the volume follows, if it should and does not.
@@ -186,6 +189,16 @@ pub(crate) struct Writer {
     pub(crate) region_problem: Option<String>,
     /// Why it did not answer just now; null when it did.
     pub(crate) error: Option<String>,
+}
+
+/// A stored definition that an engine could not load.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct BrokenDefinition {
+    pub(crate) database: String,
+    /// The kind and the qualified name of the object.
+    pub(crate) object: String,
+    /// Which statements fail because of it.
+    pub(crate) effect: String,
 }
 
 /// A session with an open transaction, or a statement outside of one.

@@ -94,6 +94,7 @@ pub(crate) fn volume(pg: Pg) -> Volume {
             vdl: Some(Lsn(712)),
             connections: Some(3),
             open_to_all: None,
+            broken_definitions: Vec::new(),
             oldest_transaction: None,
             region_problem: None,
             error: None,

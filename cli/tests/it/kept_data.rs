@@ -374,14 +374,14 @@ async fn a_data_folder_of_format_12_has_its_large_objects() {
     cluster.stop();
 }
 
-async fn database(cluster: &Cluster, name: &str) -> Client {
+pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);
     tokio::spawn(connection);
     client
 }
 
-fn unpacked(archive: &str, base_port: u16) -> Cluster {
+pub(crate) fn unpacked(archive: &str, base_port: u16) -> Cluster {
     let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/kept").join(archive);
     Cluster::kept(File::open(archive).expect("archive"), base_port)
 }
@@ -421,7 +421,7 @@ async fn opens_whole(archive: &str, base_port: u16, answers: &[&[(&str, &str)]])
     cluster.stop();
 }
 
-async fn check(client: &Client, answers: &[(&str, &str)]) {
+pub(crate) async fn check(client: &Client, answers: &[(&str, &str)]) {
     for (query, expected) in answers {
         let messages = client.simple_query(query).await.unwrap_or_else(|e| panic!("{query}: {e:?}"));
         let rows: Vec<String> = messages

@@ -24,6 +24,7 @@
 //! | [`scaling`] | replicas come and go by load, and clients go on |
 //! | [`healing`] | storage nodes that were away or rot get what they lack from each other, the engine dead |
 //! | [`kept_data`] | data folders of earlier formats open whole |
+//! | [`checking`] | broken definitions fail alone, and `sextant check` leads to their repair |
 //! | [`tails`] | a volume of three full segments and three tails keeps the same promises |
 //! | [`encrypted`] | storage nodes leave no plain text on their disks, and want their key |
 //! | [`branching`] | clones, a rewind and back, and a restore once the cluster is gone |
@@ -41,6 +42,7 @@ mod bad_input;
 mod bench;
 mod branching;
 mod browser;
+mod checking;
 mod clients;
 mod cluster;
 mod configuration;

@@ -1,0 +1,98 @@
+//! Finds the engine of a volume, and opens read-only SQL sessions on it.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use sextant_meta::{MetaClient, MetaError};
+use tokio_postgres::config::SslMode;
+use tokio_postgres::{Client, Config, NoTls};
+
+use super::tls::Tls;
+use super::{CheckError, describe};
+use crate::target::Target;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Settings of the role or the database must not cut the check short, or change what its names mean.
+const SESSION: &str =
+    "SET search_path = pg_catalog; SET statement_timeout = 0; SET default_transaction_read_only = on;
+    SET default_transaction_isolation = 'read committed'";
+
+/// The engine to connect to, and the role.
+#[derive(Debug, Args)]
+pub(super) struct Server {
+    /// Volume whose writer is asked
+    #[arg(long, value_name = "NAME", default_value = "main")]
+    volume: String,
+    /// Connect to this engine, replica or router instead of the volume's writer
+    #[arg(long, value_name = "HOST:PORT", conflicts_with = "volume")]
+    engine: Option<String>,
+    /// Superuser to connect as. The password, if one is needed, is taken from PGPASSWORD
+    #[arg(long, value_name = "NAME", default_value = "postgres")]
+    user: String,
+    /// Use TLS for SQL, and verify the engine's certificate against the authorities in this PEM file
+    #[arg(long, value_name = "FILE")]
+    sql_ca: Option<PathBuf>,
+}
+
+/// An engine that sessions can be opened on.
+pub(super) struct Engine {
+    address: String,
+    config: Config,
+    tls: Option<Tls>,
+}
+
+impl Engine {
+    pub(super) async fn find(server: &Server, target: &Target) -> Result<Engine, CheckError> {
+        let address = match &server.engine {
+            Some(address) => address.clone(),
+            None => writer_of(&server.volume, target).await?,
+        };
+        let mut config = Config::new();
+        match address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?))) {
+            Some((host, port)) => config.host(host.trim_matches(['[', ']'])).port(port),
+            None => config.host(&address),
+        };
+        config.user(&server.user).application_name("sextant check").connect_timeout(CONNECT_TIMEOUT);
+        if let Ok(password) = std::env::var("PGPASSWORD") {
+            config.password(password);
+        }
+        let tls = server.sql_ca.as_deref().map(Tls::trusting).transpose()?;
+        config.ssl_mode(if tls.is_some() { SslMode::Require } else { SslMode::Disable });
+        Ok(Engine { address, config, tls })
+    }
+
+    /// The databases that accept connections.
+    pub(super) async fn databases(&self) -> Result<Vec<String>, CheckError> {
+        let query = "SELECT datname::text FROM pg_catalog.pg_database WHERE datallowconn ORDER BY 1";
+        let rows = self.connect("postgres").await?.query(query, &[]).await?;
+        Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
+    }
+
+    pub(super) async fn connect(&self, database: &str) -> Result<Client, CheckError> {
+        let mut config = self.config.clone();
+        config.dbname(database);
+        // The client reports a broken connection, so the task's outcome is not needed.
+        let client = match self.tls.clone() {
+            Some(tls) => config.connect(tls).await.map(|(client, io)| (client, tokio::spawn(io))),
+            None => config.connect(NoTls).await.map(|(client, io)| (client, tokio::spawn(io))),
+        };
+        let (client, _) = client.map_err(|error| CheckError::Connect {
+            address: self.address.clone(),
+            database: database.to_owned(),
+            cause: describe(&error),
+        })?;
+        client.batch_execute(SESSION).await?;
+        Ok(client)
+    }
+}
+
+/// The SQL address of the engine that writes a volume, or that has paused and wakes for the next client.
+async fn writer_of(volume: &str, target: &Target) -> Result<String, CheckError> {
+    let view = MetaClient::new(target.addresses()?).cluster().await?;
+    let found = view.volumes.into_iter().find(|one| one.name == volume);
+    let found = found.ok_or_else(|| MetaError::UnknownVolume { name: volume.to_owned() })?;
+    let address = found.writer.map(|writer| writer.advertise).or(found.paused.map(|engine| engine.advertise));
+    address.ok_or_else(|| CheckError::NoEngine(volume.to_owned()))
+}

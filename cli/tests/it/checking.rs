@@ -1,0 +1,99 @@
+//! A data folder that release 0.2.0 left with broken definitions and misplaced rows opens, and `sextant check` leads to its repair.
+
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::Value;
+use tokio_postgres::Client;
+
+use crate::cluster::{Cluster, SEXTANT, output};
+use crate::kept_data::{check as expect_rows, database, unpacked};
+
+fn run(cluster: &Cluster, arguments: &[&str]) -> (Option<i32>, Value) {
+    let mut command = Command::new(SEXTANT);
+    command.args(arguments).args(["--output", "json", "--data"]).arg(cluster.data());
+    let (status, said) = output(&mut command, Duration::from_secs(60));
+    (status.code(), serde_json::from_str(&said).unwrap_or_else(|error| panic!("{error}: {said}")))
+}
+
+fn findings(cluster: &Cluster) -> Vec<Value> {
+    let (code, report) = run(cluster, &["check", "--quiet"]);
+    let findings = report["findings"].as_array().expect("findings").clone();
+    assert_eq!(report["unchecked"], Value::Array(Vec::new()), "{report:#}");
+    assert_eq!(code, Some(i32::from(!findings.is_empty())), "{report:#}");
+    findings
+}
+
+fn texts<'a>(all: &'a [Value], field: &str) -> Vec<&'a str> {
+    all.iter().map(|one| one[field].as_str().expect(field)).collect()
+}
+
+async fn expect_refusal(client: &Client, statement: &str, object: &str) {
+    let error = client.batch_execute(statement).await.expect_err(statement);
+    let error = error.as_db_error().expect("an error of the server");
+    assert_eq!(error.code().code(), "55000", "{statement}: {error}");
+    assert!(error.message().contains(object), "{statement}: {error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
+    let mut cluster = unpacked("broken-0.2.0.tar.gz", 7300);
+    cluster.start(&[]);
+    let (postgres, shop) = (cluster.connect().await, database(&cluster, "shop").await);
+
+    // Every row can be read, and bigint bounds were stored whole.
+    let january = ("select id from readings where day < '2026-02-01' order by id", "1\n2\n2\n4");
+    let bound = "select pg_get_expr(relpartbound, oid) from pg_class where relname = 'wide_1'";
+    expect_rows(
+        &postgres,
+        &[january, (bound, "FOR VALUES FROM (0) TO (200)"), ("insert into big values (2) returning id", "2")],
+    )
+    .await;
+    let rows =
+        [("select word from words where g(word) = 5", "three"), ("select n from halves where n = 2", "2")];
+    expect_rows(&shop, &rows).await;
+    expect_refusal(&postgres, "insert into readings values (5, '2026-01-05')", "partition public.january")
+        .await;
+    expect_refusal(&postgres, "insert into other values (5, '2026-01-05')", "partition public.january").await;
+    expect_refusal(&shop, "insert into words values ('two', 1)", "index public.words_by_f").await;
+    expect_refusal(&shop, "insert into halves values (4)", "partition key of table public.halves").await;
+
+    let (code, health) = run(&cluster, &["health"]);
+    let named = texts(health["problems"].as_array().expect("problems"), "who").join("\n");
+    assert!(code == Some(1) && named.contains("database shop, index public.tasks_open"), "{health:#}");
+
+    let definitions = findings(&cluster);
+    let objects = [
+        "the bound of partition public.january",
+        "the partition key of table public.halves",
+        "index public.words_by_f",
+        "index public.tasks_open",
+        "the default of column n of table public.words",
+        "the default of column history of table public.tasks",
+    ];
+    assert_eq!(texts(&definitions, "object"), objects);
+    for finding in &definitions {
+        let client = if finding["database"] == "shop" { &shop } else { &postgres };
+        let repair = finding["repair"].as_str().expect("a repair");
+        let repair = repair.replace("<its original bound>", "FROM ('2026-01-01') TO ('2026-02-01')");
+        client.batch_execute(&repair).await.expect(&repair);
+    }
+
+    // With its bound back, January misses one row and has the key of another.
+    let rows = findings(&cluster);
+    assert_eq!(texts(&rows, "kind"), ["wrong_partition", "wrong_partition"]);
+    for repair in texts(&rows, "repair") {
+        assert_eq!(postgres.execute(repair, &[]).await.expect(repair), 1, "{repair}");
+    }
+    drop((postgres, shop));
+    cluster.stop();
+
+    cluster.start(&[]);
+    assert_eq!(findings(&cluster), Vec::<Value>::new());
+    let placed = "select tableoid::regclass, id from readings order by id";
+    expect_rows(&cluster.connect().await, &[(placed, "january|1\njanuary|2\nother|3\njanuary|4")]).await;
+    let writes =
+        [("insert into words values ('two') returning word", "two"), ("select n from halves_0", "2")];
+    expect_rows(&database(&cluster, "shop").await, &writes).await;
+    cluster.stop();
+}
