@@ -20,6 +20,7 @@ use crate::audit::AuditTrail;
 use crate::catalog::{CatalogEvent, CatalogView, Names, SUPERUSER};
 use crate::chance::Chance;
 use crate::limits;
+use crate::paths::Paths;
 use crate::routines::{CALL_DEPTH_MAX, ChangedSettings, Plans, UndoneSettings};
 use crate::statement::CursorOptions;
 use crate::system::HostRule;
@@ -263,6 +264,8 @@ pub struct SessionContext {
     own: Arc<Own>,
     /// The catalog as the running statement sees it.
     view: Option<Arc<CatalogView>>,
+    /// Parsed from the session's settings.
+    paths: Paths,
     /// Its cursors.
     cursors: Arc<[CursorInfo]>,
     /// The statement that runs may end its transaction, and go on in another one.
@@ -413,6 +416,7 @@ impl SessionContext {
                 prepared: Arc::default(),
                 unnamed_cursors: AtomicU32::default(),
             }),
+            paths: Paths::default(),
             view: None,
             cursors: Arc::default(),
             may_end: false,
@@ -640,6 +644,11 @@ impl SessionContext {
         &self.session
     }
 
+    /// The paths that the planner and the executor take for this session.
+    pub(crate) fn paths(&self) -> Paths {
+        self.paths
+    }
+
     /// What building an index may hold in memory, in bytes: `maintenance_work_mem`.
     pub(crate) fn maintenance_memory(&self) -> usize {
         let kilobytes = self.session.memory("maintenance_work_mem");
@@ -650,6 +659,7 @@ impl SessionContext {
     pub fn change(&mut self, change: impl FnOnce(&mut SessionInfo)) {
         let session = Arc::make_mut(&mut self.session);
         change(session);
+        self.paths = Paths::of(&session.settings);
         // Temporary tables come first, unless the path says where.
         let own = &self.own.temporary.schema;
         session

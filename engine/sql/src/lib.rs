@@ -48,6 +48,7 @@ mod names;
 mod operators;
 mod parse;
 mod password;
+mod paths;
 mod plan;
 mod prepare;
 mod reach;

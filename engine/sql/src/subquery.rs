@@ -11,6 +11,7 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use super::bind::{BoundChange, CommonQuery, Subquery, SubqueryKind, WorkingTable};
 use super::exec::{Change, Cx, Node, Remembered, Unsettled, hash_budget};
 use super::expr::{Answer, Expr, ListBuilder};
+use super::paths::Rewrites;
 use super::plan::{self, Plan, Shown, Watch};
 
 /// The class of SQLSTATEs for values that are wrong.
@@ -41,24 +42,25 @@ pub(crate) struct OuterSubquery {
     pub(crate) is_volatile: bool,
     /// Those of recursive queries around it that it reads: its answers are for one of their rounds.
     pub(crate) working: Vec<Arc<WorkingTable>>,
+    rewrites: Rewrites,
     planned: OnceLock<PlannedSubquery>,
 }
 
 impl OuterSubquery {
-    pub(crate) fn new(bound: Subquery) -> OuterSubquery {
+    pub(crate) fn new(bound: Subquery, rewrites: Rewrites) -> OuterSubquery {
         let (is_volatile, working) = (bound.rel.is_volatile(), bound.rel.working_tables());
-        OuterSubquery { is_volatile, working, bound, planned: OnceLock::new() }
+        OuterSubquery { is_volatile, working, bound, rewrites, planned: OnceLock::new() }
     }
 
     pub(crate) fn planned(&self) -> &PlannedSubquery {
-        self.planned.get_or_init(|| PlannedSubquery::new(self.bound.clone()))
+        self.planned.get_or_init(|| PlannedSubquery::new(self.bound.clone(), self.rewrites))
     }
 }
 
 impl PlannedSubquery {
-    pub(crate) fn new(bound: Subquery) -> PlannedSubquery {
+    pub(crate) fn new(bound: Subquery, rewrites: Rewrites) -> PlannedSubquery {
         let is_volatile = bound.rel.is_volatile();
-        PlannedSubquery { plan: plan::plan(bound.rel), kind: bound.kind, ty: bound.ty, is_volatile }
+        PlannedSubquery { plan: plan::plan(bound.rel, rewrites), kind: bound.kind, ty: bound.ty, is_volatile }
     }
 
     /// As EXPLAIN shows it.
@@ -156,10 +158,6 @@ pub(crate) struct EarlyChange {
 }
 
 impl EarlyChange {
-    pub(crate) fn new((reader, bound, subqueries): (Arc<CommonQuery>, BoundChange, usize)) -> EarlyChange {
-        EarlyChange { reader, change: Change::of(bound), subqueries }
-    }
-
     /// Changes all of its rows. The statement does not see what it did, but for the rows of RETURNING.
     async fn run<'c>(&'c self, made: &mut Unsettled<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let returned = made.make(&self.change, cx).await?;
@@ -168,6 +166,23 @@ impl EarlyChange {
 }
 
 impl Before {
+    /// Plans what the binder has collected. Each change has its reader and the number of sub-queries that come before it.
+    pub(crate) fn new(
+        subqueries: Vec<Subquery>,
+        changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
+        rewrites: Rewrites,
+    ) -> Before {
+        let change = |(reader, bound, subqueries)| EarlyChange {
+            reader,
+            change: Change::of(bound, rewrites),
+            subqueries,
+        };
+        Before {
+            subqueries: subqueries.into_iter().map(|bound| PlannedSubquery::new(bound, rewrites)).collect(),
+            changes: changes.into_iter().map(change).collect(),
+        }
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.subqueries.is_empty() && self.changes.is_empty()
     }

@@ -518,8 +518,18 @@ impl Session {
 }
 
 /// Settings that statements are run by.
-const OF_STATEMENTS: [&str; 5] =
-    ["hash_mem_multiplier", "maintenance_work_mem", "row_security", "sextant.storage_filters", "work_mem"];
+const OF_STATEMENTS: [&str; 10] = [
+    "hash_mem_multiplier",
+    "maintenance_work_mem",
+    "row_security",
+    "sextant.debug_parallel",
+    "sextant.debug_rewrites",
+    "sextant.debug_spill",
+    "sextant.debug_storage_filters",
+    "sextant.debug_vectorized",
+    "sextant.storage_filters",
+    "work_mem",
+];
 
 fn show_columns(name: &str) -> Vec<Column> {
     if name == "all" {

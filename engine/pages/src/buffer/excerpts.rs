@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use sextant_redo::PageId;
 use sextant_redo::excerpt::{Excerpt, Selection};
+use sextant_redo::{Lsn, PageId};
 use sextant_volume::Excerpts;
 
 use super::BufferPool;
@@ -14,7 +14,8 @@ use crate::sync::Wait;
 
 /// Excerpts on their way.
 pub struct Ordered {
-    pages: Vec<PageId>,
+    /// Each page with the LSN that its excerpt must have reached.
+    pages: Vec<(PageId, Lsn)>,
     answer: Excerpts,
 }
 
@@ -34,7 +35,18 @@ impl BufferPool {
             self.read_ahead(&pages[..staying], in_all);
             pages.retain(is_missing);
         }
-        Ordered { answer: self.store.read_excerpts(&pages, selection), pages }
+        let answer = self.store.read_excerpts(&pages, selection);
+        Ordered { answer, pages: pages.into_iter().map(|page| (page, Lsn::ZERO)).collect() }
+    }
+
+    /// Asks storage for excerpts of all these leaves, so that tests reach this path with small tables. The excerpt of a resident leaf is
+    /// discarded if it is older than the leaf.
+    pub fn order_all_excerpts(&self, leaves: &[PageId], selection: &Arc<Selection>) -> Ordered {
+        let least = |page: PageId| {
+            self.read_resident(page).map_or(Lsn::ZERO, |resident| sextant_redo::page::lsn(&resident))
+        };
+        let pages = leaves.iter().map(|page| (*page, least(*page))).collect();
+        Ordered { pages, answer: self.store.read_excerpts(leaves, selection) }
     }
 }
 
@@ -44,7 +56,9 @@ impl Ordered {
         let _waits = Wait::for_page();
         let excerpts = self.answer.await.into_iter();
         let replayed = pool.store.replayed();
-        let in_time = excerpts.map(|excerpt| excerpt.filter(|excerpt| excerpt.lsn <= replayed));
-        self.pages.into_iter().zip(in_time).collect()
+        let in_time = |((page, least), excerpt): ((PageId, Lsn), Option<Excerpt>)| {
+            (page, excerpt.filter(|excerpt| (least..=replayed).contains(&excerpt.lsn)))
+        };
+        self.pages.into_iter().zip(excerpts).map(in_time).collect()
     }
 }

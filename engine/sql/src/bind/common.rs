@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use super::{Rel, WorkingTable};
+use crate::paths::Rewrites;
 use crate::plan::{self, Estimate, Plan, estimate};
 
 /// A query of WITH. One that is read in one place stands there as if it were written there, unless that makes a difference or was
@@ -22,12 +23,19 @@ pub(crate) struct CommonQuery {
     /// It is a change of rows, whose RETURNING is read.
     pub(super) changes_rows: bool,
     readers: AtomicUsize,
+    rewrites: Rewrites,
     plan: OnceLock<Plan>,
     estimate: OnceLock<Estimate>,
 }
 
 impl CommonQuery {
-    pub(super) fn new(name: &str, rel: Rel, materialized: Option<bool>, runs_once: bool) -> CommonQuery {
+    pub(super) fn new(
+        name: &str,
+        rel: Rel,
+        materialized: Option<bool>,
+        runs_once: bool,
+        rewrites: Rewrites,
+    ) -> CommonQuery {
         let runs_once = runs_once || rel.is_volatile() || rel.locks_rows();
         CommonQuery {
             name: name.to_owned(),
@@ -38,6 +46,7 @@ impl CommonQuery {
             runs_once,
             changes_rows: false,
             readers: AtomicUsize::new(0),
+            rewrites,
             plan: OnceLock::new(),
             estimate: OnceLock::new(),
         }
@@ -57,7 +66,7 @@ impl CommonQuery {
     }
 
     pub(crate) fn plan(&self) -> &Plan {
-        self.plan.get_or_init(|| plan::plan(self.rel.clone()))
+        self.plan.get_or_init(|| plan::plan(self.rel.clone(), self.rewrites))
     }
 
     /// How many rows it gives.

@@ -291,6 +291,31 @@ impl Rel {
         found
     }
 
+    /// The arguments under which it can run as the right side of an Apply and still see the row around it: each
+    /// [`Expr::Outer`] keeps its number.
+    pub(crate) fn outer_arguments(&self) -> Vec<Expr> {
+        (0..self.outer_count()).map(Expr::Outer).collect()
+    }
+
+    /// One more than the highest number of an argument that it reads.
+    fn outer_count(&self) -> usize {
+        let mut count = 0;
+        self.each_expr(&mut |expr| {
+            expr.any(&mut |part| {
+                if let Expr::Outer(n) = part {
+                    count = count.max(n + 1);
+                }
+                false
+            });
+        });
+        match self {
+            // The right side has arguments of its own.
+            Rel::Apply { left, .. } => count = count.max(left.outer_count()),
+            _ => self.each_input(&mut |input| count = count.max(input.outer_count())),
+        }
+        count
+    }
+
     /// True when it may give something else each time that it is run.
     pub(crate) fn is_volatile(&self) -> bool {
         let is_volatile = match self {

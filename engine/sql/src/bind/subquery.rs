@@ -33,7 +33,8 @@ impl Binder<'_> {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
         }
-        Expr::SubPlan(Box::new(SubPlan { query: Arc::new(OuterSubquery::new(subquery)), args }))
+        let query = Arc::new(OuterSubquery::new(subquery, self.ctx.paths().rewrites));
+        Expr::SubPlan(Box::new(SubPlan { query, args }))
     }
 
     /// Binds what may never be evaluated.
@@ -187,7 +188,7 @@ impl Binder<'_> {
             fields_of(&Expr::Column(1), &types),
         )?;
         let elements = Subquery { rel: as_rows(bound), kind: SubqueryKind::Elements, ty: SqlType::RECORD };
-        let query = Arc::new(OuterSubquery::new(elements));
+        let query = Arc::new(OuterSubquery::new(elements, self.ctx.paths().rewrites));
         let left = Expr::Row(
             Arc::new(RowShape::anonymous(&left_types)),
             left.into_iter().map(|value| value.expr).collect(),

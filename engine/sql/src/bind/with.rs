@@ -116,7 +116,8 @@ impl Binder<'_> {
         let scope = of_columns(&columns, &table.name);
         let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
         let subqueries = first..self.subqueries.len();
-        let mut query = CommonQuery::new(&table.name, rel, table.materialized, runs_once);
+        let mut query =
+            CommonQuery::new(&table.name, rel, table.materialized, runs_once, self.ctx.paths().rewrites);
         query.changes_rows = change.is_some();
         let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();

@@ -70,7 +70,7 @@ impl Ddl<'_> {
             };
             SortKey { expr, ty: part.ty, order: part.order }
         });
-        let plan = plan::plan(Rel::Sort(Box::new(rows), keys.collect()));
+        let plan = plan::plan(Rel::Sort(Box::new(rows), keys.collect()), self.ctx.paths().rewrites);
         // A snapshot from before the lock would lose what was committed since.
         let (snapshot, remembered) = (self.txn.newest(), Remembered::default());
         let plain = Cx::plain(self.db, self.ctx, self.txn, &snapshot);

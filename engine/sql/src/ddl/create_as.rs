@@ -14,7 +14,7 @@ use crate::catalog::{FIRST_USER_OID, Meant, NewColumn, NewTable, TableInfo, View
 use crate::exec::{Cx, Node, Remembered};
 use crate::plan;
 use crate::prepare::lock_tables;
-use crate::subquery::{Before, EarlyChange, PlannedSubquery};
+use crate::subquery::Before;
 use crate::{Column, bind::Rel};
 
 /// What is asked for the rows.
@@ -83,10 +83,7 @@ impl Ddl<'_> {
                 binder.check_rights()?;
                 let of_user = binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables = of_user.copied().collect();
-                let before = Before {
-                    subqueries: binder.subqueries.into_iter().map(PlannedSubquery::new).collect(),
-                    changes: binder.changes.into_iter().map(EarlyChange::new).collect(),
-                };
+                let before = Before::new(binder.subqueries, binder.changes, self.ctx.paths().rewrites);
                 Source { rel: bound.rel, columns: bound.columns, before, tables, meant }
             };
             lock_tables(self.txn, &source.tables).await?;
@@ -131,7 +128,7 @@ impl Ddl<'_> {
 
     /// Gives a table without entries in indexes the rows of a query; how many there are.
     pub(super) async fn fill(&mut self, table: &TableInfo, source: Source) -> SqlResult<u64> {
-        let plan = plan::plan(source.rel);
+        let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = Remembered::default();
         let plain = Cx::plain(self.db, self.ctx, self.txn, &snapshot);

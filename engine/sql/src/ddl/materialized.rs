@@ -99,7 +99,7 @@ impl Ddl<'_> {
         key: &IndexInfo,
         source: Source,
     ) -> SqlResult<()> {
-        let plan = plan::plan(source.rel);
+        let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = Remembered::default();
         let plain = Cx::plain(self.db, self.ctx, self.txn, &snapshot);

@@ -9,7 +9,7 @@ use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::Cx;
 use super::node::{Node, put_row_key};
-use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget};
+use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget, hash_budget_at};
 use crate::RowBatch;
 
 /// Bytes of an entry of the set beside the row's.
@@ -95,9 +95,9 @@ impl DistinctNode {
         if let Some(partitions) = self.partitions.take() {
             self.stored.extend(partitions.finish().await?.into_iter().filter(|stored| stored.rows() > 0));
         }
-        let fresh = hash_budget(cx);
         self.seen.clear();
         let next = self.stored.pop();
+        let fresh = hash_budget_at(cx, next.as_ref().map_or(0, |stored| stored.level));
         if let Some(stored) = &next {
             self.level = stored.level;
             self.source = Source::Stored(stored.read(self.width, fresh.block()));

@@ -27,6 +27,7 @@ use crate::bind::{
 };
 use crate::catalog::{Events, Firing, IndexInfo, TableInfo, relation};
 use crate::expr::{Expr, functions};
+use crate::paths::Rewrites;
 use crate::plan::{self, Plan, Shown, Watch};
 
 /// A planned change of rows.
@@ -113,19 +114,19 @@ impl Sets {
 }
 
 impl Change {
-    pub(crate) fn of(bound: BoundChange) -> Change {
+    pub(crate) fn of(bound: BoundChange, rewrites: Rewrites) -> Change {
         match bound {
-            BoundChange::Insert(bound) => Change::insert(bound),
-            BoundChange::Update(bound) => Change::update(bound),
-            BoundChange::Delete(bound) => Change::delete(bound),
+            BoundChange::Insert(bound) => Change::insert(bound, rewrites),
+            BoundChange::Update(bound) => Change::update(bound, rewrites),
+            BoundChange::Delete(bound) => Change::delete(bound, rewrites),
         }
     }
 
-    pub(crate) fn insert(bound: BoundInsert) -> Change {
+    pub(crate) fn insert(bound: BoundInsert, rewrites: Rewrites) -> Change {
         let width = bound.table.columns.len();
         let source = match bound.source {
             Source::Values(rows) => Plan::Values(Arc::new(rows), width),
-            Source::Query(rel) => plan::plan(rel),
+            Source::Query(rel) => plan::plan(rel, rewrites),
         };
         let leaves = Leaves::new(bound.leaves);
         let conflict = bound.conflict.map(|OnConflict { arbiters, update }| Conflict {
@@ -148,7 +149,7 @@ impl Change {
         }
     }
 
-    pub(crate) fn update(bound: BoundUpdate) -> Change {
+    pub(crate) fn update(bound: BoundUpdate, rewrites: Rewrites) -> Change {
         let sees_all = sees_all(&bound.table, &bound.referential);
         let sets = Sets::new(&bound.table, bound.sets);
         let leaves = Leaves::new(bound.leaves);
@@ -159,7 +160,10 @@ impl Change {
         bound.view_checks.iter().for_each(|check| check.condition.columns(&mut looked_at));
         bound.guards.columns(&mut looked_at);
         Change {
-            kind: Kind::Update(Rows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at)), sets),
+            kind: Kind::Update(
+                Rows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
+                sets,
+            ),
             table: bound.table,
             leaves,
             referential: bound.referential,
@@ -170,12 +174,17 @@ impl Change {
         }
     }
 
-    pub(crate) fn delete(bound: BoundDelete) -> Change {
+    pub(crate) fn delete(bound: BoundDelete, rewrites: Rewrites) -> Change {
         let sees_all = sees_all(&bound.table, &bound.referential);
         let mut looked_at = of_constraints(&bound.table, &bound.referential);
         bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
         Change {
-            kind: Kind::Delete(Rows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at))),
+            kind: Kind::Delete(Rows::new(
+                &bound.table,
+                bound.found,
+                (!sees_all).then_some(&looked_at),
+                rewrites,
+            )),
             table: bound.table,
             leaves: Leaves::new(bound.leaves),
             referential: bound.referential,
@@ -186,8 +195,8 @@ impl Change {
         }
     }
 
-    pub(crate) fn merge(bound: BoundMerge) -> Change {
-        let merge = Merge::new(&bound.table, bound.found, bound.whens);
+    pub(crate) fn merge(bound: BoundMerge, rewrites: Rewrites) -> Change {
+        let merge = Merge::new(&bound.table, bound.found, bound.whens, rewrites);
         Change {
             table: bound.table,
             kind: Kind::Merge(Box::new(merge)),

@@ -13,6 +13,7 @@ use crate::RowBatch;
 use crate::bind::{BoundInstead, Triggers};
 use crate::catalog::{Events, Firing};
 use crate::expr::Expr;
+use crate::paths::Rewrites;
 use crate::plan::{self, Plan};
 
 /// See the module.
@@ -25,9 +26,9 @@ pub(crate) struct InsteadOf {
 }
 
 impl InsteadOf {
-    pub(crate) fn new(bound: BoundInstead) -> InsteadOf {
+    pub(crate) fn new(bound: BoundInstead, rewrites: Rewrites) -> InsteadOf {
         let BoundInstead { triggers, event, rel, returning } = bound;
-        InsteadOf { triggers, event, rows: plan::plan(rel), returning: returning.exprs }
+        InsteadOf { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
     }
 
     /// Has it made, all of it.

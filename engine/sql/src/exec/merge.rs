@@ -17,6 +17,7 @@ use crate::RowBatch;
 use crate::bind::{Found, MergeAction, Triggers, When};
 use crate::catalog::{Events, TableInfo, relation};
 use crate::expr::Expr;
+use crate::paths::Rewrites;
 use crate::plan::Watch;
 
 /// What is to become of a row that MERGE has matched.
@@ -40,7 +41,7 @@ enum Action {
 }
 
 impl Merge {
-    pub(super) fn new(table: &Arc<TableInfo>, found: Found, whens: Vec<When>) -> Merge {
+    pub(super) fn new(table: &Arc<TableInfo>, found: Found, whens: Vec<When>, rewrites: Rewrites) -> Merge {
         let action = |action| match action {
             MergeAction::Insert(row) => Action::Insert(row),
             MergeAction::Update(sets) => Action::Update(Sets::new(table, sets)),
@@ -48,7 +49,7 @@ impl Merge {
             MergeAction::Nothing => Action::Nothing,
         };
         let whens = whens.into_iter().map(|when| (when.matched, when.condition, action(when.action)));
-        Merge { rows: Rows::new(table, found, None), whens: whens.collect() }
+        Merge { rows: Rows::new(table, found, None, rewrites), whens: whens.collect() }
     }
 
     /// What its updates set.

@@ -16,6 +16,7 @@ use super::{Cx, StandIn};
 use crate::RowBatch;
 use crate::bind::RowLocking;
 use crate::expr::{EvalCx, Expr};
+use crate::paths::Switch;
 use crate::plan::{Access, Alternatives, IndexAccess, Scan};
 
 /// Rows of the first batch from an index, and the most of a later one: few are read in vain when few are wanted.
@@ -137,7 +138,7 @@ impl Scanner {
                 return Ok(true);
             }
             reading.taken = 0;
-            reading.scan.select(|| selection(&self.scan, cx));
+            reading.select(&self.scan, cx);
             if !reading.scan.next_rows(&self.scan.table.store, &mut reading.batch, ROWS).await? {
                 self.state = State::Done;
             }
@@ -511,14 +512,25 @@ impl Reading {
         Reading { scan, batch, taken: 0, sieve: Sieving::Later, parts }
     }
 
+    /// Tells the table's scan what storage may leave out.
+    fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
+        let is_forced = cx.ctx.paths().storage_filters == Switch::Force;
+        self.scan.select_with(is_forced, || selection(scan, cx));
+    }
+
     /// The next rows: those of one leaf first, for a few may be enough.
     async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &Cx<'_>) -> SqlResult<bool> {
         self.taken = 0;
-        if let (Sieving::Later, false) = (&self.sieve, self.batch.is_empty()) {
+        let is_worth_it = match cx.ctx.paths().vectorized {
+            Switch::Auto => !self.batch.is_empty(),
+            Switch::Force => true,
+            Switch::Off => false,
+        };
+        if is_worth_it && matches!(self.sieve, Sieving::Later) {
             let sieve = Sieve::new(scan, wanted, &cx.eval());
             self.sieve = sieve.map_or(Sieving::No, |sieve| Sieving::Yes(Box::new(sieve)));
         }
-        self.scan.select(|| selection(scan, cx));
+        self.select(scan, cx);
         let enough = if matches!(self.sieve, Sieving::Yes(_)) { ROWS } else { 1 };
         while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
             let Some((from, end)) = self.parts.next() else { return Ok(false) };

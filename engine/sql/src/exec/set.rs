@@ -12,7 +12,7 @@ use sextant_values::{SqlResult, SqlType};
 
 use super::Cx;
 use super::node::{Node, row_key};
-use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget, partition_of};
+use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget_at, partition_of};
 use crate::RowBatch;
 use crate::bind::SetOperation;
 
@@ -94,8 +94,8 @@ enum Verdict {
 
 impl Pass {
     async fn begin(operation: &Operation, left: Rows, right: Rows, cx: &mut Cx<'_>) -> SqlResult<Pass> {
-        let (budget, width) = (hash_budget(cx), operation.types.len());
         let level = if let Rows::Stored(stored) = &left { stored.level } else { 0 };
+        let (budget, width) = (hash_budget_at(cx, level), operation.types.len());
         let mut pass = Pass {
             operation: operation.clone(),
             level,

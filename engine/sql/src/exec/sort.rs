@@ -12,6 +12,7 @@ use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
 use crate::RowBatch;
 use crate::bind::SortKey;
+use crate::paths::Switch;
 
 /// A sort being run.
 pub(crate) struct SortNode {
@@ -64,7 +65,11 @@ impl SortNode {
     }
 
     async fn sort(&mut self, cx: &mut Cx<'_>, keep: usize) -> SqlResult<InOrder> {
-        let (mut taking, mut untold) = (Taking::Few(Few::new(keep, budget(cx).limit())), 0);
+        let mut taking = match cx.ctx.paths().spill {
+            Switch::Force => Taking::Many(Sorter::new(budget(cx), keep)),
+            Switch::Auto | Switch::Off => Taking::Few(Few::new(keep, budget(cx).limit())),
+        };
+        let mut untold = 0;
         while let Some(batch) = self.input.next_boxed(cx).await? {
             self.width = batch.width();
             untold += batch.len();

@@ -18,6 +18,7 @@ use sextant_values::{
 
 use super::Cx;
 use super::node::{BATCH, Node};
+use crate::paths::Switch;
 use crate::{RowBatch, SessionContext};
 
 /// Partitions at a time: their blocks take half of what an operator may hold.
@@ -27,6 +28,8 @@ pub(super) const LEVELS: u32 = 8;
 /// PostgreSQL's defaults, for sessions that say nothing.
 const WORK_MEM: usize = 4 << 20;
 const HASH_MEM_MULTIPLIER: f64 = 2.0;
+/// The limit when spilling is off: more than any machine has, and small enough to calculate with.
+const UNLIMITED: usize = usize::MAX >> 16;
 
 fn work_mem(ctx: &SessionContext) -> usize {
     ctx.session().memory("work_mem").map_or(WORK_MEM, |kb| kb << 10)
@@ -39,13 +42,27 @@ pub(super) fn budget(cx: &Cx<'_>) -> Budget {
 
 /// What something may hold in this session.
 pub(super) fn budget_of(spill: &Arc<Spill>, ctx: &SessionContext) -> Budget {
-    Budget::new(spill, work_mem(ctx))
+    switched(spill, ctx, work_mem(ctx), 0)
 }
 
 /// What one may hold that hashes: `hash_mem_multiplier` times as much.
 pub(crate) fn hash_budget(cx: &Cx<'_>) -> Budget {
+    hash_budget_at(cx, 0)
+}
+
+/// The budget of a pass over rows that have been partitioned `level` times.
+pub(super) fn hash_budget_at(cx: &Cx<'_>, level: u32) -> Budget {
     let multiplier = cx.ctx.session().number("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER);
-    Budget::new(cx.spill, (work_mem(cx.ctx) as f64 * multiplier) as usize)
+    switched(cx.spill, cx.ctx, (work_mem(cx.ctx) as f64 * multiplier) as usize, level)
+}
+
+/// A budget that follows `sextant.debug_spill`. Forced spilling leaves the middle levels alone, or each key would get a file of its own.
+fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) -> Budget {
+    match ctx.paths().spill {
+        Switch::Force if level == 0 || level == LEVELS => Budget::new(spill, limit).eager(),
+        Switch::Auto | Switch::Force => Budget::new(spill, limit),
+        Switch::Off => Budget::new(spill, UNLIMITED),
+    }
 }
 
 /// A row on its way through a sort.

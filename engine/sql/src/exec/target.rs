@@ -14,6 +14,7 @@ use super::watched::measured;
 use crate::bind::Found;
 use crate::catalog::{TableInfo, stored};
 use crate::expr::Expr;
+use crate::paths::Rewrites;
 use crate::plan::{self, Plan, Scan, Seen, Watch};
 use crate::{RowBatch, cursors};
 
@@ -47,10 +48,15 @@ pub(super) enum Finder {
 
 impl Rows {
     /// Plans to find them. Of large values, and of what is found beside the table's row, only what is `looked_at`; all without.
-    pub(super) fn new(table: &Arc<TableInfo>, found: Found, looked_at: Option<&[usize]>) -> Rows {
+    pub(super) fn new(
+        table: &Arc<TableInfo>,
+        found: Found,
+        looked_at: Option<&[usize]>,
+        rewrites: Rewrites,
+    ) -> Rows {
         let scan = |alias, filter| {
             let all: Vec<usize> = (0..table.columns.len()).collect();
-            plan::plan_target(table.clone(), alias, filter, looked_at.unwrap_or(&all))
+            plan::plan_target(table.clone(), alias, filter, looked_at.unwrap_or(&all), rewrites)
         };
         match found {
             Found::Alone { alias, filter } => Rows::Scan(scan(alias, filter)),
@@ -64,7 +70,7 @@ impl Rows {
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
                 let needed = (0..rel.width()).map(needed).collect();
                 let beside = Beside { table: divided, others: rel.width() > last + 1 };
-                Rows::Joined(plan::plan_columns(rel, needed), condition, beside)
+                Rows::Joined(plan::plan_columns(rel, needed, rewrites), condition, beside)
             }
         }
     }

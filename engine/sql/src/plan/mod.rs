@@ -15,6 +15,7 @@ mod implies;
 mod inverted;
 mod join;
 mod late;
+mod literal;
 mod lookup;
 mod moved;
 mod order;
@@ -49,6 +50,7 @@ use super::bind::{
 use super::expr::{Expr, RowsItem};
 use crate::catalog::{Partitions, TableInfo};
 use crate::formula;
+use crate::paths::Rewrites;
 use crate::system::SystemRelation;
 
 /// Reading a table.
@@ -218,13 +220,24 @@ impl Request {
 }
 
 /// Plans a query.
-pub(crate) fn plan(rel: Rel) -> Plan {
+pub(crate) fn plan(rel: Rel, rewrites: Rewrites) -> Plan {
+    match rewrites {
+        Rewrites::On => whole(rel),
+        Rewrites::Off => literal::build(rel),
+    }
+}
+
+/// Plans a relation with all of its rows and columns.
+fn whole(rel: Rel) -> Plan {
     build(rel, Request::default())
 }
 
 /// Plans a query of whose columns only some are looked at.
-pub(crate) fn plan_columns(rel: Rel, needed: Vec<bool>) -> Plan {
-    build(rel, Request { needed: Some(needed), ..Request::default() })
+pub(crate) fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: Rewrites) -> Plan {
+    match rewrites {
+        Rewrites::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
+        Rewrites::Off => literal::build(rel),
+    }
 }
 
 /// Plans the reading of a table whose rows will be changed: all columns. Large values only of `looked_at`: the others stay
@@ -234,12 +247,16 @@ pub(crate) fn plan_target(
     alias: String,
     filter: Option<Expr>,
     looked_at: &[usize],
+    rewrites: Rewrites,
 ) -> Arc<Scan> {
     let mut filters = Vec::new();
     if let Some(filter) = filter {
         filter.conjuncts(&mut filters);
     }
-    let access = access::choose(&table, &filters, &[]);
+    let access = match rewrites {
+        Rewrites::On => access::choose(&table, &filters, &[]),
+        Rewrites::Off => Access::Table,
+    };
     Arc::new(Scan {
         wanted: vec![true; table.columns.len()],
         fetched: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
@@ -293,7 +310,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::Common(query, args) => common(query, args, request),
         Rel::Recursive { base, step, working, distinct } => {
             let recursion = Arc::new(Recursion { working, distinct });
-            let plan = Plan::Recursive(Box::new(plan(*base)), Arc::new(plan(*step)), recursion);
+            let plan = Plan::Recursive(Box::new(whole(*base)), Arc::new(whole(*step)), recursion);
             filtered(plan, request.filters)
         }
         Rel::Working(table) => filtered(Plan::Working(table), request.filters),
@@ -331,7 +348,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         }
         Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, &request),
         Rel::SetOp { operation, all, left, right, types } => {
-            let (left, right) = (plan(*left), plan(*right));
+            let (left, right) = (whole(*left), whole(*right));
             let plan = Plan::SetOp(Box::new(left), Box::new(right), operation, all, Arc::new(types));
             filtered(plan, request.filters)
         }

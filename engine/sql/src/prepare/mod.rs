@@ -25,10 +25,11 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use crate::bind::{Binder, Use};
 use crate::catalog::{CatalogView, Names, RoutineInfo};
 use crate::ddl::is_temporary;
+use crate::paths::REWRITES;
 use crate::plan;
 use crate::rules::{self, Parameters, Steps};
 use crate::statements::Tally;
-use crate::subquery::{Before, EarlyChange, PlannedSubquery};
+use crate::subquery::Before;
 use crate::{Column, Database, ParsedStatement, RowPlace, SessionContext, SessionInfo, StatementKind};
 
 pub use apart::{change_databases, create_database, index_concurrently, rename_database};
@@ -173,7 +174,10 @@ impl Prepared {
     #[must_use]
     pub fn is_of_other_settings(&self, ctx: &SessionContext) -> bool {
         let (then, now) = (&self.session, ctx.shared_session());
-        !Arc::ptr_eq(then, now) && (then.search_path != now.search_path || then.styles != now.styles)
+        !Arc::ptr_eq(then, now)
+            && (then.search_path != now.search_path
+                || then.styles != now.styles
+                || then.settings.get(REWRITES) != now.settings.get(REWRITES))
     }
 
     /// Makes sure that a newer plan of the same statement gives what clients were told of this one: columns of these names and
@@ -255,7 +259,7 @@ pub async fn prepare(
     let (task, mut columns) = match tree {
         ast::Statement::Query(query) if statement.with_places => {
             let bound = binder.query_with_places(query)?;
-            (Task::Query(plan::plan(bound.rel)), bound.columns)
+            (Task::Query(plan::plan(bound.rel, ctx.paths().rewrites)), bound.columns)
         }
         tree => task::task(&mut binder, tree)?,
     };
@@ -276,8 +280,7 @@ pub async fn prepare(
     let places = std::mem::take(&mut binder.places);
     let used = std::mem::take(&mut binder.used);
     columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
-    let subqueries = binder.subqueries.into_iter().map(PlannedSubquery::new).collect();
-    let changes = binder.changes.into_iter().map(EarlyChange::new).collect();
+    let before = Before::new(binder.subqueries, binder.changes, ctx.paths().rewrites);
     let tally = matches!(task, Task::Query(_) | Task::Change(_)).then(|| db.statements.of(&statement.text));
     Ok(Arc::new(Prepared {
         tally,
@@ -285,7 +288,7 @@ pub async fn prepare(
         columns,
         kind: statement.kind.clone(),
         task,
-        before: Before { subqueries, changes },
+        before,
         places,
         tables,
         wait,

@@ -10,6 +10,7 @@ use crate::catalog::{CatalogView, Commented, Language, Rights};
 use crate::exec::{Change, InsteadOf};
 use crate::explain::{Explain, ExplainOptions, Explained};
 use crate::expr::RoutineCall;
+use crate::paths::Rewrites;
 use crate::plan::{self, Plan};
 use crate::routines::Program;
 use crate::rules::Steps;
@@ -30,44 +31,45 @@ pub(super) enum Task {
 }
 
 /// A change of a view's rows that its triggers make.
-fn instead(mut bound: BoundInstead) -> (Task, Vec<Column>) {
+fn instead(mut bound: BoundInstead, rewrites: Rewrites) -> (Task, Vec<Column>) {
     let columns = std::mem::take(&mut bound.returning.columns);
-    (Task::Instead(Box::new(InsteadOf::new(bound))), columns)
+    (Task::Instead(Box::new(InsteadOf::new(bound, rewrites))), columns)
 }
 
 /// Binds a statement; and the columns of its rows.
 pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<(Task, Vec<Column>)> {
+    let rewrites = binder.ctx.paths().rewrites;
     Ok(match tree {
         ast::Statement::Query(query) => {
             let bound = binder.query(query)?;
-            (Task::Query(plan::plan(bound.rel)), bound.columns)
+            (Task::Query(plan::plan(bound.rel, rewrites)), bound.columns)
         }
         ast::Statement::Insert(insert) => {
             if let Some(bound) = binder.insert_instead(insert)? {
-                return Ok(instead(bound));
+                return Ok(instead(bound, rewrites));
             }
             let mut bound = binder.insert(insert)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(Change::insert(bound))), columns)
+            (Task::Change(Box::new(Change::insert(bound, rewrites))), columns)
         }
         ast::Statement::Update(update) => {
             if let Some(bound) = binder.update_instead(update)? {
-                return Ok(instead(bound));
+                return Ok(instead(bound, rewrites));
             }
             let mut bound = binder.update(update)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(Change::update(bound))), columns)
+            (Task::Change(Box::new(Change::update(bound, rewrites))), columns)
         }
         ast::Statement::Delete(delete) => {
             if let Some(bound) = binder.delete_instead(delete)? {
-                return Ok(instead(bound));
+                return Ok(instead(bound, rewrites));
             }
             let mut bound = binder.delete(delete)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(Change::delete(bound))), columns)
+            (Task::Change(Box::new(Change::delete(bound, rewrites))), columns)
         }
         ast::Statement::Merge(merge) => {
-            (Task::Change(Box::new(Change::merge(binder.merge(merge)?))), Vec::new())
+            (Task::Change(Box::new(Change::merge(binder.merge(merge)?, rewrites))), Vec::new())
         }
         ast::Statement::Explain(explain) => {
             let options = ExplainOptions::of(&explain.options)?;

@@ -170,19 +170,35 @@ pub struct Budget {
     held: usize,
     /// Most that it has held; told to everybody in the end, for that takes a turn on a line of memory which all share.
     peak: usize,
+    /// For an [eager](Budget::eager) budget, the bytes that it has taken in all.
+    eager: Option<usize>,
 }
 
 impl Budget {
     /// A limit in bytes, with nothing held yet.
     #[must_use]
     pub fn new(spill: &Arc<Spill>, limit: usize) -> Budget {
-        Budget { spill: spill.clone(), limit, held: 0, peak: 0 }
+        Budget { spill: spill.clone(), limit, held: 0, peak: 0, eager: None }
+    }
+
+    /// Makes the budget full from its first byte, so that tests reach temporary files with a few rows. It then holds up to a quarter of
+    /// all that it has taken, so the number of runs grows with the logarithm of the input.
+    #[must_use]
+    pub fn eager(mut self) -> Budget {
+        self.eager = Some(0);
+        self
     }
 
     /// The same limit, with nothing held yet.
     #[must_use]
     pub fn another(&self) -> Budget {
-        Budget::new(&self.spill, self.limit)
+        Budget {
+            spill: self.spill.clone(),
+            limit: self.limit,
+            held: 0,
+            peak: 0,
+            eager: self.eager.map(|_| 0),
+        }
     }
 
     /// A part of the limit.
@@ -194,6 +210,7 @@ impl Budget {
     /// So many bytes more are held.
     pub fn take(&mut self, bytes: usize) {
         self.held += bytes;
+        self.eager = self.eager.map(|taken| taken + bytes);
         self.peak = self.peak.max(self.held);
     }
 
@@ -205,7 +222,7 @@ impl Budget {
     /// True when nothing more fits.
     #[must_use]
     pub fn is_full(&self) -> bool {
-        self.held >= self.limit
+        self.held >= self.limit || self.eager.is_some_and(|taken| self.held > taken / 4)
     }
 
     /// Bytes of a run that are written or read at a time.

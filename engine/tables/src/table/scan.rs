@@ -84,17 +84,23 @@ impl TableScan {
         (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
         self.ahead.end = Some(row_key(end.0));
         if let Some(selecting) = &mut self.selecting {
-            **selecting = Selecting::new(selecting.selection.clone(), from.0..end.0);
+            **selecting = Selecting::new(selecting.selection.clone(), from.0..end.0, selecting.is_forced);
         }
     }
 
     /// To be called before each batch by who does not need all of all rows. Once the table has proved too large for the cache, `wanted` is
     /// asked. From then on rows that fail the selection's tests may be missing, and columns that it does not want may be NULL.
     pub fn select(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
-        if let (true, false, Some(from)) = (self.ahead.passes_by, self.is_told, &self.from) {
+        self.select_with(false, wanted);
+    }
+
+    /// As [`TableScan::select`]. With `is_forced`, which is for tests, `wanted` is asked at once, and storage also filters leaves that
+    /// are in the cache.
+    pub fn select_with(&mut self, is_forced: bool, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
+        if let (true, false, Some(from)) = (self.ahead.passes_by || is_forced, self.is_told, &self.from) {
             self.is_told = true;
-            self.selecting =
-                wanted().map(|selection| Box::new(Selecting::new(selection, first_id(from)..self.end)));
+            self.selecting = wanted()
+                .map(|selection| Box::new(Selecting::new(selection, first_id(from)..self.end, is_forced)));
         }
     }
 

@@ -38,18 +38,27 @@ pub(super) struct Selecting {
     /// Those that the snapshot can use, in order.
     here: VecDeque<Excerpt>,
     credit: usize,
+    /// Storage is asked for every leaf, whether or not that saves anything.
+    pub(super) is_forced: bool,
 }
 
 impl Selecting {
     /// For the rows with these ids.
-    pub(super) fn new(selection: Arc<Selection>, ids: Range<u64>) -> Selecting {
+    pub(super) fn new(selection: Arc<Selection>, ids: Range<u64>, is_forced: bool) -> Selecting {
         let unasked = ids.start..ids.end.min(ROWS_END);
-        Selecting { selection, unasked, coming: VecDeque::new(), here: VecDeque::new(), credit: CREDIT }
+        Selecting {
+            selection,
+            unasked,
+            coming: VecDeque::new(),
+            here: VecDeque::new(),
+            credit: CREDIT,
+            is_forced,
+        }
     }
 
     /// Whether most leaves of late were read whole after all, or nearly so.
     pub(super) fn is_vain(&self) -> bool {
-        self.credit == 0
+        self.credit == 0 && !self.is_forced
     }
 
     /// The excerpt of the leaf that a row id belongs to; `None` where that is to be read from the cache. Ids ascend from call to call.
@@ -77,7 +86,12 @@ impl Selecting {
             let next = behind.map(|key| row_from(&key)).filter(|next| *next > self.unasked.start);
             let ids = self.unasked.start..next.unwrap_or(ROWS_END);
             self.unasked.start = ids.end;
-            let excerpts = pool.order_excerpts(&pages, in_all, &self.selection);
+            let excerpts = match (self.is_forced, pages.is_empty()) {
+                (false, _) => pool.order_excerpts(&pages, in_all, &self.selection),
+                (true, false) => pool.order_all_excerpts(&pages, &self.selection),
+                // The root of a small table is its only leaf.
+                (true, true) => pool.order_all_excerpts(&[table.tree.root], &self.selection),
+            };
             self.coming.push_back(Stretch { ids, in_all, excerpts });
         }
         Ok(())

@@ -15,6 +15,7 @@ use crate::exec::columns::{Folded, Folding, Next, Program, tree};
 use crate::exec::node::Node;
 use crate::exec::spill::{hash_budget, held};
 use crate::expr::EvalCx;
+use crate::paths::Switch;
 
 /// Leaves the input to the way by rows, with what a program held of it. Once all rows were taken nothing has to be joined again.
 fn end(program: Program, is_done: bool, input: &mut Node) {
@@ -32,7 +33,14 @@ impl Pass {
     /// Takes rows of the input by columns, until there are no more or they have to be taken otherwise. The width of rows that came by
     /// rows.
     pub(super) async fn fold(&mut self, input: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Option<usize>> {
-        if hash_budget(cx).limit() < MEMORY_MIN || !tree::is_large(input).await? {
+        let paths = cx.ctx.paths();
+        let is_wanted = match paths.vectorized {
+            Switch::Auto if paths.spill == Switch::Force => false,
+            Switch::Auto => hash_budget(cx).limit() >= MEMORY_MIN && tree::is_large(input).await?,
+            Switch::Force => true,
+            Switch::Off => false,
+        };
+        if !is_wanted {
             return Ok(None);
         }
         let Some(mut program) = self.program(input, cx) else { return Ok(None) };

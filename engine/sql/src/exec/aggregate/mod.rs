@@ -19,7 +19,7 @@ use self::slot::{Admitted, OVERHEAD, Slot, is_sorted, put_sort_key};
 pub(super) use self::slot::{state_cx, with_args};
 use super::Cx;
 use super::node::{BATCH, Node};
-use super::spill::{LEVELS, Partitions, Row, Stored, StoredRows, hash_budget, held};
+use super::spill::{LEVELS, Partitions, Row, Stored, StoredRows, hash_budget_at, held};
 use crate::RowBatch;
 use crate::bind::AggregateCall;
 use crate::expr::EvalCx;
@@ -80,7 +80,8 @@ impl AggregateNode {
             if !out.is_empty() {
                 return Ok(Some(out));
             }
-            let mut pass = Pass::new(self.plan.clone(), hash_budget(cx), self.input.is_some());
+            let level = self.stored.last().map_or(0, |stored| stored.level);
+            let mut pass = Pass::new(self.plan.clone(), hash_budget_at(cx, level), self.input.is_some());
             if let Some(mut input) = self.input.take() {
                 if let Some(width) = Box::pin(pass.fold(&mut input, cx)).await? {
                     self.width = width;
@@ -90,7 +91,7 @@ impl AggregateNode {
                     pass.take(&batch, cx).await?;
                 }
             } else if let Some(stored) = self.stored.pop() {
-                pass.level = stored.level;
+                pass.level = level;
                 let mut rows: StoredRows = stored.read(self.width, pass.budget.block());
                 while let Some(batch) = rows.next().await? {
                     pass.take(&batch, cx).await?;

@@ -138,6 +138,8 @@ impl Folding {
 
     /// Takes rows all together, or not at all.
     fn take_some(&mut self, program: &Program, batch: &RowBatch, from: usize) -> Usual<()> {
+        #[cfg(test)]
+        crate::paths::taken::VECTORIZED.set(crate::paths::taken::VECTORIZED.get() + 1);
         let mut chunk = program.pipeline.chunk(batch, from)?;
         if chunk.len() == 0 {
             return Ok(());

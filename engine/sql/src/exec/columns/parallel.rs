@@ -18,6 +18,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::fold::{Folding, Next, Program};
 use super::{ROWS, selection};
 use crate::exec::Cx;
+use crate::paths::Switch;
 use crate::plan::Scan;
 
 /// Rows of a piece, at most. At the start of each a worker waits for pages that are not in the cache.
@@ -26,6 +27,9 @@ const PIECE: u64 = 256 * ROWS as u64;
 const PIECES: u64 = if cfg!(test) { 4 } else { 12 };
 /// Tables with fewer rows are read by one.
 const ROWS_MIN: u64 = if cfg!(test) { 2 * ROWS as u64 } else { 128 * ROWS as u64 };
+
+/// Workers beside the session's own under `sextant.debug_parallel = force`. They need no permits.
+const FORCED_WORKERS: usize = 2;
 
 /// For each worker beside a session's own.
 static WORKERS: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
@@ -47,6 +51,8 @@ struct Shared {
     table: Table,
     snapshot: Snapshot,
     selection: Option<Arc<Selection>>,
+    /// Storage filters also a table that fits the cache.
+    forces_selection: bool,
     /// The first row id that is still to be dealt out, and the first that is none.
     next: AtomicU64,
     end: u64,
@@ -85,35 +91,35 @@ pub(crate) async fn fold(
 ) -> SqlResult<Result<Outcome, Program>> {
     let (table, snapshot) = (&scan.table.store, cx.snapshot);
     let rows = table.rows_at_most().await?;
-    if rows < ROWS_MIN || program.is_ordered() || snapshot.is_tracked() {
+    if program.is_ordered() || snapshot.is_tracked() {
         return Ok(Err(program));
     }
-    let mut permits = Vec::new();
-    while (permits.len() as u64) < rows / ROWS_MIN
-        && permits.len() < ALLOWED.load(Ordering::Relaxed)
-        && let Ok(permit) = WORKERS.try_acquire()
-    {
-        permits.push(permit);
-    }
+    let permits = permits(rows, cx.ctx.paths().parallel);
     if permits.is_empty() {
         return Ok(Err(program));
     }
+    #[cfg(test)]
+    crate::paths::taken::WORKERS.set(crate::paths::taken::WORKERS.get() + permits.len());
+    let workers = permits.len() + 1;
+    let piece = PIECE.min(rows / (PIECES * workers as u64) + 1);
+    // Each worker begins with a piece of its own.
+    let first_of = |worker: usize| 1 + worker as u64 * piece;
     let shared = Arc::new(Shared {
         program,
         table: table.clone(),
         snapshot: snapshot.clone(),
         selection: selection(scan, cx),
-        next: AtomicU64::new(1),
+        forces_selection: cx.ctx.paths().storage_filters == Switch::Force,
+        next: AtomicU64::new(first_of(workers)),
         end: rows + 1,
-        piece: PIECE.min(rows / (PIECES * (permits.len() as u64 + 1)) + 1),
+        piece,
         stops: AtomicBool::new(false),
         is_over: AtomicBool::new(false),
     });
     let stop = Stop(shared.clone());
-    let workers = permits.len() + 1;
-    let others: Vec<_> =
-        permits.into_iter().map(|permit| begin(&shared, permit, budget.part(workers))).collect();
-    let mut done = vec![work(&shared, budget.part(workers)).await];
+    let other = |(n, permit)| begin(&shared, permit, first_of(n + 1), budget.part(workers));
+    let others: Vec<_> = permits.into_iter().enumerate().map(other).collect();
+    let mut done = vec![work(&shared, first_of(0), budget.part(workers)).await];
     for other in others {
         done.push(other.await.map_err(|_| SqlError::internal("a worker of an aggregation ended"))?);
     }
@@ -135,36 +141,48 @@ pub(crate) async fn fold(
     Ok(Ok(Outcome { program: shared.program, foldings, left }))
 }
 
+/// One entry for each worker that may run beside the session's own thread.
+fn permits(rows: u64, switch: Switch) -> Vec<Option<SemaphorePermit<'static>>> {
+    let wanted = match switch {
+        Switch::Auto => usize::try_from(rows / ROWS_MIN).unwrap_or(usize::MAX),
+        Switch::Force => return std::iter::repeat_with(|| None).take(FORCED_WORKERS).collect(),
+        Switch::Off => 0,
+    };
+    let wanted = wanted.min(ALLOWED.load(Ordering::Relaxed));
+    (0..wanted).map_while(|_| WORKERS.try_acquire().ok()).map(Some).collect()
+}
+
 fn begin(
     shared: &Arc<Shared>,
-    permit: SemaphorePermit<'static>,
+    permit: Option<SemaphorePermit<'static>>,
+    first: u64,
     budget: Budget,
 ) -> tokio::task::JoinHandle<Result<Done, TxnError>> {
     let (shared, runtime) = (shared.clone(), Handle::current());
     let statement = statement::current();
     tokio::task::spawn_blocking(move || {
-        let done = runtime.block_on(statement::on_behalf_of(statement, work(&shared, budget)));
+        let done = runtime.block_on(statement::on_behalf_of(statement, work(&shared, first, budget)));
         drop(permit);
         done
     })
 }
 
-/// Takes piece after piece.
-async fn work(shared: &Shared, budget: Budget) -> Result<Done, TxnError> {
+/// Takes piece after piece, beginning with the one at row id `first`.
+async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnError> {
     let (mut folding, mut left) = (Folding::new(&shared.program, budget), Vec::new());
     let (mut scan, mut batch) = (TableScan::new(shared.snapshot.clone()), RowBatch::new());
-    while !shared.stops.load(Ordering::Relaxed) {
-        let from = shared.next.fetch_add(shared.piece, Ordering::Relaxed);
-        if from >= shared.end {
-            // Others see that there is nothing left.
-            break;
-        }
+    let later = std::iter::from_fn(|| {
+        (!shared.stops.load(Ordering::Relaxed))
+            .then(|| shared.next.fetch_add(shared.piece, Ordering::Relaxed))
+    });
+    for from in std::iter::once(first).chain(later).take_while(|from| *from < shared.end) {
         let end = shared.end.min(from + shared.piece);
         scan.go_to(RowId(from), RowId(end));
-        while !shared.is_over.load(Ordering::Relaxed)
-            && scan.next_rows(&shared.table, &mut batch, ROWS).await?
-        {
-            scan.select(|| shared.selection.clone());
+        while !shared.is_over.load(Ordering::Relaxed) {
+            scan.select_with(shared.forces_selection, || shared.selection.clone());
+            if !scan.next_rows(&shared.table, &mut batch, ROWS).await? {
+                break;
+            }
             let mut taken = 0;
             while taken < batch.len() {
                 let next = folding.take(&shared.program, &batch, &mut taken);

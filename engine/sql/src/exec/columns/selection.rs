@@ -14,11 +14,12 @@ use super::pattern::Pattern;
 use super::sieve::columns_of;
 use super::vector::{Kind, Values, Vector};
 use crate::exec::Cx;
+use crate::paths::Switch;
 use crate::plan::Scan;
 
 /// `None` where storage is to send whole pages: nothing can be left out, or rows are looked up again to be locked or changed.
 pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
-    let is_off = cx.ctx.session().settings.get("sextant.storage_filters").is_some_and(|on| on == "off");
+    let is_off = cx.ctx.paths().storage_filters == Switch::Off;
     if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
         return None;
     }

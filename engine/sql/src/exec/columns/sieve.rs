@@ -40,6 +40,8 @@ impl Sieve {
     /// The places of the rows that pass among the next ones of a batch, and the first place that was not asked. `None` when these rows
     /// have to be asked one by one.
     pub(crate) fn passing(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<(Vec<u32>, usize)> {
+        #[cfg(test)]
+        crate::paths::taken::VECTORIZED.set(crate::paths::taken::VECTORIZED.get() + 1);
         let rows = Rows { batch, places: &self.places, layout: &scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
         let end = from + chunk.len();

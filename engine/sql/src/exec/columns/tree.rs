@@ -15,6 +15,7 @@ use crate::exec::Cx;
 use crate::exec::node::{BATCH, Node};
 use crate::exec::spill::hash_budget;
 use crate::expr::Expr;
+use crate::paths::Switch;
 use crate::plan::Scan;
 
 /// Tables with fewer rows are read as fast by rows.
@@ -208,6 +209,9 @@ async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut C
     let Some(lookup) = &join.lookup else { return Ok(true) };
     if lookup.always {
         return Ok(false);
+    }
+    if cx.ctx.paths().vectorized == Switch::Force {
+        return Ok(true);
     }
     let few = crate::exec::join::few(lookup).await?;
     let Some(table) = table_of(node) else { return Ok(false) };

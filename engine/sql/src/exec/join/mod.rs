@@ -40,7 +40,7 @@ use super::Cx;
 use super::apply::ApplyNode;
 use super::node::Node;
 use super::scan::ROWS_PER_LOOKUP;
-use super::spill::{LEVELS, Source, Stored, budget, hash_budget};
+use super::spill::{LEVELS, Source, Stored, budget, hash_budget_at};
 use crate::RowBatch;
 use crate::bind::JoinKind;
 use crate::expr::{EvalCx, Expr};
@@ -175,7 +175,7 @@ pub(super) async fn few(lookup: &Lookup) -> SqlResult<usize> {
 
 /// Reads the right side; how the pair is joined depends on how much that is.
 async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut Cx<'_>) -> SqlResult<Pass> {
-    let budget = if join.keys.is_empty() { budget(cx) } else { hash_budget(cx) };
+    let budget = if join.keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
     let block = budget.block();
     let mut build = Build::new(join.clone(), budget, pair.level);
     let mut right = pair.right.source(join.right_width, block);

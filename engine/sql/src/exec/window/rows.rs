@@ -53,7 +53,7 @@ impl Rows {
     pub(super) async fn push(&mut self, row: Vec<Datum>) -> SqlResult<()> {
         let (bytes, most) = (held(&row), self.budget.limit() / 8);
         let has_room = |chunk: &Chunk| chunk.len < CHUNK && chunk.bytes < most;
-        if !self.chunks.back().is_some_and(has_room) {
+        if self.budget.is_full() || !self.chunks.back().is_some_and(has_room) {
             let rows = Held::Memory(RowBatch::new(self.width));
             self.chunks.push_back(Chunk { start: self.len, len: 0, bytes: 0, rows });
         }
