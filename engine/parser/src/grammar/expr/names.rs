@@ -90,12 +90,12 @@ impl Parser<'_> {
         let at = expr.at;
         loop {
             if self.is_sign(Sign::LeftBracket) {
-                let subscript = self.subscript()?;
-                if let ExprKind::Subscript { subscripts, .. } = &mut expr.kind {
-                    subscripts.push(subscript);
-                    continue;
+                // Only adjacent brackets are dimensions of one array: in `(a[1:3])[2]` the second applies to the slice.
+                let mut subscripts = vec![self.subscript()?];
+                while self.is_sign(Sign::LeftBracket) {
+                    subscripts.push(self.subscript()?);
                 }
-                let kind = ExprKind::Subscript { arg: Box::new(expr), subscripts: vec![subscript] };
+                let kind = ExprKind::Subscript { arg: Box::new(expr), subscripts };
                 expr = Expr { kind, at };
             } else if self.eat_sign(Sign::Dot) {
                 if self.eat_sign(Sign::Star) {
