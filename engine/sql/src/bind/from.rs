@@ -122,6 +122,19 @@ impl Binder<'_> {
 
     /// TABLESAMPLE: each row with a probability. SYSTEM chooses rows, too, not pages.
     fn sample(&mut self, rel: Rel, sample: &ast::TableSample) -> SqlResult<Rel> {
+        if let Rel::Partitions { of, inputs, width } = rel {
+            let sampled = |input: Rel| match input {
+                Rel::Project(rows, columns) => {
+                    Ok(Rel::Project(Box::new(self.sample(*rows, sample)?), columns))
+                }
+                rows => self.sample(rows, sample),
+            };
+            return Ok(Rel::Partitions {
+                of,
+                inputs: inputs.into_iter().map(sampled).collect::<SqlResult<_>>()?,
+                width,
+            });
+        }
         if !matches!(rel, Rel::Table { .. }) {
             let message = "TABLESAMPLE clause can only be applied to tables and materialized views";
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));

@@ -159,10 +159,10 @@ fn out_of_sight(error: SqlError, target: &Target) -> SqlError {
         return error;
     }
     let message = format!("invalid reference to FROM-clause entry for table \"{name}\"");
-    let detail = format!(
+    let hint = format!(
         "There is an entry for table \"{name}\", but it cannot be referenced from this part of the query."
     );
-    let named = SqlError::new(error.sqlstate, message).detail(detail);
+    let named = SqlError::new(error.sqlstate, message).hint(hint);
     error.position.map_or(named.clone(), |at| named.position(at))
 }
 

@@ -28,6 +28,8 @@ fn hash(value: &Datum, of: &IndexColumn) -> u64 {
         Datum::Oid(n) => hash_number(*n),
         Datum::Enum(label) => hash_number(label.oid),
         Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => hash_number(folded(*n)),
+        // Texts that the collation takes for equal must have the same hash.
+        Datum::Text(_) if !of.ty.text_order().is_deterministic() => hash_key(value, of),
         Datum::Text(text) if of.ty.oid == sextant_values::oids::BPCHAR => {
             hash_bytes(trim_blanks(text).as_bytes())
         }
@@ -36,12 +38,15 @@ fn hash(value: &Datum, of: &IndexColumn) -> u64 {
         }
         Datum::Text(text) => hash_bytes(text.as_bytes()),
         Datum::Bytea(bytes) => hash_bytes(bytes),
-        other => {
-            let mut bytes = Vec::new();
-            key::encode(other, of.ty, KeyOrder::default(), &mut bytes);
-            hash_bytes(&bytes)
-        }
+        other => hash_key(other, of),
     }
+}
+
+/// The hash of a value's index key.
+fn hash_key(value: &Datum, of: &IndexColumn) -> u64 {
+    let mut bytes = Vec::new();
+    key::encode(value, of.ty, KeyOrder::default(), &mut bytes);
+    hash_bytes(&bytes)
 }
 
 /// Bob Jenkins' lookup3, as hash_bytes_uint32_extended() has it.

@@ -38,7 +38,14 @@ impl Ddl<'_> {
     /// The same of something on a relation, which may be missing itself.
     pub(super) fn skip_missing_on(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
         let is_missing = matches!(error.sqlstate, sqlstate::UNDEFINED_OBJECT | sqlstate::UNDEFINED_TABLE);
-        self.skip_or(error, skip && is_missing)
+        if !(skip && is_missing) {
+            return Err(error);
+        }
+        // PostgreSQL's notice says "relation" where its error says "table".
+        self.skip_or(
+            SqlError::new(error.sqlstate, error.message.replacen("\" for table \"", "\" for relation \"", 1)),
+            true,
+        )
     }
 
     pub(super) fn missing(&mut self, kind: ObjectKind, object: &ObjectReference) -> SqlResult<SqlError> {

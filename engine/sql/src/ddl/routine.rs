@@ -635,12 +635,13 @@ impl Ddl<'_> {
         let triggers: Vec<_> = triggers.cloned().collect();
         let events = view.event_triggers().into_iter().filter(|one| one.function == routine.oid);
         let events: Vec<_> = events.collect();
-        let others: Vec<_> = view
+        let mut others: Vec<_> = view
             .routines()
             .filter(|other| other.oid != routine.oid)
             .filter(|other| other.texts().any(|text| crate::kept::names_routine(text, routine.oid)))
             .cloned()
             .collect();
+        others.sort_by_key(|other| other.oid);
         let needs = super::type_drop::needs_of(&view, &|text| crate::kept::names_routine(text, routine.oid));
         let mut shown = Vec::new();
         for trigger in &triggers {
@@ -703,7 +704,8 @@ impl Ddl<'_> {
         let is_own = |routine: &RoutineInfo| {
             routine.rule().is_some_and(|rule| types.contains(&(rule.relation + ROW_OF)))
         };
-        let using: Vec<_> = view.routines().filter(uses).filter(|one| !is_own(one)).cloned().collect();
+        let mut using: Vec<_> = view.routines().filter(uses).filter(|one| !is_own(one)).cloned().collect();
+        using.sort_by_key(|routine| routine.oid);
         if using.is_empty() {
             return Ok(());
         }

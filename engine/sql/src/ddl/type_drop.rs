@@ -195,7 +195,8 @@ fn of_table(
     keeps: &dyn Fn(&str) -> bool,
     declared: &dyn Fn(&ColumnInfo) -> bool,
 ) -> Vec<Need> {
-    if table.partition_key_texts().any(keeps) {
+    let mut key_columns = table.partitioning.iter().flat_map(|by| &by.keys).filter_map(|key| key.column());
+    if table.partition_key_texts().any(keeps) || key_columns.any(|n| declared(&table.columns[n])) {
         return vec![Need::Table];
     }
     let mut found = Vec::new();

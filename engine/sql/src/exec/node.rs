@@ -218,6 +218,7 @@ impl Node {
                 }
             }
             Node::Watched(watched) => watched.want_few(is_one),
+            Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.want_few(is_one)),
             _ => {}
         }
     }
