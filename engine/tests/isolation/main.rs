@@ -11,6 +11,8 @@ mod append;
 mod kills;
 mod player;
 mod postgres;
+#[path = "../common/postgres_server.rs"]
+mod postgres_server;
 mod schedules;
 mod script;
 mod snapshots;

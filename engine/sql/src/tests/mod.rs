@@ -2,7 +2,6 @@
 
 mod alter;
 mod analyze;
-mod answers;
 mod blocks;
 mod branches;
 mod checks;

@@ -71,3 +71,4 @@ select pg_encoding_max_length(6), pg_encoding_max_length(99), pg_stat_get_live_t
 
 select pg_is_wal_replay_paused();
 --! 55000 recovery is not in progress
+--. HINT: Recovery control functions can only be executed during recovery.

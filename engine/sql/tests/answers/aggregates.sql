@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key, k int, s text, n numeric, f float8, r real, b bytea, a int[], d date);
 --> CREATE TABLE
 
@@ -108,6 +109,7 @@ select rank(3) within group (order by x desc), cume_dist(3, 'b') within group (o
 
 select rank(1, 2) within group (order by id) from t;
 --! 42883 function rank(integer, integer, integer) does not exist
+--. HINT: To use the hypothetical-set aggregate rank, the number of hypothetical direct arguments (here 2) must match the number of ordering columns (here 1).
 
 select rank(1) from t;
 --! 42809 WITHIN GROUP is required for ordered-set aggregate rank
@@ -120,15 +122,18 @@ select row_number() from t;
 
 select sum(id) within group (order by id) from t;
 --! 42883 function sum(integer, integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select mode() from t;
 --! 42883 function mode() does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select count() from t;
 --! 42809 count(*) must be used to call a parameterless aggregate function
 
 select sum(*) from t;
 --! 42883 function sum() does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select sum(distinct id order by -id) from t;
 --! 42P10 in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list
@@ -138,6 +143,7 @@ select abs(id) filter (where true) from t;
 
 select percentile_disc(id) within group (order by id) from t;
 --! 42803 column "t.id" must appear in the GROUP BY clause or be used in an aggregate function
+--. DETAIL: Direct arguments of an ordered-set aggregate must use only grouped columns.
 
 select sum(count(*)) from t;
 --! 42803 aggregate function calls cannot be nested
@@ -147,15 +153,18 @@ select count(*) filter (where sum(id) > 1) from t;
 
 select string_agg(id) from t;
 --! 42883 function string_agg(integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select id from t where sum(id) = 1;
 --! 42803 aggregate functions are not allowed in WHERE
 
 select sum(s) from t;
 --! 42883 function sum(text) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select max(true) from t;
 --! 42883 function max(boolean) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select array_agg(a) from (values ('{1}'::int[]), ('{1,2}')) v (a);
 --! 2202E cannot accumulate arrays of different dimensionality

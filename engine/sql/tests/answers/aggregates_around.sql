@@ -1,7 +1,9 @@
 -- An aggregate belongs to the innermost query whose rows it looks at.
+-- Also run with partitions.
 create table a (n int, k int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table b (m int);
 --> CREATE TABLE
 

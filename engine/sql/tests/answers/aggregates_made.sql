@@ -5,6 +5,7 @@ create function add_up(state bigint, n int) returns bigint language plpgsql as $
 create aggregate total (int) (sfunc = add_up, stype = bigint, initcond = '0');
 --> CREATE AGGREGATE
 
+-- Also run with partitions.
 create table t (g int, n int, s text);
 --> CREATE TABLE
 
@@ -39,6 +40,7 @@ select total(total(n)::int) from t;
 
 select total() from t;
 --! 42883 function total() does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select total('x') from t;
 --! 22P02 invalid input syntax for type integer: "x"
@@ -105,6 +107,7 @@ select g, average(n) from t group by g order by g;
 -- Several arguments, none, and any number.
 create aggregate weighed (x int, weight int) (sfunc = weigh, stype = int, initcond = '0');
 --! 42883 function weigh(integer, integer, integer) does not exist
+--+ HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 create function weigh(int, int, int) returns int language sql as 'select $1 + $2 * $3';
 --> CREATE FUNCTION
@@ -164,6 +167,7 @@ create aggregate broken (int) (sfunc = int4pl);
 
 create aggregate broken (int) (sfunc = nothing_like_it, stype = int);
 --! 42883 function nothing_like_it(integer, integer) does not exist
+--+ HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 create aggregate broken (int) (sfunc = add_up, stype = int, initcond = '0');
 --! 42804 function add_up(bigint, integer) requires run-time type coercion
@@ -173,6 +177,7 @@ create aggregate broken (int) (sfunc = int4pl, stype = int, initcond = 'x');
 
 create aggregate broken (text) (sfunc = array_append, stype = anyarray);
 --! 42P13 cannot determine transition data type
+--- DETAIL: A result of type anyarray requires at least one input of type anyelement, anyarray, anynonarray, anyenum, anyrange, or anymultirange.
 
 create aggregate broken (int) (sfunc = int4pl, stype = int, mstype = int);
 --! 42P13 aggregate msfunc must be specified when mstype is specified
@@ -200,9 +205,12 @@ drop function total(text);
 
 drop function total(int);
 --! 42809 "total" is an aggregate function
+--. HINT: Use DROP AGGREGATE to drop aggregate functions.
 
 drop function add_up(bigint, int);
 --! 2BP01 cannot drop function add_up(bigint,integer) because other objects depend on it
+--. DETAIL: function total(integer) depends on function add_up(bigint,integer)
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 alter function total(int) stable;
 --! 42809 "total" is an aggregate function
@@ -220,9 +228,12 @@ select * from totals where g < 3 order by g;
 
 select total(n) from t;
 --! 42883 function total(integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 drop aggregate sum_up(int);
 --! 2BP01 cannot drop function sum_up(integer) because other objects depend on it
+--. DETAIL: view totals depends on function sum_up(integer)
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 comment on aggregate sum_up(int) is 'adds';
 --> COMMENT
@@ -238,12 +249,15 @@ select p.prokind, a.aggkind, a.aggtransfn, a.aggfinalfn, a.aggtranstype::regtype
 
 drop aggregate sum_up(int) cascade;
 --> DROP AGGREGATE
+--. NOTICE: drop cascades to view totals
 
 drop aggregate sum_up(int);
 --! 42883 aggregate sum_up(integer) does not exist
 
 drop aggregate if exists sum_up(int), rows_there(*);
 --> DROP AGGREGATE
+--- NOTICE: aggregate sum_up(pg_catalog.int4) does not exist, skipping
+--+ NOTICE: aggregate sum_up(integer) does not exist, skipping
 
 drop aggregate nothing(*);
 --! 42883 aggregate nothing(*) does not exist
@@ -283,6 +297,7 @@ select nth_least(2, x) from (values (5)) v (x);
 
 select nth_least(x) within group (order by x) from (values (5)) v (x);
 --! 42803 column "v.x" must appear in the GROUP BY clause or be used in an aggregate function
+--. DETAIL: Direct arguments of an ordered-set aggregate must use only grouped columns.
 
 select aggkind, aggnumdirectargs, pg_get_function_arguments(aggfnoid), aggfinalfn from pg_aggregate where aggfnoid = 'nth_least'::regproc;
 --> o|1|integer ORDER BY integer|nth_of

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int, k text, i interval, at time, j jsonb, a int[]);
 --> CREATE TABLE
 

@@ -22,6 +22,7 @@ create index own on p1 (b desc, a);
 
 drop index p1_a_b_idx;
 --! 2BP01 cannot drop index p1_a_b_idx because index pu requires it
+--. HINT: You can drop index pu instead.
 
 alter table p1 drop constraint p1_pkey;
 --! 42P16 cannot drop inherited constraint "p1_pkey" of relation "p1"
@@ -50,6 +51,7 @@ create unique index three on p (a) where p.b = 3;
 
 insert into p values (12, 3), (12, 3);
 --! 23505 duplicate key value violates unique constraint "p21_a_idx1"
+--. DETAIL: Key (a)=(12) already exists.
 
 drop index two;
 --> DROP INDEX
@@ -59,6 +61,7 @@ insert into p values (12, 2), (12, 2);
 
 insert into p values (2, 3), (2, 3);
 --! 23505 duplicate key value violates unique constraint "p1_a_idx1"
+--. DETAIL: Key (a)=(2) already exists.
 
 drop index three;
 --> DROP INDEX
@@ -91,6 +94,7 @@ alter table p drop constraint positive;
 insert into p values (3, -1);
 --> INSERT 0 1
 
+-- Also run with partitions.
 create table r (id int primary key);
 --> CREATE TABLE
 
@@ -155,12 +159,19 @@ create table d2 (a int default 2);
 
 create table d () inherits (d1, d2);
 --! 42611 column "a" inherits conflicting default values
+--. NOTICE: merging multiple inherited definitions of column "a"
+--. HINT: To resolve the conflict, specify a default explicitly.
 
 create table d (a int) inherits (d1, d2);
 --! 42611 column "a" inherits conflicting default values
+--. NOTICE: merging multiple inherited definitions of column "a"
+--. NOTICE: merging column "a" with inherited definition
+--. HINT: To resolve the conflict, specify a default explicitly.
 
 create table d (a int default 3) inherits (d1, d2);
 --> CREATE TABLE
+--. NOTICE: merging multiple inherited definitions of column "a"
+--. NOTICE: merging column "a" with inherited definition
 
 insert into d default values returning a;
 --> 3
@@ -171,6 +182,7 @@ create table t (a int);
 
 alter table t add constraint uq unique (e), add e int, add constraint t_pkey primary key (a), drop constraint if exists t_pkey;
 --> ALTER TABLE
+--. NOTICE: constraint "t_pkey" of relation "t" does not exist, skipping
 
 select conname from pg_constraint where conrelid = 't'::regclass order by 1;
 --> t_pkey

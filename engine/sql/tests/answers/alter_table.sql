@@ -63,6 +63,7 @@ alter schema other rename to answers3;
 
 alter schema other rename to pg_other;
 --! 42939 unacceptable schema name "pg_other"
+--. DETAIL: The prefix "pg_" is reserved for system schemas.
 
 alter view v set schema other;
 --> ALTER VIEW
@@ -75,12 +76,14 @@ alter index answers3.t_a_key rename to t_a_unique;
 
 insert into answers3.t (a) values (4);
 --! 23505 duplicate key value violates unique constraint "t_a_unique"
+--. DETAIL: Key (a)=(4) already exists.
 
 alter table answers3.t drop constraint t_a_unique;
 --> ALTER TABLE
 
 alter sequence answers3.t_id_seq set schema other;
 --! 0A000 cannot move an owned sequence into another schema
+--- DETAIL: Sequence "t_id_seq" is linked to table "t".
 
 alter table t set (fillfactor = 50);
 --> ALTER TABLE
@@ -117,12 +120,19 @@ alter table t alter made drop expression;
 
 alter table t alter made drop expression if exists;
 --> ALTER TABLE
+--. NOTICE: column "made" of relation "t" is not a stored generated column, skipping
 
 drop schema other;
 --! 2BP01 cannot drop schema other because other objects depend on it
+--. DETAIL: view other.v depends on schema other
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop schema answers3 cascade;
 --> DROP SCHEMA
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to table answers3.t
+--- DETAIL: drop cascades to view other.v
+--+ DETAIL: drop cascades to view v
 
 select count(*) from other.v;
 --! 42P01 relation "other.v" does not exist
@@ -131,6 +141,7 @@ drop schema other;
 --> DROP SCHEMA
 
 -- A key's index has the name of its constraint, which no other constraint of the table has.
+-- Also run with partitions.
 create table named (a int constraint named_a_key check (a > 0));
 --> CREATE TABLE
 
@@ -145,6 +156,7 @@ select conname from pg_constraint where conrelid = 'named'::regclass order by 1;
 --> named_a_key1
 --> named_a_key2
 
+-- Also run with partitions.
 create table keyed (a int constraint keyed_pkey check (a > 0));
 --> CREATE TABLE
 

@@ -84,6 +84,8 @@ create table two () inherits (top);
 
 create table bottom () inherits (one, two);
 --> CREATE TABLE
+--. NOTICE: merging multiple inherited definitions of column "a"
+--. NOTICE: merging multiple inherited definitions of column "b"
 
 insert into bottom values (1, 2);
 --> INSERT 0 1

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key, n int[], s varchar(3)[], m numeric(6, 2)[] default '{1.5}');
 --> CREATE TABLE
 
@@ -58,6 +59,7 @@ select array[array[1, 2], array[3, 4]], array[[1, 2], [3, 4]], array[]::text[], 
 
 select array[];
 --! 42P18 cannot determine type of empty array
+--. HINT: Explicitly cast to the desired type, for example ARRAY[]::integer[].
 
 select array[1, 'a'];
 --! 22P02 invalid input syntax for type integer: "a"
@@ -67,6 +69,7 @@ select array[[1, 2], [3]];
 
 select '{1,2'::int[];
 --! 22P02 malformed array literal: "{1,2"
+--. DETAIL: Unexpected end of input.
 
 select '{1,a}'::int[];
 --! 22P02 invalid input syntax for type integer: "a"
@@ -95,6 +98,7 @@ select pg_typeof(array[1]), pg_typeof(1), pg_typeof('a'), pg_typeof(array['a']),
 
 select 1 + array[1];
 --! 42883 operator does not exist: integer + integer[]
+--. HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 select array_append(null, null);
 --> {NULL}

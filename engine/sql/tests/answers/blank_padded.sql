@@ -1,7 +1,9 @@
 -- char(n) and varchar are compared without the blanks that fill char(n) up; with text they are text.
+-- Also run with partitions.
 create table codes (code char(5) primary key, note text);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table uses (id int primary key, code varchar(5), free text, fixed char(8));
 --> CREATE TABLE
 
@@ -54,6 +56,7 @@ select count(distinct fixed), count(distinct free), min(fixed) = 'a', max(code) 
 select 'a '::char(2) in ('a', 'b'), 'a '::text in ('a', 'b'), 'a '::char(2) between 'a' and 'a', 'a '::char(2) like 'a', 'a '::char(2) < 'a'::char(5);
 --> t|f|t|f|f
 
+-- Also run with partitions.
 create table parts (id int primary key, code char(8) references codes on delete cascade);
 --> CREATE TABLE
 
@@ -62,7 +65,9 @@ insert into parts values (1, 'a'), (2, 'ab   ');
 
 insert into parts values (3, 'zz');
 --! 23503 insert or update on table "parts" violates foreign key constraint "parts_code_fkey"
+--. DETAIL: Key (code)=(zz      ) is not present in table "codes".
 
+-- Also run with partitions.
 create table texts (id int primary key, code varchar(9) references codes);
 --> CREATE TABLE
 
@@ -71,6 +76,7 @@ insert into texts values (1, 'abc'), (2, 'ab ');
 
 delete from codes where code = 'ab';
 --! 23503 update or delete on table "codes" violates foreign key constraint "texts_code_fkey" on table "texts"
+--. DETAIL: Key (code)=(ab   ) is still referenced from table "texts".
 
 delete from codes using uses where codes.code = uses.code and uses.id = 1;
 --> DELETE 1

@@ -130,6 +130,7 @@ drop domain positive;
 drop type mood;
 --> DROP TYPE
 
+-- Also run with partitions.
 create table serial (id serial, b text);
 --> CREATE TABLE
 

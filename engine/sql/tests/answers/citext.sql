@@ -9,6 +9,7 @@ insert into users values (1, 'Ann@Example.com', 'ANN'), (2, 'bob@example.com', '
 
 insert into users values (3, 'ann@example.COM');
 --! 23505 duplicate key value violates unique constraint "users_email_key"
+--. DETAIL: Key (email)=(ann@example.COM) already exists.
 
 select id, email from users where email = 'ANN@EXAMPLE.COM';
 --> 1|Ann@Example.com
@@ -49,3 +50,6 @@ select format_type(atttypid, atttypmod) from pg_attribute where attrelid = 'user
 
 drop extension citext cascade;
 --> DROP EXTENSION
+--- NOTICE: drop cascades to 2 other objects
+--- DETAIL: drop cascades to column nick of table users
+--- DETAIL: drop cascades to column email of table users

@@ -148,6 +148,7 @@ select collation for (relname), collation for (name collate pg_catalog."default"
 
 select name < code from people;
 --! 42P22 could not determine which collation to use for string comparison
+--. HINT: Use the COLLATE clause to set the collation explicitly.
 
 select name || code from people order by (name || code) collate "C" limit 1;
 --> Annaa
@@ -172,15 +173,18 @@ select name collate "C" || code collate "de-x-icu" from people;
 
 select name from people union select code from people;
 --! 42P21 collation mismatch between implicit collations "de-x-icu" and "C"
+--. HINT: You can choose the collation by applying the COLLATE clause to one or both expressions.
 
 select name from people union all select code from people order by name;
 --! 42P22 could not determine which collation to use for string comparison
+--. HINT: Use the COLLATE clause to set the collation explicitly.
 
 select count(*) from (select name from people union all select code from people) as all_names;
 --> 12
 
 select case when id = 1 then name else code end < 'x' from people;
 --! 42P22 could not determine which collation to use for string comparison
+--. HINT: Use the COLLATE clause to set the collation explicitly.
 
 select id from people where name like 'A%' order by id;
 --> 3
@@ -195,6 +199,7 @@ select id from people where name ~ '^[aä]' order by id;
 
 select lower(name || code) from people;
 --! 42P22 could not determine which collation to use for lower() function
+--. HINT: Use the COLLATE clause to set the collation explicitly.
 
 create table derived as select name, nick, code, name || nick as name_nick from people;
 --> SELECT 6
@@ -207,9 +212,11 @@ select attname, (select collname from pg_collation where oid = attcollation) fro
 
 create table derived2 as select name || code as name_code from people;
 --! 42P22 no collation was derived for column "name_code" with collatable type text
+--. HINT: Use the COLLATE clause to set the collation explicitly.
 
 create view shown as select name || code as name_code from people;
 --! 42P22 could not determine which collation to use for view column "name_code"
+--. HINT: Use the COLLATE clause to set the collation explicitly.
 
 create view ordered as select name, code collate "de-x-icu" as code from people order by code collate "de-x-icu";
 --> CREATE VIEW
@@ -281,6 +288,7 @@ select name from people order by name;
 
 alter table people alter name type text collate "C";
 --! 0A000 cannot alter type of a column used by a view or rule
+--. DETAIL: rule _RETURN on view ordered depends on column "name"
 
 drop view ordered;
 --> DROP VIEW
@@ -333,6 +341,7 @@ select 'ä'::word < 'b', 'Z'::word;
 create table words (w word, n int collate "C");
 --! 42804 collations are not supported by type integer
 
+-- Also run with partitions.
 create table words (w word, l word collate "C");
 --> CREATE TABLE
 
@@ -388,6 +397,7 @@ create collation loose (provider = icu, locale = 'und-u-ks-level2', deterministi
 select 'abc' = 'ABC' collate loose, 'abc' = 'abd' collate loose, 'á' = 'a' collate loose;
 --> t|f|f
 
+-- Also run with partitions.
 create table mails (m text collate loose unique);
 --> CREATE TABLE
 
@@ -396,6 +406,7 @@ insert into mails values ('a@x.org'), ('b@x.org');
 
 insert into mails values ('A@X.org');
 --! 23505 duplicate key value violates unique constraint "mails_m_key"
+--. DETAIL: Key (m)=(A@X.org) already exists.
 
 select m from mails where m = 'B@X.ORG';
 --> b@x.org
@@ -440,6 +451,7 @@ create collation phone (provider = icu, locale = 'de');
 
 create collation if not exists phone (provider = icu, locale = 'de');
 --> CREATE COLLATION
+--. NOTICE: collation "phone" already exists, skipping
 
 create collation copied from phone;
 --> CREATE COLLATION
@@ -458,6 +470,7 @@ create collation wrong (provider = icu, locale = 'de', colour = 'red');
 
 create collation wrong (locale = 'C', lc_collate = 'C');
 --! 42601 conflicting or redundant options
+--. DETAIL: LOCALE cannot be specified together with LC_COLLATE or LC_CTYPE.
 
 create collation wrong (locale = 'C', deterministic = false);
 --! 0A000 nondeterministic collations not supported with this provider
@@ -467,6 +480,7 @@ create collation plain (locale = 'C');
 
 alter collation phone refresh version;
 --> ALTER COLLATION
+--. NOTICE: version has not changed
 
 alter collation copied rename to phone;
 --! 42710 collation "phone" already exists in schema "answers"
@@ -482,6 +496,8 @@ select obj_description(oid, 'pg_collation') from pg_collation where collname = '
 
 drop collation loose;
 --! 2BP01 cannot drop collation loose because other objects depend on it
+--. DETAIL: column m of table mails depends on collation loose
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop collation copied3, plain;
 --> DROP COLLATION
@@ -491,12 +507,18 @@ drop collation copied3;
 
 drop collation if exists copied3;
 --> DROP COLLATION
+--- NOTICE: collation "copied3" does not exist, skipping
+--+ NOTICE: collation "copied3" for encoding "UTF8" does not exist, skipping
 
+-- Also run with partitions.
 create table kept (a text check (a collate phone < 'z'), b text default 'x' collate phone);
 --> CREATE TABLE
 
 drop collation phone;
 --! 2BP01 cannot drop collation phone because other objects depend on it
+--. DETAIL: column b of table kept depends on collation phone
+--. DETAIL: constraint kept_a_check on table kept depends on collation phone
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 insert into kept values ('ä');
 --> INSERT 0 1
@@ -506,6 +528,9 @@ select pg_get_constraintdef(oid) from pg_constraint where conrelid = 'kept'::reg
 
 drop collation phone cascade;
 --> DROP COLLATION
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to column b of table kept
+--. DETAIL: drop cascades to constraint kept_a_check on table kept
 
 insert into kept (a) values ('zz');
 --> INSERT 0 1
@@ -534,20 +559,26 @@ select k from parts where k < 'c' order by k;
 --> B
 
 -- What is sorted or grouped has to have one collation.
+-- Also run with partitions.
 create table two_ways (a text collate "C", b text collate "POSIX");
 --> CREATE TABLE
 
 select a || b from two_ways order by a || b;
 --! 42P21 collation mismatch between implicit collations "C" and "POSIX"
+--. HINT: You can choose the collation by applying the COLLATE clause to one or both expressions.
 
 select distinct a || b from two_ways;
 --! 42P21 collation mismatch between implicit collations "C" and "POSIX"
+--. HINT: You can choose the collation by applying the COLLATE clause to one or both expressions.
 
 select count(distinct a || b) from two_ways;
 --! 42P21 collation mismatch between implicit collations "C" and "POSIX"
+--. HINT: You can choose the collation by applying the COLLATE clause to one or both expressions.
 
 select row_number() over (partition by a || b) from two_ways;
 --! 42P21 collation mismatch between implicit collations "C" and "POSIX"
+--. HINT: You can choose the collation by applying the COLLATE clause to one or both expressions.
 
 select a from two_ways union all select b from two_ways order by 1;
 --! 42P22 could not determine which collation to use for string comparison
+--. HINT: Use the COLLATE clause to set the collation explicitly.

@@ -105,9 +105,11 @@ insert into numbered (b) select g from generate_series(1, 3) g returning a;
 
 update n set a = doing(a, 'update n set a = 100 where a = 3');
 --! 27000 tuple to be updated was already modified by an operation triggered by the current command
+--. HINT: Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.
 
 delete from n where doing(a, 'update n set a = 100 where a = 3') < 9;
 --! 27000 tuple to be deleted was already modified by an operation triggered by the current command
+--. HINT: Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.
 
 update n set a = doing(n.a, 'update numbered set b = 0') from generate_series(1, 2) g where n.a < 4;
 --> UPDATE 3

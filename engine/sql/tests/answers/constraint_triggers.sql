@@ -2,6 +2,7 @@
 create table t (id int primary key, n int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table log (no serial, line text);
 --> CREATE TABLE
 

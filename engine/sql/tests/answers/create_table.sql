@@ -12,6 +12,7 @@ create table plain (like src);
 
 insert into plain (id, name) values (1, 'a');
 --! 23502 null value in column "n" of relation "plain" violates not-null constraint
+--. DETAIL: Failing row contains (1, a, null, null, null).
 
 insert into plain (id, name, n) values (-1, 'a', 1), (-1, 'a', 1) returning *;
 --> -1|a|-|-|1
@@ -26,9 +27,11 @@ insert into whole (id) values (3), (4) returning *;
 
 insert into whole (id) values (-3);
 --! 23514 new row for relation "whole" violates check constraint "positive"
+--. DETAIL: Failing row contains (null, -3, x, null, -6, 7, null).
 
 insert into whole (id, name) values (3, 'b');
 --! 23505 duplicate key value violates unique constraint "whole_pkey"
+--. DETAIL: Key (id)=(3) already exists.
 
 select col_description('whole'::regclass, 3);
 --> called so
@@ -69,6 +72,7 @@ create table made as select 1;
 
 create table if not exists made as select 1;
 --> CREATE TABLE AS
+--. NOTICE: relation "made" already exists, skipping
 
 create table named (a, b) as values (1, 'x'), (2, 'y');
 --> SELECT 2
@@ -118,6 +122,7 @@ create table stored2 (id int) with (nothing = 1);
 
 create table stored2 (id int) with (fillfactor = 5);
 --! 22023 value 5 out of bounds for option "fillfactor"
+--. DETAIL: Valid values are between "10" and "100".
 
 create index on stored (id) with (fillfactor = 80);
 --> CREATE INDEX
@@ -133,6 +138,7 @@ select pg_get_indexdef('inc_b'::regclass);
 
 insert into inc values (1, 1, 'x'), (1, 2, 'x');
 --! 23505 duplicate key value violates unique constraint "inc_pkey"
+--. DETAIL: Key (a)=(1) already exists.
 
 alter table inc drop column c;
 --> ALTER TABLE
@@ -152,6 +158,7 @@ create index on src (name varchar_pattern_ops);
 create type pair as (x int, y text);
 --> CREATE TYPE
 
+-- Also run with partitions.
 create table holds (id int, p pair, many pair[]);
 --> CREATE TABLE
 
@@ -177,6 +184,10 @@ select (p).why from holds order by id;
 
 drop type pair;
 --! 2BP01 cannot drop type pair because other objects depend on it
+--- DETAIL: column many of table holds depends on type pair[]
+--. DETAIL: column p of table holds depends on type pair
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
+--+ DETAIL: column many of table holds depends on type pair
 
 drop table holds;
 --> DROP TABLE
@@ -196,9 +207,11 @@ create table wrong (a int) partition by range ((42));
 
 create table wrong (a int, b int generated always as (a * 2) stored) partition by range (b);
 --! 42P17 cannot use generated column in partition key
+--- DETAIL: Column "b" is a generated column.
 
 create table wrong (a int, b int generated always as (a * 2) stored) partition by range ((b + 1));
 --! 42P17 cannot use generated column in partition key
+--- DETAIL: Column "b" is a generated column.
 
 create table wrong (a int, b int generated always as (a * 2) stored generated always as (a * 3) stored);
 --! 42601 multiple generation clauses specified for column "b" of table "wrong"
@@ -208,12 +221,22 @@ create table with_twice (a int, b int generated always as (a * 2) stored);
 
 create table wrong (b int default 10) inherits (with_twice);
 --! 42611 column "b" inherits from generated column but specifies default
+--- NOTICE: moving and merging column "b" with inherited definition
+--- DETAIL: User-specified column moved to the position of the inherited column.
+--+ NOTICE: merging column "b" with inherited definition
 
 create table wrong (b int generated always as identity) inherits (with_twice);
 --! 42611 column "b" inherits from generated column but specifies identity
+--- NOTICE: moving and merging column "b" with inherited definition
+--- DETAIL: User-specified column moved to the position of the inherited column.
+--+ NOTICE: merging column "b" with inherited definition
 
 create table wrong (b int generated always as (a * 22) stored) inherits (with_twice);
 --! 42611 child column "b" specifies generation expression
+--- NOTICE: moving and merging column "b" with inherited definition
+--- DETAIL: User-specified column moved to the position of the inherited column.
+--- HINT: Omit the generation expression in the definition of the child table column to inherit the generation expression from the parent table.
+--+ NOTICE: merging column "b" with inherited definition
 
 create table wrong (u unknown);
 --! 42P16 column "u" has pseudo-type unknown

@@ -108,6 +108,7 @@ end $$;
 
 select backward();
 --! 55000 cursor can only scan forward
+--. HINT: Declare it with SCROLL option to enable backward scan.
 
 create function touch() returns int language plpgsql as $$
 declare

@@ -84,6 +84,7 @@ comment on database sextant_four is 'the fourth';
 
 comment on database nowhere is 'nothing';
 --> COMMENT
+--. WARNING: database "nowhere" does not exist
 
 select shobj_description(oid, 'pg_database') from pg_database where datname = 'sextant_four';
 --> the fourth
@@ -114,6 +115,7 @@ drop database nowhere;
 
 drop database if exists nowhere;
 --> DROP DATABASE
+--. NOTICE: database "nowhere" does not exist, skipping
 
 drop database if exists sextant_four with (force);
 --> DROP DATABASE

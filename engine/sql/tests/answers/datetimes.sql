@@ -54,6 +54,7 @@ select date_trunc('hour', interval '3 days 02:47:33'), date_trunc('year', interv
 
 select date_trunc('week', interval '3 days');
 --! 0A000 unit "week" not supported for type interval
+--. DETAIL: Months usually have fractional weeks.
 
 select date_trunc('day', timestamptz '2024-07-01 00:30+00', 'America/New_York') at time zone 'UTC';
 --> 2024-06-30 04:00:00
@@ -112,6 +113,7 @@ select '1999-01-08'::date, 'January 8, 1999'::date, 'J2451187'::date, '1999 Jan 
 select greatest(time '10:00', time '11:00'), least(interval '1 month', interval '29 days'), interval '1 month' = interval '30 days';
 --> 11:00:00|29 days|t
 
+-- Also run with partitions.
 create table times (id int primary key, t time, tz timetz, i interval, d interval day to minute, b bit(3), v bit varying(5), m money);
 --> CREATE TABLE
 
@@ -172,6 +174,7 @@ select to_timestamp('2020-01-01 12:34:56.12345', 'YYYY-MM-DD HH24:MI:SS.FF4'), t
 begin;
 --> BEGIN
 
+-- Also run with partitions.
 create table moments (at timestamptz, day date default 'today');
 --> CREATE TABLE
 

@@ -1,4 +1,5 @@
 -- Functions that are called when the catalog changes.
+-- Also run with partitions.
 create table log (n serial, line text);
 --> CREATE TABLE
 
@@ -120,6 +121,8 @@ create schema other;
 
 drop function forbids();
 --! 2BP01 cannot drop function forbids() because other objects depend on it
+--. DETAIL: event trigger forbid depends on function forbids()
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop event trigger forbid;
 --> DROP EVENT TRIGGER
@@ -132,6 +135,7 @@ drop event trigger nobody;
 
 drop event trigger if exists nobody, start_of_all, end_of_tables, dropped;
 --> DROP EVENT TRIGGER
+--. NOTICE: event trigger "nobody" does not exist, skipping
 
 select count(*) from pg_event_trigger;
 --> 0

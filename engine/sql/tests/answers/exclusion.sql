@@ -10,24 +10,33 @@ insert into booked values (1, '[1,5)'), (1, '[5,9)'), (2, '[1,9)');
 
 insert into booked values (1, '[4,6)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
+--- DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [1,5)).
+--+ DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [5,9)).
 
 insert into booked values (1, '[0,100)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
+--. DETAIL: Key (room, during)=(1, [0,100)) conflicts with existing key (room, during)=(1, [1,5)).
 
 insert into booked values (1, '[6,7)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
+--. DETAIL: Key (room, during)=(1, [6,7)) conflicts with existing key (room, during)=(1, [5,9)).
 
 insert into booked values (3, '[1,5)'), (3, '[2,3)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
+--- DETAIL: Key (room, during)=(3, [2,3)) conflicts with existing key (room, during)=(3, [1,5)).
+--+ DETAIL: Key (room, during)=(3, [1,5)) conflicts with existing key (room, during)=(3, [2,3)).
 
 insert into booked values (1, '[4,6)', true), (1, 'empty', false), (1, 'empty', false), (null, '[1,5)', false), (null, '[1,5)', false), (1, null, false);
 --> INSERT 0 6
 
 update booked set during = '[1,6)' where room = 1 and during = '[1,5)';
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
+--. DETAIL: Key (room, during)=(1, [1,6)) conflicts with existing key (room, during)=(1, [5,9)).
 
 update booked set gone = false where gone;
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
+--- DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [1,5)).
+--+ DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [5,9)).
 
 update booked set room = 7, during = '[2,3)' where room = 1 and during = '[1,5)';
 --> UPDATE 1
@@ -80,12 +89,14 @@ insert into lent values ('[2024-01-04,2024-01-06)', 'bike');
 
 set constraints lent_once immediate;
 --! 23P01 conflicting key value violates exclusion constraint "lent_once"
+--. DETAIL: Key (during, thing)=(["2024-01-04 00:00:00","2024-01-06 00:00:00"), bike) conflicts with existing key (during, thing)=(["2024-01-01 00:00:00","2024-01-05 00:00:00"), bike).
 
 rollback;
 --> ROLLBACK
 
 insert into lent values ('[2024-01-04,2024-01-06)', 'bike');
 --! 23P01 conflicting key value violates exclusion constraint "lent_once"
+--. DETAIL: Key (during, thing)=(["2024-01-04 00:00:00","2024-01-06 00:00:00"), bike) conflicts with existing key (during, thing)=(["2024-01-01 00:00:00","2024-01-05 00:00:00"), bike).
 
 select pg_get_constraintdef(oid) from pg_constraint where conname = 'lent_once';
 --> EXCLUDE USING gist (during WITH &&, thing WITH =) DEFERRABLE INITIALLY DEFERRED
@@ -99,6 +110,7 @@ insert into rounds values ('<(0,0),1>'), ('<(5,5),1>');
 
 insert into rounds values ('<(1,1),1>');
 --! 23P01 conflicting key value violates exclusion constraint "rounds_c_excl"
+--. DETAIL: Key (c)=(<(1,1),1>) conflicts with existing key (c)=(<(0,0),1>).
 
 create table zoo (cage int, animal text, exclude using gist (cage with =, animal with <>));
 --> CREATE TABLE
@@ -108,6 +120,7 @@ insert into zoo values (1, 'zebra'), (1, 'zebra'), (2, 'lion');
 
 insert into zoo values (1, 'lion');
 --! 23P01 conflicting key value violates exclusion constraint "zoo_cage_animal_excl"
+--. DETAIL: Key (cage, animal)=(1, lion) conflicts with existing key (cage, animal)=(1, zebra).
 
 create table once (a int, exclude (a with =));
 --> CREATE TABLE
@@ -117,10 +130,12 @@ insert into once values (1), (2);
 
 insert into once values (2);
 --! 23P01 conflicting key value violates exclusion constraint "once_a_excl"
+--. DETAIL: Key (a)=(2) conflicts with existing key (a)=(2).
 
 -- Over rows that there are.
 alter table zoo add constraint one_each exclude using gist (animal with =);
 --! 23P01 could not create exclusion constraint "one_each"
+--. DETAIL: Key (animal)=(zebra) conflicts with key (animal)=(zebra).
 
 delete from zoo where ctid = (select min(ctid) from zoo where animal = 'zebra');
 --> DELETE 1
@@ -130,6 +145,7 @@ alter table zoo add constraint one_each exclude using gist (animal with =);
 
 insert into zoo values (3, 'zebra');
 --! 23P01 conflicting key value violates exclusion constraint "one_each"
+--. DETAIL: Key (animal)=(zebra) conflicts with existing key (animal)=(zebra).
 
 alter table zoo drop constraint one_each;
 --> ALTER TABLE

@@ -18,6 +18,7 @@ select to_json(t), to_jsonb(t), json_build_array(h), jsonb_agg(h) over () from (
 --> {"h":{"a": "1", "b": null}}|{"h": {"a": "1", "b": null}}|[{"a": "1", "b": null}]|[{"a": "1", "b": null}]
 
 -- hstore and rows.
+-- Also run with partitions.
 create table t (id int, name varchar(3), at date, h hstore);
 --> CREATE TABLE
 

@@ -6,12 +6,16 @@ create extension pgcrypto;
 
 create extension if not exists pgcrypto;
 --> CREATE EXTENSION
+--. NOTICE: extension "pgcrypto" already exists, skipping
 
 create extension if not exists "uuid-ossp" with schema answers;
 --> CREATE EXTENSION
 
 create extension no_such_extension;
 --! 0A000 extension "no_such_extension" is not available
+--- DETAIL: Could not open extension control file "/usr/share/postgresql/15/extension/no_such_extension.control": No such file or directory.
+--- HINT: The extension must first be installed on the system where PostgreSQL is running.
+--+ HINT: pg_available_extensions lists those that are.
 
 select extname from pg_extension order by 1;
 --> pgcrypto
@@ -39,6 +43,7 @@ create extension pg_trgm;
 select similarity('word', 'two words'), word_similarity('word', 'two words'), strict_word_similarity('word', 'two words'), show_trgm('word');
 --> 0.36363637|0.8|0.5714286|{"  w"," wo",ord,"rd ",wor}
 
+-- Also run with partitions.
 create table names (id int, name text);
 --> CREATE TABLE
 
@@ -94,6 +99,7 @@ drop extension pg_trgm;
 
 drop extension if exists pg_trgm;
 --> DROP EXTENSION
+--. NOTICE: extension "pg_trgm" does not exist, skipping
 
 select obj_description(oid, 'pg_extension') from pg_extension where extname = 'unaccent';
 --> text search dictionary that removes accents

@@ -13,6 +13,7 @@ alter table pk attach partition pk2 for values in (2, 3);
 insert into pk values (1, 1, 'x'), (1, 2, 'y'), (2, 1, 'z'), (3, 1, 'w');
 --> INSERT 0 4
 
+-- Also run with partitions.
 create table fk (x int, y int, foreign key (x, y) references pk on update cascade on delete restrict);
 --> CREATE TABLE
 
@@ -21,9 +22,11 @@ insert into fk values (1, 1), (2, 1), (null, 5);
 
 insert into fk values (4, 1);
 --! 23503 insert or update on table "fk" violates foreign key constraint "fk_x_y_fkey"
+--. DETAIL: Key (x, y)=(4, 1) is not present in table "pk".
 
 insert into fk values (2, 9);
 --! 23503 insert or update on table "fk" violates foreign key constraint "fk_x_y_fkey"
+--. DETAIL: Key (x, y)=(2, 9) is not present in table "pk".
 
 delete from pk where a = 1 and b = 2;
 --> DELETE 1
@@ -38,9 +41,13 @@ select * from fk order by 1, 2;
 
 truncate pk1;
 --! 0A000 cannot truncate a table referenced in a foreign key constraint
+--. DETAIL: Table "fk" references "pk1".
+--. HINT: Truncate table "fk" at the same time, or use TRUNCATE ... CASCADE.
 
 drop table pk1;
 --! 2BP01 cannot drop table pk1 because other objects depend on it
+--. DETAIL: constraint fk_x_y_fkey on table fk depends on table pk1
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 delete from fk where x = 2;
 --> DELETE 1
@@ -50,10 +57,12 @@ alter table pk detach partition pk2;
 
 insert into fk values (2, 7);
 --! 23503 insert or update on table "fk" violates foreign key constraint "fk_x_y_fkey"
+--. DETAIL: Key (x, y)=(2, 7) is not present in table "pk".
 
 select conname, confrelid::regclass from pg_constraint where conrelid = 'fk'::regclass and conparentid = 0;
 --> fk_x_y_fkey|pk
 
+-- Also run with partitions.
 create table fk2 (a int, b int);
 --> CREATE TABLE
 
@@ -62,17 +71,22 @@ insert into fk2 values (1, 1), (8, 8);
 
 alter table fk2 add foreign key (a, b) references pk;
 --! 23503 insert or update on table "fk2" violates foreign key constraint "fk2_a_b_fkey"
+--. DETAIL: Key (a, b)=(8, 8) is not present in table "pk".
 
 drop table pk;
 --! 2BP01 cannot drop table pk because other objects depend on it
+--. DETAIL: constraint fk_x_y_fkey on table fk depends on table pk
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop table pk cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to constraint fk_x_y_fkey on table fk
 
 insert into fk values (100, 100);
 --> INSERT 0 1
 
 -- Rows that follow a key move to the partition that they belong to then.
+-- Also run with partitions.
 create table lord (a int primary key, b text);
 --> CREATE TABLE
 
@@ -105,6 +119,7 @@ begin
 end $$;
 --> CREATE FUNCTION
 
+-- Also run with partitions.
 create table told (n serial, what text);
 --> CREATE TABLE
 

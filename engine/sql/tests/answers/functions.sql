@@ -81,6 +81,7 @@ create function first_of(anyarray) returns anyelement language sql as 'select $1
 select first_of(array[3, 4]), first_of(array['a', 'b']);
 --> 3|a
 
+-- Also run with partitions.
 create table emp (id int primary key, name text, pay numeric);
 --> CREATE TABLE
 
@@ -151,9 +152,11 @@ alter table staff rename to emp;
 
 create function wrong() returns int language sql as $$ select 'x'::text $$;
 --! 42P13 return type mismatch in function declared to return integer
+--. DETAIL: Actual return type is text.
 
 create function wrong() returns int language sql as $$ select 1, 2 $$;
 --! 42P13 return type mismatch in function declared to return integer
+--. DETAIL: Final statement must return exactly one column.
 
 create function wrong() returns int language sql as $$ selekt 1 $$;
 --! 42601 syntax error at or near "selekt"
@@ -169,9 +172,11 @@ create function add(a int, b int) returns int language sql as 'select 1';
 
 create or replace function add(a int, b int default 10) returns bigint language sql as 'select 1::bigint';
 --! 42P13 cannot change return type of existing function
+--. HINT: Use DROP FUNCTION add(integer,integer) first.
 
 create or replace function add(x int, b int default 10) returns int language sql as 'select 1';
 --! 42P13 cannot change name of input parameter "a"
+--. HINT: Use DROP FUNCTION add(integer,integer) first.
 
 create or replace function add(a int, b int default 20) returns int language sql immutable as 'select a + b';
 --> CREATE FUNCTION
@@ -181,18 +186,23 @@ select add(1);
 
 select add(1, 2, 3);
 --! 42883 function add(integer, integer, integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select no_such(1);
 --! 42883 function no_such(integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 drop function add;
 --! 42725 function name "add" is not unique
+--. HINT: Specify the argument list to select the function unambiguously.
 
 drop function add(bigint, bigint);
 --! 42883 function add(bigint, bigint) does not exist
 
 drop function if exists add(bigint);
 --> DROP FUNCTION
+--- NOTICE: function add(pg_catalog.int8) does not exist, skipping
+--+ NOTICE: function add(bigint) does not exist, skipping
 
 drop function add(text, text);
 --> DROP FUNCTION
@@ -200,6 +210,7 @@ drop function add(text, text);
 select add('1', '2');
 --> 3
 
+-- Also run with partitions.
 create table uses (a int default add(1, 1), b int check (add(b, 0) < 100), c int);
 --> CREATE TABLE
 
@@ -208,12 +219,17 @@ insert into uses (b) values (5) returning a, b;
 
 insert into uses (b) values (100);
 --! 23514 new row for relation "uses" violates check constraint "uses_b_check"
+--. DETAIL: Failing row contains (2, 100, null).
 
 create index on uses (add(c, 1));
 --> CREATE INDEX
 
 drop function add(int, int);
 --! 2BP01 cannot drop function add(integer,integer) because other objects depend on it
+--. DETAIL: default value for column a of table uses depends on function add(integer,integer)
+--. DETAIL: constraint uses_b_check on table uses depends on function add(integer,integer)
+--. DETAIL: index uses_add_idx depends on function add(integer,integer)
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 select proname, pronargs, pronargdefaults, provolatile, prorettype::regtype from pg_proc where proname in ('add', 'pair', 'evens') order by 1;
 --> add|2|1|i|integer

@@ -18,6 +18,8 @@ insert into t values (' A', null), ('b', -1), ('c', -9), ('d', 0), ('e', 5);
 
 insert into t values ('a ', 1);
 --! 23505 duplicate key value violates unique constraint "t_plain_idx"
+--- DETAIL: Key (plain(mail))=(a) already exists.
+--+ DETAIL: Key (answers.plain(mail))=(a) already exists.
 
 insert into t values ('E', 2) on conflict (plain(mail)) do update set n = excluded.n returning *;
 --> e|2
@@ -50,6 +52,7 @@ create function spelled(n int) returns int language plpgsql immutable as $$ begi
 select spelled(1), spelled(0);
 --> 7|0
 
+-- Also run with partitions.
 create table u (i interval, r timestamptz[], z tstzrange, t time);
 --> CREATE TABLE
 

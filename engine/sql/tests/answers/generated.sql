@@ -7,6 +7,7 @@ insert into g values (1), (2) returning *;
 
 insert into g (a, b) values (3, 3);
 --! 428C9 cannot insert a non-DEFAULT value into column "b"
+--. DETAIL: Column "b" is a generated column.
 
 insert into g (a, b) values (3, default) returning *;
 --> 3|6|3x
@@ -16,12 +17,14 @@ insert into g select 4 returning *;
 
 insert into g (a, b) select 4, 5;
 --! 428C9 cannot insert a non-DEFAULT value into column "b"
+--. DETAIL: Column "b" is a generated column.
 
 update g set a = a + 10 where a = 1 returning *;
 --> 11|22|11x
 
 update g set b = 5;
 --! 428C9 column "b" can only be updated to DEFAULT
+--. DETAIL: Column "b" is a generated column.
 
 update g set b = default where a = 2 returning *;
 --> 2|4|2x
@@ -31,9 +34,11 @@ update g set (a, b) = (20, default) where a = 2 returning *;
 
 create table h (a int, b int generated always as (b) stored);
 --! 42P17 cannot use generated column "b" in column generation expression
+--. DETAIL: A generated column cannot reference another generated column.
 
 create table h (a int, b int generated always as (a) stored, c int generated always as (b) stored);
 --! 42P17 cannot use generated column "b" in column generation expression
+--. DETAIL: A generated column cannot reference another generated column.
 
 create table h (a int, b int generated always as (random()) stored);
 --! 42P17 generation expression is not immutable
@@ -52,12 +57,21 @@ alter table g alter b set default 5;
 
 alter table g alter b drop default;
 --! 42601 column "b" of relation "g" is a generated column
+--- HINT: Use ALTER TABLE ... ALTER COLUMN ... DROP EXPRESSION instead.
 
 alter table g drop column a;
 --! 2BP01 cannot drop column a of table g because other objects depend on it
+--. DETAIL: column b of table g depends on column a of table g
+--. DETAIL: column c of table g depends on column a of table g
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 alter table g drop column a cascade;
 --> ALTER TABLE
+--- NOTICE: drop cascades to 2 other objects
+--- DETAIL: drop cascades to column b of table g
+--- DETAIL: drop cascades to column c of table g
+--+ NOTICE: drop cascades to column b of table g
+--+ NOTICE: drop cascades to column c of table g
 
 create table k (a int primary key, b int generated always as (a + 1) stored unique);
 --> CREATE TABLE
@@ -81,6 +95,7 @@ select * from k order by a;
 --> 100|101
 
 -- What a view says instead of a default is no default of the table.
+-- Also run with partitions.
 create table doubled (a int primary key, b int generated always as (a * 2) stored);
 --> CREATE TABLE
 
@@ -95,6 +110,7 @@ alter view shown alter column b set default 100;
 
 insert into shown values (2, default);
 --! 428C9 cannot insert a non-DEFAULT value into column "b"
+--. DETAIL: Column "b" is a generated column.
 
 select * from shown;
 --> 1|2
@@ -103,18 +119,21 @@ select * from shown;
 create table whole (day date, a int, b int generated always as (a * 2) stored) partition by range (day);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table other (day date, a int, b int);
 --> CREATE TABLE
 
 alter table whole attach partition other for values from ('2026-01-01') to ('2026-02-01');
 --! 42804 column "b" in child table must be a generated column
 
+-- Also run with partitions.
 create table third (day date, a int, b int generated always as (a * 3) stored);
 --> CREATE TABLE
 
 alter table whole attach partition third for values from ('2026-01-01') to ('2026-02-01');
 --! 42804 column "b" in child table has a conflicting generation expression
 
+-- Also run with partitions.
 create table fitting (day date, a int, b int generated always as (a * 2) stored);
 --> CREATE TABLE
 

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table places (id int primary key, at point, area box, route path, field polygon, range circle, way lseg, edge line);
 --> CREATE TABLE
 
@@ -51,12 +52,14 @@ select '<(1,2),-1>'::circle;
 
 select at from places order by at;
 --! 42883 could not identify an ordering operator for type point
+--. HINT: Use an explicit ordering operator or modify the query.
 
 create table no_such_column (xmin int);
 --! 42701 column name "xmin" conflicts with a system column name
 
 create index on places (at);
 --! 42704 data type point has no default operator class for access method "btree"
+--. HINT: You must specify an operator class for the index or define a default operator class for the data type.
 
 create index places_at on places using gist (at);
 --> CREATE INDEX

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table sales (region text, product text, year int, amount int);
 --> CREATE TABLE
 
@@ -145,6 +146,7 @@ select grouping(region) from sales group by region order by 1;
 --> 0
 --> 0
 
+-- Also run with partitions.
 create table keyed (id int primary key, name text);
 --> CREATE TABLE
 
@@ -159,6 +161,7 @@ select name, count(*) from keyed group by rollup (id);
 --! 42803 column "keyed.name" must appear in the GROUP BY clause or be used in an aggregate function
 
 -- GROUPING within a sub-query means the query around it.
+-- Also run with partitions.
 create table grouped (a int, b int);
 --> CREATE TABLE
 

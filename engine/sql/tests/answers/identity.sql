@@ -62,6 +62,7 @@ create table above (f1 int, x int);
 
 create table merged (like like_me) inherits (above);
 --> CREATE TABLE
+--. NOTICE: merging column "f1" with inherited definition
 
 select attname from pg_attribute where attrelid = 'merged'::regclass and attnum > 0 order by attnum;
 --> f1
@@ -69,6 +70,7 @@ select attname from pg_attribute where attrelid = 'merged'::regclass and attnum 
 --> f2
 
 -- A generated column gets another type.
+-- Also run with partitions.
 create table computed (x int, y int generated always as (x * 2) stored);
 --> CREATE TABLE
 
@@ -84,3 +86,4 @@ select * from computed order by x;
 
 alter table computed alter column y type text using 'x';
 --! 42611 cannot specify USING when altering type of generated column
+--. DETAIL: Column "y" is a generated column.

@@ -18,6 +18,7 @@ create index t_gist on t using gist (r);
 
 create index on t using gin (a);
 --! 42704 data type integer has no default operator class for access method "gin"
+--. HINT: You must specify an operator class for the index or define a default operator class for the data type.
 
 create index on t using hash (a, b);
 --! 0A000 access method "hash" does not support multicolumn indexes
@@ -65,6 +66,7 @@ select c.relname, m.amname, i.indisvalid from pg_class c join pg_am m on m.oid =
 select count(*) from t where c @> array[8];
 --> 2
 
+-- Also run with partitions.
 create table n (a int, b int, unique nulls not distinct (a, b));
 --> CREATE TABLE
 
@@ -73,9 +75,11 @@ insert into n values (1, null), (null, null), (2, 2);
 
 insert into n values (1, null);
 --! 23505 duplicate key value violates unique constraint "n_a_b_key"
+--. DETAIL: Key (a, b)=(1, null) already exists.
 
 insert into n values (null, null);
 --! 23505 duplicate key value violates unique constraint "n_a_b_key"
+--. DETAIL: Key (a, b)=(null, null) already exists.
 
 insert into n values (null, 1), (null, 2);
 --> INSERT 0 2
@@ -88,12 +92,14 @@ select pg_get_constraintdef(oid) from pg_constraint where conrelid = 'n'::regcla
 
 create unique index n_a on n (a) nulls not distinct;
 --! 23505 could not create unique index "n_a"
+--. DETAIL: Key (a)=(null) is duplicated.
 
 create table m (a int unique nulls not distinct);
 --> CREATE TABLE
 
 insert into m values (null), (null);
 --! 23505 duplicate key value violates unique constraint "m_a_key"
+--. DETAIL: Key (a)=(null) already exists.
 
 create unique index m_b on m (a) nulls not distinct;
 --> CREATE INDEX

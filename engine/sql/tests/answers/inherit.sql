@@ -3,6 +3,9 @@ create table cities (name text primary key, population int default 0 check (popu
 
 create table capitals (state char(2) unique, name text not null) inherits (cities);
 --> CREATE TABLE
+--- NOTICE: moving and merging column "name" with inherited definition
+--- DETAIL: User-specified column moved to the position of the inherited column.
+--+ NOTICE: merging column "name" with inherited definition
 
 insert into cities values ('Las Vegas', 258295, 2174), ('Mariposa', 1200, 1953);
 --> INSERT 0 2
@@ -12,6 +15,7 @@ insert into capitals (name, population, altitude, state) values ('Madison', 1912
 
 insert into capitals (name, altitude, population) values ('Nowhere', 1, -1);
 --! 23514 new row for relation "capitals" violates check constraint "cities_population_check"
+--. DETAIL: Failing row contains (Nowhere, -1, 1, null).
 
 select name, altitude from cities order by name;
 --> Las Vegas|2174
@@ -123,6 +127,7 @@ create table b (y int, z int);
 
 create table c (w int) inherits (a, b);
 --> CREATE TABLE
+--. NOTICE: merging multiple inherited definitions of column "y"
 
 select attname from pg_attribute where attrelid = 'c'::regclass and attnum > 0 order by attnum;
 --> x
@@ -132,6 +137,7 @@ select attname from pg_attribute where attrelid = 'c'::regclass and attnum > 0 o
 
 alter table a inherit c;
 --! 42P07 circular inheritance not allowed
+--. DETAIL: "c" is already a child of "a".
 
 insert into c values (1, 2, 3, 4);
 --> INSERT 0 1
@@ -147,6 +153,8 @@ select * from c;
 
 drop table cities;
 --! 2BP01 cannot drop table cities because other objects depend on it
+--. DETAIL: table capitals depends on table cities
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 truncate only a;
 --> TRUNCATE TABLE
@@ -165,6 +173,7 @@ drop table a, b, c;
 
 drop table cities cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to table capitals
 
 select to_regclass('capitals'), to_regclass('places');
 --> -|places
@@ -225,6 +234,7 @@ select * from toys order by id;
 --> 2|0|3|bear3
 --> 3|7|6|ball6
 
+-- Also run with partitions.
 create table gone (age int, label text);
 --> CREATE TABLE
 
@@ -250,6 +260,7 @@ insert into toys values (4, 1, 3, 'again');
 
 drop table stock cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to table toys
 
 -- A condition that tables below do not have.
 create table upper (a int, check (a < 10) no inherit, constraint big check (a > 0));
@@ -263,9 +274,11 @@ insert into lower values (100);
 
 insert into lower values (-1);
 --! 23514 new row for relation "lower" violates check constraint "big"
+--. DETAIL: Failing row contains (-1).
 
 insert into upper values (100);
 --! 23514 new row for relation "upper" violates check constraint "upper_a_check"
+--. DETAIL: Failing row contains (100).
 
 alter table upper add constraint odd check (a % 2 = 1) no inherit;
 --> ALTER TABLE
@@ -284,6 +297,7 @@ alter table lower drop constraint big;
 
 drop table upper cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to table lower
 
 create table parted (a int not null, b text not null, constraint short check (length(b) < 5)) partition by list (a);
 --> CREATE TABLE
@@ -305,7 +319,9 @@ alter table part_1 drop constraint short;
 
 alter table only parted drop constraint short;
 --! 42P16 cannot remove constraint from only the partitioned table when partitions exist
+--- HINT: Do not specify the ONLY keyword.
 
+-- Also run with partitions.
 create table part_2 (a int not null, b text not null);
 --> CREATE TABLE
 
@@ -341,6 +357,7 @@ alter table parted attach partition heir for values in (3);
 
 drop table plain cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to table heir
 
 drop table parted;
 --> DROP TABLE

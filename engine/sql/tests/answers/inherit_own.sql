@@ -6,12 +6,18 @@ create table q (c int, a int, constraint small check (a < 9));
 
 create table said (b int, constraint pos check (a > 0)) inherits (p);
 --> CREATE TABLE
+--- NOTICE: moving and merging column "b" with inherited definition
+--- DETAIL: User-specified column moved to the position of the inherited column.
+--. NOTICE: merging constraint "pos" with inherited definition
+--+ NOTICE: merging column "b" with inherited definition
 
 create table plain () inherits (p);
 --> CREATE TABLE
 
 create table two () inherits (p, q);
 --> CREATE TABLE
+--. NOTICE: merging multiple inherited definitions of column "c"
+--. NOTICE: merging multiple inherited definitions of column "a"
 
 create table joined (a int, b int, c int, constraint pos check (a > 0), constraint small check (a < 9));
 --> CREATE TABLE
@@ -68,6 +74,7 @@ table said;
 
 insert into said values (0, 2, 3);
 --! 23514 new row for relation "said" violates check constraint "pos"
+--. DETAIL: Failing row contains (0, 2, 3).
 
 table checks;
 --> below|pos|f|1
@@ -81,6 +88,8 @@ alter table plain add column d int, add constraint odd check (a % 2 = 1);
 
 alter table p add column d int, add constraint odd check (a % 2 = 1);
 --> ALTER TABLE
+--. NOTICE: merging definition of column "d" for child "plain"
+--. NOTICE: merging constraint "odd" with inherited definition
 
 alter table p drop column d, drop constraint odd;
 --> ALTER TABLE

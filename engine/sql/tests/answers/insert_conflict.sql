@@ -11,6 +11,7 @@ insert into stock values (1, 'screw', 5) on conflict (id) do nothing returning *
 
 insert into stock values (3, 'nut', 5) on conflict (id) do nothing;
 --! 23505 duplicate key value violates unique constraint "stock_name_key"
+--. DETAIL: Key (name)=(nut) already exists.
 
 insert into stock values (3, 'nut', 5) on conflict do nothing;
 --> INSERT 0 0
@@ -33,6 +34,7 @@ insert into stock values (2, 'y', 1), (4, 'washer', 4), (5, 'nail', 5) on confli
 
 insert into stock values (6, 'tack', 1), (6, 'tack', 2) on conflict (id) do update set amount = excluded.amount;
 --! 21000 ON CONFLICT DO UPDATE command cannot affect row a second time
+--. HINT: Ensure that no rows proposed for insertion within the same command have duplicate constrained values.
 
 insert into stock values (6, 'tack', 1), (6, 'tack', 2) on conflict (id) do nothing;
 --> INSERT 0 1
@@ -51,12 +53,14 @@ insert into stock values (9, 'nail', 1) on conflict (nothing) do nothing;
 
 insert into stock values (9, 'nail', 1) on conflict do update set amount = 1;
 --! 42601 ON CONFLICT DO UPDATE requires inference specification or constraint name
+--. HINT: For example, ON CONFLICT (column_name).
 
 insert into stock (id) values (9) on conflict (id) do update set amount = default, name = default returning *;
 --> 9|-|1|0
 
 insert into stock (id, amount) values (9, null) on conflict (id) do update set amount = 5;
 --! 23502 null value in column "amount" of relation "stock" violates not-null constraint
+--. DETAIL: Failing row contains (9, null, null, 0).
 
 insert into stock (id, amount) select id, 100 from stock where id < 3 on conflict (id) do update set amount = excluded.amount;
 --> INSERT 0 2
@@ -68,6 +72,7 @@ select * from stock order by id;
 --> 6|tack|1|0
 --> 9|-|1|0
 
+-- Also run with partitions.
 create table page (site text, path text, hits int, gone bool default false);
 --> CREATE TABLE
 
@@ -98,6 +103,7 @@ select * from page order by site, hits, gone;
 --> -|/x|9|f
 --> -|/x|9|f
 
+-- Also run with partitions.
 create table later (id int unique deferrable);
 --> CREATE TABLE
 

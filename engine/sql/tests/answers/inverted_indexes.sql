@@ -623,6 +623,7 @@ delete from d where doc @> '{"a": 5}' and id < 3;
 select id from d where doc @> '{"a": 5}' order by id;
 
 -- Arrays, with empty ones and NULLs.
+-- Also run with partitions.
 create table r (id int, n int[], t text[], v varchar(9)[], c char(3)[], f numeric[]);
 --> CREATE TABLE
 
@@ -887,6 +888,7 @@ select id from r where string_to_array(id || ' ' || 'all', ' ') @> '{11}' order 
 
 select id from r where string_to_array(id || ' ' || 'all', ' ') @> '{1}' order by id;
 
+-- Also run with partitions.
 create table wrong (a jsonb, b int[]);
 --> CREATE TABLE
 

@@ -6,12 +6,15 @@ select ' true '::json, '""'::json, '-1.5e3'::jsonb, '12345678901234567890.10'::j
 
 select '{"a":1,}'::json;
 --! 22P02 invalid input syntax for type json
+--. DETAIL: Expected string, but found "}".
 
 select '"\u0000"'::jsonb;
 --! 22P05 unsupported Unicode escape sequence
+--. DETAIL: \u0000 cannot be converted to text.
 
 select '[1, 2'::jsonb;
 --! 22P02 invalid input syntax for type json
+--. DETAIL: The input string ended unexpectedly.
 
 create table t (id int primary key, j json, b jsonb default '{}');
 --> CREATE TABLE
@@ -21,6 +24,7 @@ insert into t values (1, '{"a": {"b": [10, 20, {"c": "x"}]}, "n": null, "s": "te
 
 insert into t (id, j) values (5, 'nothing');
 --! 22P02 invalid input syntax for type json
+--. DETAIL: Token "nothing" is invalid.
 
 insert into t (id, j) values (5, '5');
 --> INSERT 0 1
@@ -87,6 +91,7 @@ create unique index on t (b);
 
 insert into t values (6, null, '[1,"two",  null]');
 --! 23505 duplicate key value violates unique constraint "t_b_idx"
+--. DETAIL: Key (b)=([1, "two", null]) already exists.
 
 select '{"a":1,"b":[1,2]}'::jsonb || '{"b":3,"c":4}', '[1]'::jsonb || '[2]', '[1]'::jsonb || '{"a":2}', '{"a":2}'::jsonb || '1', '1'::jsonb || '2'::jsonb;
 --> {"a": 1, "b": 3, "c": 4}|[1, 2]|[1, {"a": 2}]|[{"a": 2}, 1]|[1, 2]
@@ -120,12 +125,15 @@ select jsonb_insert('[1,2]', '{1}', '9'), jsonb_insert('[1,2]', '{1}', '9', true
 
 select jsonb_insert('{"a":1}', '{a}', '2');
 --! 22023 cannot replace existing key
+--. HINT: Try using the function jsonb_set to replace key value.
 
 select jsonb_set_lax('{"a":1}', '{a}', null), jsonb_set_lax('{"a":1}', '{a}', null, true, 'delete_key'), jsonb_set_lax('{"a":1}', '{a}', null, true, 'return_target');
 --> {"a": null}|{}|{"a": 1}
 
 select jsonb_set_lax('{"a":1}', '{a}', null, true, 'raise_exception');
 --! 22004 JSON value must not be null
+--. DETAIL: Exception was raised because null_value_treatment is "raise_exception".
+--. HINT: To avoid, either change the null_value_treatment argument or ensure that an SQL NULL is not passed.
 
 select json_strip_nulls('{"a":null, "b":[null, {"c":null}], "d" : 1.0}'), jsonb_strip_nulls('{"a":null, "b":[null, {"c":null}]}');
 --> {"b":[null,{}],"d":1.0}|{"b": [null, {}]}
@@ -167,9 +175,11 @@ select json_build_object(), jsonb_build_object(), json_build_array(), jsonb_buil
 
 select json_build_object('a');
 --! 22023 argument list must have even number of elements
+--. HINT: The arguments of json_build_object() must consist of alternating keys and values.
 
 select json_build_object('a', 1, null, 2);
 --! 22023 argument 3 cannot be null
+--. HINT: Object keys should be text.
 
 select jsonb_build_object('a', 1, null, 2);
 --! 22023 argument 3: key must not be null
@@ -214,6 +224,7 @@ select '{}'::jsonb::bool;
 
 select '1'::json = '1'::json;
 --! 42883 operator does not exist: json = json
+--. HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 select '[]'::jsonb < 'null', '[1]'::jsonb > '"a"', '{}'::jsonb > '[1,2]', '1.0'::jsonb = '1.00', '{"a":1,"b":2}'::jsonb = '{"b":2,"a":1}';
 --> t|t|t|t|t
@@ -282,9 +293,11 @@ select json_object_keys('[]');
 
 select * from json_populate_recordset(row(0::int), '[{"a":"1","b":"2"},{"a":"3"}]') q (a text, b text);
 --! 42804 function return row and query-specified return row do not match
+--. DETAIL: Returned row contains 1 attribute, but query expects 2.
 
 select * from json_populate_recordset(row(0::int, 0::int), '[{"a":"1","b":"2"}]') q (a text, b text);
 --! 42804 function return row and query-specified return row do not match
+--. DETAIL: Returned type integer at ordinal position 1, but query expects text.
 
 select * from json_populate_recordset(null::record, '[{"x": 776}]') as (x int, y int);
 --> 776|-

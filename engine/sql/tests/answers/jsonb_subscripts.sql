@@ -1,4 +1,5 @@
 -- New values at the end of a path, which is made as it is needed.
+-- Also run with partitions.
 create table j (id int, doc jsonb);
 --> CREATE TABLE
 
@@ -40,6 +41,7 @@ update j set doc['a'] = '1' where id = 3;
 
 update j set doc['a'] = '1' where id = 4;
 --! 22023 cannot replace existing key
+--. DETAIL: The path assumes key is a composite object, but it is a scalar value.
 
 update j set doc[null] = '1' where id = 1;
 --! 22004 jsonb subscript in assignment must not be null
@@ -49,9 +51,11 @@ update j set doc[1:2] = '1';
 
 update j set doc[1.5] = '1';
 --! 42804 subscript type numeric is not supported
+--. HINT: jsonb subscript must be coercible to either integer or text.
 
 update j set doc['a'] = 1;
 --! 42804 subscripted assignment to "doc" requires type jsonb but expression is of type integer
+--. HINT: You will need to rewrite or cast the expression.
 
 insert into j (id, doc['k'][0]) values (5, '"made"') returning doc;
 --> {"k": ["made"]}

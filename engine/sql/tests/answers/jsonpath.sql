@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key, b jsonb, p jsonpath default '$.a[*] ? (@ > 1)');
 --> CREATE TABLE
 
@@ -44,6 +45,7 @@ select jsonb_path_query_array('[1, 2]', '$[*] ? (@ < $value)');
 
 select jsonb_path_query_array('[1, 2]', '$[*] ? (@ < $value)', '1');
 --! 22023 "vars" argument is not an object
+--. DETAIL: Jsonpath parameters should be encoded as key-value pairs of "vars" object.
 
 select jsonb_path_query_array('1', 'strict $[*]');
 --! 22039 jsonpath wildcard array accessor can only be applied to an array
@@ -86,6 +88,7 @@ select jsonb_path_query_array('1', '$.datetime()');
 
 select jsonb_path_query_array('"x"', '$.datetime()');
 --! 22031 datetime format is not recognized: "x"
+--. HINT: Use a datetime template argument to specify the input data format.
 
 select jsonb_path_query_array('[1, -2.5, "7.25", [1, 2], null, true, {"a": 1}]', '$[*].type()'), jsonb_path_query_array('[1.5, -2.5]', '$[*].abs()'), jsonb_path_query_array('[1.5, -2.5]', '$[*].floor()'), jsonb_path_query_array('[1.5, -2.5]', '$[*].ceiling()'), jsonb_path_query_array('[1.5, "-2.50"]', '$[*].double()'), jsonb_path_query_array('[[1, 2], 3, []]', '$[*].size()');
 --> ["number", "number", "string", "array", "null", "boolean", "object"]|[1.5, 2.5]|[1, -3]|[2, -2]|[1.5, -2.5]|[2, 1, 0]
@@ -116,6 +119,7 @@ select jsonb_path_query_array('["2024-01-31T10:00:00+02", "2024-01-31"]', '$[*].
 
 select jsonb_path_query_array('"2024-01-31"', '$.datetime() < "2024-01-31T10:00:00+02".datetime()');
 --! 0A000 cannot convert value from date to timestamptz without time zone usage
+--. HINT: Use *_tz() function for time zone support.
 
 select jsonb_path_query_array_tz('"2024-01-31"', '$.datetime() < "2024-01-31T10:00:00+02".datetime()');
 --> [true]
@@ -125,9 +129,11 @@ select '$.a ? '::jsonpath;
 
 select '$ ? (@ like_regex "a" flag "b")'::jsonpath;
 --! 42601 invalid input syntax for type jsonpath
+--. DETAIL: Unrecognized flag character "b" in LIKE_REGEX predicate.
 
 select '$'::jsonpath = '$'::jsonpath;
 --! 42883 operator does not exist: jsonpath = jsonpath
+--. HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 select * from jsonb_path_query('{"a": [1, 2, 3]}', '$.a[*] ? (@ > 1)');
 --> 2

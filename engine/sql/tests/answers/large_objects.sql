@@ -4,6 +4,7 @@ select lo_create(4711);
 
 select lo_create(4711);
 --! 23505 duplicate key value violates unique constraint "pg_largeobject_metadata_oid_index"
+--. DETAIL: Key (oid)=(4711) already exists.
 
 select lo_from_bytea(4712, 'Tom''s diner');
 --> 4712
@@ -127,6 +128,7 @@ select lomowner::regrole, lomacl from pg_largeobject_metadata where oid = 4712;
 
 drop role lo_reader;
 --! 2BP01 role "lo_reader" cannot be dropped because some objects depend on it
+--. DETAIL: owner of large object 4712
 
 drop owned by lo_reader;
 --> DROP OWNED

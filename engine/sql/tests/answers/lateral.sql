@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table t (id int primary key, a int[], k int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table u (id int primary key, t int, v int);
 --> CREATE TABLE
 
@@ -61,9 +63,11 @@ select t.id, x.v from t, lateral (select * from u) x where x.t = t.id and x.v > 
 
 select t.id, x.v from t, (select v from u where u.t = t.id) x;
 --! 42P01 invalid reference to FROM-clause entry for table "t"
+--. HINT: There is an entry for table "t", but it cannot be referenced from this part of the query.
 
 select t.id, x.v from t right join lateral (select v from u where u.t = t.id) x on true;
 --! 42P10 invalid reference to FROM-clause entry for table "t"
+--. DETAIL: The combining JOIN type must be INNER or LEFT for a LATERAL reference.
 
 select t.id, j.g, j.id from t, (generate_series(1, t.k) g join u on u.id = g) j order by 1, 2;
 --> 1|1|1

@@ -23,6 +23,7 @@ select '0/9' < '0/10'::pg_lsn, '1/0'::pg_lsn = '1/0', greatest('0/1'::pg_lsn, 'F
 select pg_lsn(23783416::numeric), to_json('0/10'::pg_lsn), array['0/1', 'A/1']::pg_lsn[];
 --> 0/16AE7F8|"0/10"|{0/1,A/1}
 
+-- Also run with partitions.
 create table t (at pg_lsn primary key, had pg_lsn[] default '{0/1}');
 --> CREATE TABLE
 
@@ -31,6 +32,7 @@ insert into t values ('0/1'), ('F0000000/1'), ('0/A'), ('0/9');
 
 insert into t values ('0/a');
 --! 23505 duplicate key value violates unique constraint "t_pkey"
+--. DETAIL: Key (at)=(0/A) already exists.
 
 select at from t order by at desc;
 --> F0000000/1
@@ -54,6 +56,7 @@ select at, later, had from t order by at limit 1;
 create domain place as pg_lsn check (value > '0/0');
 --> CREATE DOMAIN
 
+-- Also run with partitions.
 create table places (p place);
 --> CREATE TABLE
 

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int not null primary key, type text not null, amt numeric not null);
 --> CREATE TABLE
 
@@ -15,6 +16,7 @@ select relkind, relispopulated, relhasrules from pg_class where relname = 'tm';
 
 select * from tm;
 --! 55000 materialized view "tm" has not been populated
+--. HINT: Use the REFRESH MATERIALIZED VIEW command.
 
 create materialized view tmv as select * from tv order by type;
 --> SELECT 3
@@ -32,6 +34,7 @@ refresh materialized view tm with no data;
 
 select * from tm;
 --! 55000 materialized view "tm" has not been populated
+--. HINT: Use the REFRESH MATERIALIZED VIEW command.
 
 refresh materialized view concurrently tm;
 --! 0A000 CONCURRENTLY cannot be used when the materialized view is not populated
@@ -46,6 +49,7 @@ select * from tm order by type;
 
 create materialized view if not exists tm as select 1;
 --> CREATE MATERIALIZED VIEW
+--. NOTICE: relation "tm" already exists, skipping
 
 create materialized view tm as select 1;
 --! 42P07 relation "tm" already exists
@@ -68,6 +72,7 @@ select * from tm order by type;
 
 refresh materialized view concurrently tmv;
 --! 55000 cannot refresh materialized view "answers.tmv" concurrently
+--. HINT: Create a unique index with no WHERE clause on one or more columns of the materialized view.
 
 refresh materialized view concurrently tm with no data;
 --! 42601 CONCURRENTLY and WITH NO DATA options cannot be used together
@@ -94,6 +99,7 @@ select * from tm for update;
 
 alter table tm add column a int;
 --! 42809 ALTER action ADD COLUMN cannot be performed on relation "tm"
+--. DETAIL: This operation is not supported for materialized views.
 
 alter materialized view tm set (fillfactor = 50);
 --> ALTER MATERIALIZED VIEW
@@ -130,18 +136,30 @@ create materialized view tmmm as select sum(total) as all_of_it from tmm;
 
 drop table t;
 --! 2BP01 cannot drop table t because other objects depend on it
+--. DETAIL: view tv depends on table t
+--. DETAIL: materialized view tmv depends on view tv
+--. DETAIL: materialized view tmm depends on table t
+--. DETAIL: view tmmv depends on materialized view tmm
+--. DETAIL: materialized view tmmm depends on materialized view tmm
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop table tmm;
 --! 42809 "tmm" is not a table
+--. HINT: Use DROP MATERIALIZED VIEW to remove a materialized view.
 
 drop view tmm;
 --! 42809 "tmm" is not a view
+--. HINT: Use DROP MATERIALIZED VIEW to remove a materialized view.
 
 drop materialized view t;
 --! 42809 "t" is not a materialized view
+--. HINT: Use DROP TABLE to remove a table.
 
 drop materialized view tmm;
 --! 2BP01 cannot drop materialized view tmm because other objects depend on it
+--. DETAIL: view tmmv depends on materialized view tmm
+--. DETAIL: materialized view tmmm depends on materialized view tmm
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 select matviewname, hasindexes, ispopulated from pg_matviews where schemaname = 'answers' order by 1;
 --> tmm|t|t
@@ -159,6 +177,7 @@ comment on view tmm is 'no';
 
 drop materialized view if exists nothing;
 --> DROP MATERIALIZED VIEW
+--. NOTICE: materialized view "nothing" does not exist, skipping
 
 drop materialized view nothing;
 --! 42P01 materialized view "nothing" does not exist
@@ -186,16 +205,20 @@ insert into foo select * from foo;
 
 refresh materialized view mfoo;
 --! 23505 could not create unique index "mfoo_a_idx"
+--. DETAIL: Key (a)=(1) is duplicated.
 
 refresh materialized view concurrently mfoo;
 --! 21000 new data for materialized view "mfoo" contains duplicate rows without any null columns
+--. DETAIL: Row: (1,10)
 
 drop table foo cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to materialized view mfoo
 
 select count(*) from pg_class where relname = 'mfoo';
 --> 0
 
+-- Also run with partitions.
 create table swap (a int, b int, c text);
 --> CREATE TABLE
 
@@ -231,9 +254,12 @@ select * from mswap order by a;
 
 alter table swap alter c type varchar;
 --! 0A000 cannot alter type of a column used by a view or rule
+--. DETAIL: rule _RETURN on materialized view mswap depends on column "c"
 
 alter table swap drop c;
 --! 2BP01 cannot drop column c of table swap because other objects depend on it
+--. DETAIL: materialized view mswap depends on column c of table swap
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 create temp table temporary (a int);
 --> CREATE TABLE
@@ -252,6 +278,11 @@ drop materialized view tmmm;
 
 drop table t cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to 4 other objects
+--. DETAIL: drop cascades to view tv
+--. DETAIL: drop cascades to materialized view tmv
+--. DETAIL: drop cascades to materialized view tmm
+--. DETAIL: drop cascades to view tmmv
 
 select count(*) from pg_class where relname in ('tm', 'tmm', 'tmv', 'tmmm', 'tv', 'tmmv');
 --> 0

@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table target (tid int primary key, balance int default -1, note text);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table source (sid int, delta int);
 --> CREATE TABLE
 
@@ -43,15 +45,18 @@ merge into target using source on tid = sid when matched then do nothing;
 
 merge into target t using source s on true when matched then update set balance = 0;
 --! 21000 MERGE command cannot affect row a second time
+--. HINT: Ensure that not more than one source row matches any one target row.
 
 merge into target t using source s on t.tid = s.sid when not matched then insert values (t.tid, 1);
 --! 42P01 invalid reference to FROM-clause entry for table "t"
+--. HINT: There is an entry for table "t", but it cannot be referenced from this part of the query.
 
 merge into target t using source s on t.tid = s.sid when matched then delete when matched then do nothing;
 --! 42601 unreachable WHEN clause specified after unconditional WHEN clause
 
 merge into target t using target t on true when matched then delete;
 --! 42712 name "t" specified more than once
+--. DETAIL: The name is used both as MERGE target table and data source.
 
 merge into target t using source s on t.tid = s.sid when matched then update set tid = t.tid + 100;
 --> MERGE 2
@@ -66,6 +71,7 @@ select * from target order by tid;
 
 merge into target t using source s on t.tid = s.sid when not matched then insert default values;
 --! 23502 null value in column "tid" of relation "target" violates not-null constraint
+--. DETAIL: Failing row contains (null, -1, null).
 
 with w as (select 50 as id) merge into target using w on tid = id when not matched then insert values (id, id);
 --> MERGE 1
@@ -78,3 +84,4 @@ create view shown as select * from target;
 
 merge into shown using source on tid = sid when matched then delete;
 --! 0A000 cannot execute MERGE on relation "shown"
+--. DETAIL: This operation is not supported for views.

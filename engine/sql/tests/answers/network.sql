@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key, c cidr, i inet, m macaddr, m8 macaddr8);
 --> CREATE TABLE
 
@@ -20,6 +21,7 @@ select id from t order by c, m, m8;
 
 insert into t (id, c) values (6, '192.168.1.2/30');
 --! 22P02 invalid cidr value: "192.168.1.2/30"
+--. DETAIL: Value has bits set to right of mask.
 
 insert into t (id, i) values (6, '1234::1234::1234');
 --! 22P02 invalid input syntax for type inet: "1234::1234::1234"
@@ -71,6 +73,7 @@ select m8::macaddr from t where id = 2;
 
 select m8::macaddr from t where id = 1;
 --! 22003 macaddr8 data out of range to convert to macaddr
+--. HINT: Only addresses that have FF and FE as values in the 4th and 5th bytes from the left, for example xx:xx:xx:ff:fe:xx:xx:xx, are eligible to be converted from macaddr8 to macaddr.
 
 create index on t (i);
 --> CREATE INDEX

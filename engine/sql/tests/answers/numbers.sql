@@ -36,6 +36,7 @@ select 'inf'::numeric::int;
 
 select 'inf'::numeric(5,2);
 --! 22003 numeric field overflow
+--. DETAIL: A field with precision 5, scale 2 cannot hold an infinite value.
 
 select 'inf'::numeric::float8, 'inf'::float8::numeric, 'inf'::numeric::text, 'nan'::numeric / 0;
 --> Infinity|Infinity|Infinity|NaN

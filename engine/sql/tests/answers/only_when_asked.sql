@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key);
 --> CREATE TABLE
 

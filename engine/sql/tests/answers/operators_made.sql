@@ -21,6 +21,7 @@ select 1 === 2, 1 === 3, 1 === null, 1::smallint === 2::smallint;
 
 select 'a' === 'b'::text;
 --! 42883 operator does not exist: unknown === text
+--. HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 select n from generate_series(1, 5) n where n === 3;
 --> 2
@@ -62,13 +63,16 @@ create operator === (leftarg = int, rightarg = int, function = near);
 
 create operator === (leftarg = int, function = near);
 --! 42P13 operator right argument type must be specified
+--. DETAIL: Postfix operators are not supported.
 
 create operator === (leftarg = text, rightarg = text, function = near);
 --! 42883 function near(text, text) does not exist
+--+ HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 create operator === (leftarg = text, rightarg = text);
 --! 42P13 operator function must be specified
 
+-- Also run with partitions.
 create table t (n int);
 --> CREATE TABLE
 
@@ -84,15 +88,22 @@ select * from v order by n;
 
 drop function near(int, int);
 --! 2BP01 cannot drop function near(integer,integer) because other objects depend on it
+--. DETAIL: operator ===(integer,integer) depends on function near(integer,integer)
+--- DETAIL: view v depends on operator ===(integer,integer)
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop operator === (int, int);
 --! 2BP01 cannot drop operator ===(integer,integer) because other objects depend on it
+--. DETAIL: view v depends on operator ===(integer,integer)
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop operator === (text, text);
 --! 42883 operator does not exist: text === text
 
 drop operator if exists === (text, text);
 --> DROP OPERATOR
+--- NOTICE: operator === does not exist, skipping
+--+ NOTICE: operator does not exist: text === text, skipping
 
 comment on operator === (int, int) is 'about equal';
 --> COMMENT
@@ -109,12 +120,17 @@ alter operator === (int, int) set schema other;
 
 select 1 === 2;
 --! 42883 operator does not exist: integer === integer
+--. HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 select 1 operator(other.===) 2;
 --> t
 
 drop schema other cascade;
 --> DROP SCHEMA
+--- NOTICE: drop cascades to 2 other objects
+--- DETAIL: drop cascades to operator other.===(integer,integer)
+--- DETAIL: drop cascades to view v
+--+ NOTICE: drop cascades to view v
 
 drop operator @# (none, int);
 --> DROP OPERATOR

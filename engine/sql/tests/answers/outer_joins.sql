@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table a (id int, x text, n int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table b (id int, y text, n int);
 --> CREATE TABLE
 
@@ -200,6 +202,8 @@ values (1, 'x'), (3, 'y'), (2, 'z') order by -column1;
 
 select id from a union select id from b order by id + 1;
 --! 0A000 invalid UNION/INTERSECT/EXCEPT ORDER BY clause
+--. DETAIL: Only result column names can be used, not expressions or functions.
+--. HINT: Add the expression/function to every SELECT, or move the UNION into a FROM clause.
 
 select n from b order by n fetch first 1 row with ties;
 --> 1
@@ -225,6 +229,7 @@ select count(*) from a tablesample bernoulli (101);
 --! 2202H sample percentage must be between 0 and 100
 
 -- Few rows look theirs up in an index, many are hashed.
+-- Also run with partitions.
 create table big (id int primary key, k int, v text);
 --> CREATE TABLE
 

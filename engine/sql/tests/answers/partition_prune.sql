@@ -14,9 +14,11 @@ insert into sale values (1, '2024-01-01', 10), (2, '2024-03-31', 20), (3, '2024-
 
 insert into sale values (4, '2024-07-01');
 --! 23514 no partition of relation "sale" found for row
+--. DETAIL: Partition key of the failing row contains (day) = (2024-07-01).
 
 insert into sale values (1, '2024-01-01', 10);
 --! 23505 duplicate key value violates unique constraint "sale_q1_pkey"
+--. DETAIL: Key (id, day)=(1, 2024-01-01) already exists.
 
 create table sale_rest partition of sale default;
 --> CREATE TABLE
@@ -57,6 +59,7 @@ create table sale_bad partition of sale for values from ('2024-05-01') to ('2024
 
 create table sale_bad partition of sale for values from ('2024-08-01') to ('2024-08-01');
 --! 42P17 empty range bound specified for partition "sale_bad"
+--- DETAIL: Specified lower bound ('2024-08-01') is greater than or equal to upper bound ('2024-08-01').
 
 create table sale_bad partition of sale for values from ('2024-07-01') to ('2024-10-01');
 --! 23514 updated partition constraint for default partition "sale_rest" would be violated by some row
@@ -69,6 +72,7 @@ create table sale_bad partition of sale for values in (1);
 
 insert into sale_q1 values (9, '2024-05-05');
 --! 23514 new row for relation "sale_q1" violates partition constraint
+--. DETAIL: Failing row contains (9, 2024-05-05, 1).
 
 update sale set day = '2024-04-15' where id = 1 returning *;
 --> 1|2024-04-15|10
@@ -79,6 +83,7 @@ select id from sale_q2 order by id;
 
 update sale_q2 set day = '2024-01-15' where id = 1;
 --! 23514 new row for relation "sale_q2" violates partition constraint
+--. DETAIL: Failing row contains (1, 2024-01-15, 10).
 
 update sale set amount = amount + 1 where day < '2024-04-10' returning id, amount;
 --> 2|21
@@ -139,6 +144,7 @@ insert into listed values (1, 'a'), (2, null), (3, 'z');
 
 insert into listed values (4, 'q');
 --! 23514 no partition of relation "listed" found for row
+--. DETAIL: Partition key of the failing row contains (b) = (q).
 
 select a from listed where b = 'a';
 --> 1
@@ -198,6 +204,7 @@ create table deep_1 partition of deep for values from (minvalue, minvalue) to (1
 create table deep_1_a partition of deep_1 for values in (1, 2, 3);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table deep_2 (b int, a int);
 --> CREATE TABLE
 
@@ -212,6 +219,7 @@ insert into deep values (1, 1), (10, 3), (10, 5), (11, 1) returning *;
 
 insert into deep values (1, 9);
 --! 23514 no partition of relation "deep_1" found for row
+--. DETAIL: Partition key of the failing row contains (b) = (9).
 
 select * from deep where a = 10 order by b;
 --> 10|3
@@ -232,6 +240,7 @@ select count(*) from deep_1_a;
 
 create table keyless (a int primary key, b int) partition by list (b);
 --! 0A000 unique constraint on partitioned table must include all partitioning columns
+--. DETAIL: PRIMARY KEY constraint on table "keyless" lacks column "b" which is part of the partition key.
 
 create table nokey (a int) partition by range (nothing);
 --! 42703 column "nothing" named in partition key does not exist
@@ -259,9 +268,11 @@ create table ring_1 partition of ring for values in (1) partition by list (a);
 
 alter table ring attach partition ring for values in (2);
 --! 42P07 circular inheritance not allowed
+--. DETAIL: "ring" is already a child of "ring".
 
 alter table ring_1 attach partition ring for values in (1);
 --! 42P07 circular inheritance not allowed
+--. DETAIL: "ring_1" is already a child of "ring".
 
 alter table only ring add column b int;
 --! 42P16 column must be added to child tables too

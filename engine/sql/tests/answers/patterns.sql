@@ -6,6 +6,7 @@ select to_char(interval '15h 2m 12s', 'HH24:MI:SS'), to_char(interval '-1 year',
 
 select to_char(interval '1 day', 'Dy');
 --! 22007 invalid format specification for an interval value
+--. HINT: Intervals are not tied to specific calendar dates.
 
 select to_char(125, '999'), to_char(125.8::real, '999D9'), to_char(-125.8, '999D99S'), to_char(1485, '9G999'), to_char(0.1, '0.9'), to_char(12.45, '99V9'), to_char(482, 'FMRN');
 -->  125| 125.8|125.80-| 1,485| 0.1| 125|CDLXXXII
@@ -33,9 +34,11 @@ select to_date('2015 366', 'YYYY DDD');
 
 select to_timestamp('2000-01-01 13:00 PM', 'YYYY-MM-DD HH12:MI PM');
 --! 22007 hour "13" is invalid for the 12-hour clock
+--. HINT: Use the 24-hour clock, or give an hour between 1 and 12.
 
 select to_date('1-2-3', 'YYYY-IW-DD');
 --! 22007 invalid combination of date conventions
+--. HINT: Do not mix Gregorian and ISO week date conventions in a formatting template.
 
 select to_number('12,454.8-', '99G999D9S'), to_number('$1,234.56', 'L9,999.99'), to_number('<12>', '99PR'), to_number('-1,5', '9G9');
 --> -12454.8|1234.56|-12|-15

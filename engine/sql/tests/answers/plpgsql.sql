@@ -141,6 +141,8 @@ end $$;
 
 select shout('you');
 --! ZZ001 no luck for you
+--. DETAIL: more
+--. HINT: less
 
 create function named() returns void language plpgsql as $$ begin raise unique_violation using message = 'twice'; end $$;
 --> CREATE FUNCTION
@@ -224,6 +226,7 @@ select cases(2), cases(3);
 
 select cases(4);
 --! 20000 case not found
+--. HINT: CASE statement is missing ELSE part.
 
 create function arrays() returns int[] language plpgsql as $$
 declare a int[] := '{1,2,3}'; r record;
@@ -274,6 +277,7 @@ end $$;
 
 select ambiguous(1);
 --! 42702 column reference "id" is ambiguous
+--. DETAIL: It could refer to either a PL/pgSQL variable or a table column.
 
 create function asserted(n int) returns int language plpgsql as $$ begin assert n > 0, 'must be positive'; return n; end $$;
 --> CREATE FUNCTION
@@ -353,17 +357,21 @@ call gives(4);
 
 select put(1, 'x');
 --! 42809 put(integer, unknown) is a procedure
+--. HINT: To call a procedure, use CALL.
 
 call fact(3);
 --! 42809 fact(integer) is not a procedure
+--. HINT: To call a function, use SELECT.
 
 call no_such(3);
 --! 42883 procedure no_such(integer) does not exist
+--. HINT: No procedure matches the given name and argument types. You might need to add explicit type casts.
 
 drop procedure put;
 --> DROP PROCEDURE
 
 -- A function that is stable sees what its caller has written before the call.
+-- Also run with partitions.
 create table people (name text, id serial);
 --> CREATE TABLE
 
@@ -403,6 +411,7 @@ create function returns_void() returns void language plpgsql as $$ begin return 
 
 create function returns_rows() returns setof int language plpgsql as $$ begin return 1; end $$;
 --! 42804 RETURN cannot have a parameter in function returning set
+--. HINT: Use RETURN NEXT or RETURN QUERY.
 
 create function next_of_columns() returns table (a int) language plpgsql as $$ begin return next 5; end $$;
 --! 42804 RETURN NEXT cannot have a parameter in function with OUT parameters
@@ -447,6 +456,7 @@ end $$;
 select subscripts();
 --> {{a,e},{c,d}}
 
+-- Also run with partitions.
 create table changed (a int);
 --> CREATE TABLE
 

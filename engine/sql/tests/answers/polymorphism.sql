@@ -13,6 +13,7 @@ select x, pg_typeof(x), y, pg_typeof(y) from pair_of(11, '{1,2}', point(1, 2), '
 
 select x from pair_of(11, array[1, 2.2], 42, 34.5);
 --! 42883 function pair_of(integer, numeric[], integer, numeric) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 create function ends(x anycompatiblerange, y anycompatible) returns anycompatiblearray language sql as $$ select array[lower(x), upper(x), y] $$;
 --> CREATE FUNCTION
@@ -22,6 +23,7 @@ select ends(int4range(42, 49), 2::smallint);
 
 select ends(int4range(42, 49), 4.5);
 --! 42883 function ends(int4range, numeric) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 create function both_ends(x anycompatiblemultirange) returns anycompatiblearray language sql as $$ select array[lower(x), upper(x)] $$;
 --> CREATE FUNCTION
@@ -31,12 +33,15 @@ select both_ends(multirange(int4range(42, 49)));
 
 create function no_range(x anyelement) returns anyrange language sql as $$ select null $$;
 --! 42P13 cannot determine result data type
+--. DETAIL: A result of type anyrange requires at least one input of type anyrange or anymultirange.
 
 create function no_element(x int, out y anyelement) language sql as $$ select 1 $$;
 --! 42P13 cannot determine result data type
+--. DETAIL: A result of type anyelement requires at least one input of type anyelement, anyarray, anynonarray, anyenum, anyrange, or anymultirange.
 
 create function no_compatible(x anycompatible) returns anycompatiblerange language sql as $$ select null $$;
 --! 42P13 cannot determine result data type
+--. DETAIL: A result of type anycompatiblerange requires at least one input of type anycompatiblerange or anycompatiblemultirange.
 
 -- A function that takes the arguments one by one is nearer than one that takes them as an array.
 create function summed(a int, b int default 2, out total int) language sql as $$ select a + b $$;
@@ -66,3 +71,4 @@ select kept(*), pg_typeof(kept(*)) from generate_series(1, 3);
 
 select nothing_there(distinct n) from generate_series(1, 3) n;
 --! 42883 function nothing_there(integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table done (n int primary key, at int);
 --> CREATE TABLE
 
@@ -46,6 +47,7 @@ end $$;
 
 call outer_one();
 --! 23505 duplicate key value violates unique constraint "done_pkey"
+--. DETAIL: Key (n)=(2) already exists.
 
 delete from done where n <= 2;
 --> DELETE 1
@@ -72,11 +74,13 @@ create procedure with_path() language plpgsql set search_path = public as $$ beg
 call with_path();
 --! 2D000 invalid transaction termination
 
+-- Also run with partitions.
 create table ref (n int references done deferrable initially deferred);
 --> CREATE TABLE
 
 do $$ begin insert into ref values (1000); commit; insert into ref values (4); end $$;
 --! 23503 insert or update on table "ref" violates foreign key constraint "ref_n_fkey"
+--. DETAIL: Key (n)=(1000) is not present in table "done".
 
 select * from ref;
 
@@ -88,6 +92,7 @@ select enum_range(null::mood), enum_range('ok'::mood, null), unnest(enum_range(n
 --> {sad,ok,happy}|{ok,happy}|ok
 --> {sad,ok,happy}|{ok,happy}|happy
 
+-- Also run with partitions.
 create table one_of (a int, b text, check (num_nonnulls(a, b) = 1));
 --> CREATE TABLE
 
@@ -96,12 +101,14 @@ insert into one_of values (1, null);
 
 insert into one_of values (1, 'x');
 --! 23514 new row for relation "one_of" violates check constraint "one_of_check"
+--. DETAIL: Failing row contains (1, x).
 
 select num_nulls(null, 1, null), cidr('192.168.1.2');
 --> 2|192.168.1.2/32
 
 select cidr('192.168.1.2/24');
 --! 22P02 invalid cidr value: "192.168.1.2/24"
+--. DETAIL: Value has bits set to right of mask.
 
 select u.* from done d, lateral (select d.* limit 1) u where d.n = 4;
 --> 4|40

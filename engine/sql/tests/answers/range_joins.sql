@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table events (id int primary key, at int, kind int);
 --> CREATE TABLE
 
@@ -10,6 +11,7 @@ insert into events values (100, null, 1);
 create index on events (at);
 --> CREATE INDEX
 
+-- Also run with partitions.
 create table spans (name text, first int, last int);
 --> CREATE TABLE
 

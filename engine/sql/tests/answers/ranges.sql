@@ -18,6 +18,7 @@ select * from t order by m desc nulls last, id;
 
 insert into t (id, r) values (5, '[1,6)');
 --! 23505 duplicate key value violates unique constraint "t_r_key"
+--. DETAIL: Key (r)=([1,6)) already exists.
 
 select id from t where r = '[1,5]';
 --> 1
@@ -63,6 +64,7 @@ select int4range(5, 1);
 
 select int4range(1, 2, 'x');
 --! 42601 invalid range bound flags
+--. HINT: Valid values are "[]", "[)", "(]", and "()".
 
 select int4range(1, 2, null);
 --! 22000 range constructor flags argument must not be null
@@ -72,21 +74,25 @@ select '[1,2147483647]'::int4range;
 
 select '(1,2,3)'::int4range;
 --! 22P02 malformed range literal: "(1,2,3)"
+--. DETAIL: Too many commas.
 
 select '[1,a]'::int4range;
 --! 22P02 invalid input syntax for type integer: "a"
 
 select '{[1,2) x}'::int4multirange;
 --! 22P02 malformed multirange literal: "{[1,2) x}"
+--. DETAIL: Expected comma or end of multirange.
 
 select 'empty'::int4range < int4range(1, 2), int4range(null, 5) < int4range(1, 2), numrange(1, 2, '[]') > numrange(1, 2), numrange(1, 2, '()') > numrange(1, 2), numrange(1.0, 2) = numrange(1, 2.0);
 --> t|t|t|t|t
 
 select numrange(1, 2) @> 1.5, numrange(1, 2) @> '2';
 --! 22P02 malformed range literal: "2"
+--. DETAIL: Missing left parenthesis or bracket.
 
 select numrange(1, 2) @> 1;
 --! 42883 operator does not exist: numrange @> integer
+--. HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 select array['[1,2]'::int4range, '(3,4)'], to_json(int4range(1, 5));
 --> {"[1,3)",empty}|"[1,5)"

@@ -9,6 +9,7 @@ select substring('abcdefg' from 'c.e'), substring('abcdefg' from 'b(.*)f'), subs
 
 select 'x' similar to 'x' escape 'ab';
 --! 22025 invalid escape string
+--. HINT: Escape string must be empty or one character.
 
 select regexp_replace('1112223333', '(\d{3})(\d{3})(\d{4})', '(\1) \2-\3'), regexp_replace('AAA   BBB', '\s+', ' ', 'g'), regexp_replace('AAA', '^|$', 'Z', 'g'), regexp_replace('AAA aaa', 'A+', 'Z', 'gi'), regexp_replace('foobarbaz', 'b(..)', 'X\1Y', 'g'), regexp_replace('foo', 'o', '\\&\&');
 --> (111) 222-3333|AAA BBB|ZAAAZ|Z Z|fooXarYXazY|f\&oo
@@ -21,12 +22,14 @@ select regexp_replace('A', 'a', 'b', 'z');
 
 select regexp_replace('A', 'a', 'b', '1');
 --! 22023 invalid regular expression option: "1"
+--. HINT: If you meant to use regexp_replace() with a start parameter, cast the fourth argument to integer explicitly.
 
 select regexp_match('foobarbequebaz', '(bar)(beque)'), regexp_match('foobarbequebaz', 'ba.'), regexp_match('abc', 'x'), regexp_match('abc', 'B', 'i'), regexp_match('foo', '(f)(x)?');
 --> {bar,beque}|{bar}|-|{b}|{f,NULL}
 
 select regexp_match('abc', 'b', 'g');
 --! 22023 regexp_match() does not support the "global" option
+--. HINT: Use the regexp_matches function instead.
 
 select regexp_count('123123123123', '123', 3), regexp_count('ABCABC', 'abc', 1, 'i'), regexp_like('Steven', '^Ste(v|ph)en$'), regexp_like('abc', ' a . c ', 'x'), regexp_instr('abcabcabc', 'a.c', 1, 3), regexp_instr('1234567890', '(123)(4(56)(78))', 1, 1, 1, 'i', 2), regexp_substr('abcabcabc', 'a.c', 1, 3), regexp_substr('1234567890', '(123)(4(56)(78))', 1, 1, 'i', 4);
 --> 3|2|t|t|7|9|abc|78

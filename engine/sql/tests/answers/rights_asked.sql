@@ -10,6 +10,7 @@ create role rights_clara in role rights_anna;
 create role rights_dora noinherit in role rights_anna;
 --> CREATE ROLE
 
+-- Also run with partitions.
 create table t (a int, b int);
 --> CREATE TABLE
 

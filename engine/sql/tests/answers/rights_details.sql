@@ -7,6 +7,7 @@ grant usage on schema answers to details_anna;
 create function shows(statement text, value text) returns boolean language plpgsql as $$ declare detail text; begin execute statement; exception when integrity_constraint_violation then get stacked diagnostics detail = pg_exception_detail; return strpos(detail, value) > 0; end $$;
 --> CREATE FUNCTION
 
+-- Also run with partitions.
 create table pay (id int check (id < 5), salary int, unique (id, salary));
 --> CREATE TABLE
 
@@ -22,6 +23,7 @@ create table open (id int primary key, note text check (note <> 'bad'));
 grant select, insert on open to details_anna;
 --> GRANT
 
+-- Also run with partitions.
 create table chosen (id int primary key, mine boolean);
 --> CREATE TABLE
 

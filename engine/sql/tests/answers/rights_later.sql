@@ -105,6 +105,20 @@ select defaclrole::regrole, defaclnamespace::regnamespace, defaclobjtype, defacl
 
 drop role rights_anna;
 --! 2BP01 role "rights_anna" cannot be dropped because some objects depend on it
+--. DETAIL: privileges for schema rights_later
+--- DETAIL: owner of default privileges on new relations belonging to role rights_anna
+--- DETAIL: owner of default privileges on new relations belonging to role rights_anna in schema rights_later
+--- DETAIL: owner of default privileges on new sequences belonging to role rights_anna in schema rights_later
+--- DETAIL: owner of default privileges on new schemas belonging to role rights_anna
+--. DETAIL: owner of sequence rights_later.t_id_seq
+--. DETAIL: owner of table rights_later.t
+--. DETAIL: owner of function rights_later.f()
+--. DETAIL: owner of view rights_later.v
+--. DETAIL: privileges for table rights_later.u
+--+ DETAIL: owner of default privileges on new relations belonging to role rights_anna
+--+ DETAIL: owner of default privileges on new relations belonging to role rights_anna in schema rights_later
+--+ DETAIL: owner of default privileges on new schemas belonging to role rights_anna
+--+ DETAIL: owner of default privileges on new sequences belonging to role rights_anna in schema rights_later
 
 drop owned by rights_anna;
 --> DROP OWNED

@@ -222,6 +222,7 @@ select relname, relowner::regrole from pg_class where relnamespace = 'rights_s':
 
 alter sequence rights_s.mine_id_seq owner to rights_anna;
 --! 0A000 cannot change owner of sequence "mine_id_seq"
+--. DETAIL: Sequence "mine_id_seq" is linked to table "mine".
 
 alter table rights_s.mine owner to rights_nobody;
 --! 42704 role "rights_nobody" does not exist
@@ -430,6 +431,7 @@ insert into rights_s.child values (1);
 
 insert into rights_s.child values (2);
 --! 23503 insert or update on table "child" violates foreign key constraint "child_id_fkey"
+--. DETAIL: Key (id)=(2) is not present in table "parent".
 
 select * from rights_s.parent;
 --! 42501 permission denied for table parent
@@ -502,6 +504,14 @@ reset role;
 -- What belongs to a role keeps it.
 drop role rights_anna;
 --! 2BP01 role "rights_anna" cannot be dropped because some objects depend on it
+--. DETAIL: privileges for schema rights_s
+--. DETAIL: privileges for table rights_s.t
+--. DETAIL: owner of sequence rights_s.mine_id_seq
+--. DETAIL: owner of table rights_s.mine
+--. DETAIL: owner of view rights_s.v
+--. DETAIL: owner of function rights_s.f()
+--. DETAIL: owner of type rights_s.e
+--. DETAIL: owner of type rights_s.d
 
 grant select on rights_s.identities to rights_anna;
 --> GRANT
@@ -528,6 +538,9 @@ select relname, relowner::regrole from pg_class where relnamespace = 'rights_s':
 
 drop role rights_anna;
 --! 2BP01 role "rights_anna" cannot be dropped because some objects depend on it
+--. DETAIL: privileges for schema rights_s
+--. DETAIL: privileges for table rights_s.t
+--. DETAIL: privileges for table rights_s.identities
 
 drop owned by rights_anna;
 --> DROP OWNED
@@ -554,3 +567,11 @@ drop role rights_bert;
 
 drop schema rights_s cascade;
 --> DROP SCHEMA
+--- NOTICE: drop cascades to 6 other objects
+--. DETAIL: drop cascades to table rights_s.t
+--. DETAIL: drop cascades to sequence rights_s.q
+--. DETAIL: drop cascades to table rights_s.serials
+--. DETAIL: drop cascades to table rights_s.identities
+--. DETAIL: drop cascades to table rights_s.parent
+--- DETAIL: drop cascades to function rights_s.fired()
+--+ NOTICE: drop cascades to 5 other objects

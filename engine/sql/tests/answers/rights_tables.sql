@@ -10,12 +10,14 @@ create role rights_clara in role rights_anna;
 grant usage on schema answers to public;
 --> GRANT
 
+-- Also run with partitions.
 create table t (a int, b int, c text);
 --> CREATE TABLE
 
 insert into t values (1, 2, 'x');
 --> INSERT 0 1
 
+-- Also run with partitions.
 create table others (a int);
 --> CREATE TABLE
 
@@ -84,6 +86,7 @@ select a from t for update;
 
 grant select on t to rights_bert;
 --> GRANT
+--. WARNING: no privileges were granted for "t"
 
 reset role;
 --> RESET
@@ -205,9 +208,11 @@ grant select on t to rights_bert;
 
 grant select, update on t to rights_bert;
 --> GRANT
+--. WARNING: not all privileges were granted for "t"
 
 grant update on t to rights_bert;
 --> GRANT
+--. WARNING: no privileges were granted for "t"
 
 grant select on t to rights_bert with grant option;
 --> GRANT
@@ -232,6 +237,7 @@ reset role;
 
 revoke select on t from rights_anna;
 --! 2BP01 dependent privileges exist
+--. HINT: Use CASCADE to revoke them too.
 
 revoke grant option for select on t from rights_anna cascade;
 --> REVOKE
@@ -336,6 +342,7 @@ reset role;
 --> RESET
 
 -- MERGE and ON CONFLICT.
+-- Also run with partitions.
 create table keyed (id int primary key, n int, m int);
 --> CREATE TABLE
 

@@ -7,9 +7,11 @@ create role rights_bert;
 grant usage, create on schema answers to rights_anna, rights_bert;
 --> GRANT
 
+-- Also run with partitions.
 create table t (id int primary key, a int, b int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table u (id int primary key, a int, c int);
 --> CREATE TABLE
 
@@ -280,6 +282,7 @@ create function checked(int) returns bool language plpgsql as 'begin return $1 <
 create function given() returns int language plpgsql as 'begin return 7; end';
 --> CREATE FUNCTION
 
+-- Also run with partitions.
 create table ruled (a int check (checked(a)), b int default given());
 --> CREATE TABLE
 
@@ -314,6 +317,7 @@ reset role;
 --> RESET
 
 -- Trigger functions are anybody's, and may have their owner's rights.
+-- Also run with partitions.
 create table log (a int);
 --> CREATE TABLE
 
@@ -443,6 +447,7 @@ drop role rights_anna, rights_bert;
 
 drop table t, u, p, ruled, log cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to view v
 
 drop function checked(int), given(), logging();
 --> DROP FUNCTION

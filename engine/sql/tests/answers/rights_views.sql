@@ -7,6 +7,7 @@ create role rights_bert;
 grant usage, create on schema answers to rights_anna, rights_bert;
 --> GRANT
 
+-- Also run with partitions.
 create table secret (a int, b int);
 --> CREATE TABLE
 

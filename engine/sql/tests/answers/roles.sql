@@ -27,6 +27,7 @@ create role r_limit connection limit -2;
 
 create role pg_mine;
 --! 42939 role name "pg_mine" is reserved
+--. DETAIL: Role names starting with "pg_" are reserved.
 
 create role public;
 --! 42939 role name "public" is reserved
@@ -39,6 +40,7 @@ create role r_when valid until 'yesteryear';
 
 create role r_sys sysid 17;
 --> CREATE ROLE
+--. NOTICE: SYSID can no longer be specified
 
 drop role r_sys;
 --> DROP ROLE
@@ -57,6 +59,7 @@ alter role r_none login;
 
 alter role pg_monitor login;
 --! 42939 role name "pg_monitor" is reserved
+--. DETAIL: Cannot alter reserved roles.
 
 alter role r_plain valid until 'infinity';
 --> ALTER ROLE
@@ -79,12 +82,14 @@ select passwd from pg_shadow where usename = 'r_user';
 
 alter role r_user rename to r_person;
 --> ALTER ROLE
+--. NOTICE: MD5 password cleared because of role rename
 
 select usename, passwd from pg_shadow where usename = 'r_person';
 --> r_person|-
 
 alter role r_person password '';
 --> ALTER ROLE
+--. NOTICE: empty string is not a valid password, clearing password
 
 select rolpassword from pg_authid where rolname = 'r_person';
 --> -
@@ -106,6 +111,7 @@ alter role r_person rename to r_plain;
 
 alter role r_person rename to pg_person;
 --! 42939 role name "pg_person" is reserved
+--. DETAIL: Role names starting with "pg_" are reserved.
 
 alter role postgres rename to r_first;
 --! 0A000 session user cannot be renamed
@@ -142,6 +148,7 @@ select m.rolname, a.admin_option from pg_auth_members a join pg_roles r on r.oid
 
 revoke r_group from r_all;
 --> REVOKE ROLE
+--. WARNING: role "r_all" is not a member of role "r_group"
 
 alter group r_group add user r_all;
 --> ALTER ROLE
@@ -347,6 +354,7 @@ drop role r_none;
 
 drop role if exists r_none;
 --> DROP ROLE
+--. NOTICE: role "r_none" does not exist, skipping
 
 drop role current_user;
 --! 22023 cannot use special role specifier in DROP ROLE

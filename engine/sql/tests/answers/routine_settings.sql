@@ -5,6 +5,7 @@ create schema routine_settings;
 create table routine_settings.log (path text);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table log (path text);
 --> CREATE TABLE
 
@@ -41,6 +42,7 @@ select count(*) from routine_settings.log;
 
 alter table t alter renamed type bigint;
 --! 0A000 cannot alter type of a column used in a trigger definition
+--. DETAIL: trigger logged on table t depends on column "renamed"
 
 -- Styles.
 create function in_tokyo() returns text language sql set timezone = 'Asia/Tokyo' set intervalstyle = 'iso_8601' as $$ select timestamptz '2020-01-01 0:0+0' || ' ' || interval '1 day' $$;
@@ -70,8 +72,10 @@ select fixed();
 
 drop schema routine_settings cascade;
 --> DROP SCHEMA
+--. NOTICE: drop cascades to table routine_settings.log
 
 -- A partition's foreign key names the one that it comes from.
+-- Also run with partitions.
 create table r (id int primary key);
 --> CREATE TABLE
 
@@ -147,6 +151,7 @@ create function finds_aside() returns bigint language sql set search_path = asid
 select finds_aside();
 --> 0
 
+-- Also run with partitions.
 create table not_aside (n int);
 --> CREATE TABLE
 

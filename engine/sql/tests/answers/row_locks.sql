@@ -1,4 +1,5 @@
 -- FOR UPDATE beside what has no rows of its own, and over tables that lie in parts.
+-- Also run with partitions.
 create table jobs (id int primary key, queue int);
 --> CREATE TABLE
 

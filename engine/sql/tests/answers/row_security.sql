@@ -373,6 +373,7 @@ set row_security = off;
 
 select count(*) from notes;
 --! 42501 query would be affected by row-level security policy for table "notes"
+--. HINT: To disable the policy for the table's owner, use ALTER TABLE NO FORCE ROW LEVEL SECURITY.
 
 set row_security = on;
 --> SET
@@ -446,6 +447,7 @@ drop policy x on notes;
 
 drop policy if exists x on notes;
 --> DROP POLICY
+--. NOTICE: policy "x" for relation "notes" does not exist, skipping
 
 comment on policy seen on notes is 'seen';
 --> COMMENT
@@ -488,15 +490,21 @@ set role s_anna;
 
 drop table terms;
 --! 2BP01 cannot drop table terms because other objects depend on it
+--. DETAIL: policy seen on table notes depends on table terms
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 alter table notes drop column content;
 --! 2BP01 cannot drop column content of table notes because other objects depend on it
+--. DETAIL: policy seen on table notes depends on column content of table notes
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 alter table notes alter column level type bigint;
 --! 0A000 cannot alter type of a column used in a policy definition
+--. DETAIL: policy u on table notes depends on column "level"
 
 drop table terms cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to policy seen on table notes
 
 select polname from pg_policy where polrelid = 'notes'::regclass order by 1;
 --> d
@@ -518,6 +526,8 @@ reset role;
 
 drop role s_ben;
 --! 2BP01 role "s_ben" cannot be dropped because some objects depend on it
+--. DETAIL: owner of function spy(text)
+--. DETAIL: owner of view ben_notes
 
 drop view ben_notes;
 --> DROP VIEW
@@ -527,6 +537,9 @@ drop function spy;
 
 drop table notes, levels cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to view all_notes
+--. DETAIL: drop cascades to view own_notes
 
 revoke all on schema answers from public;
 --> REVOKE

@@ -5,6 +5,7 @@ create type complex as (r float8, i float8);
 create type quad as (c1 complex, c2 complex);
 --> CREATE TYPE
 
+-- Also run with partitions.
 create table quads (id int, q quad);
 --> CREATE TABLE
 
@@ -45,6 +46,7 @@ select people.no_name from people;
 --! 42703 column people.no_name does not exist
 
 -- A type of rows that are stored grows.
+-- Also run with partitions.
 create table crowd (who people, since date);
 --> CREATE TABLE
 
@@ -74,6 +76,7 @@ select * from crowd order by since;
 create domain positive as int check (value > 0);
 --> CREATE DOMAIN
 
+-- Also run with partitions.
 create table counts (id int, n positive[]);
 --> CREATE TABLE
 

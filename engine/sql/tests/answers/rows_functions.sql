@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key, n int, a int[]);
 --> CREATE TABLE
 
@@ -86,6 +87,7 @@ select * from generate_series(1, 2) as g(a, b);
 
 select * from nofunction(1);
 --! 42883 function nofunction(integer) does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 -- In select lists: side by side, and nested ones below.
 select generate_series(1, 3), generate_series(1, 2);
@@ -176,9 +178,11 @@ select id from t where generate_series(1, 2) = 1;
 
 select case when true then generate_series(1, 2) end;
 --! 0A000 set-returning functions are not allowed in CASE
+--- HINT: You might be able to move the set-returning function into a LATERAL FROM item.
 
 select sum(generate_series(1, 2));
 --! 0A000 aggregate function calls cannot contain set-returning function calls
+--- HINT: You might be able to move the set-returning function into a LATERAL FROM item.
 
 select 1 limit generate_series(1, 2);
 --! 0A000 set-returning functions are not allowed in LIMIT

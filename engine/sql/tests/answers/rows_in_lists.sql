@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table t (a int, b text default 'd');
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table kept (op text, a int, b text);
 --> CREATE TABLE
 
@@ -51,9 +53,11 @@ select * from unnest(array[row(1, 'a'::text), null, row(2, 'b'::text)]) as u (a 
 
 select * from unnest(array[row(1, 'a'::text)]) as u (a int, b int);
 --! 42804 function return row and query-specified return row do not match
+--. DETAIL: Returned type text at ordinal position 2, but query expects integer.
 
 select * from unnest(array[row(1, 'a'::text)]) as u (a int);
 --! 42804 function return row and query-specified return row do not match
+--. DETAIL: Returned row contains 2 attributes, but query expects 1.
 
 select * from json_populate_recordset(row(1, 2), '[{"f1": 0}]') as u (a int, b int);
 --> 0|2
@@ -64,6 +68,7 @@ select unnest(array[row(1, 2), row(3, 4)]);
 
 select json_to_record('{}');
 --! 0A000 could not determine row type for result of json_to_record
+--. HINT: Provide a non-null record argument, or call the function in the FROM clause using a column definition list.
 
 select (x).key, (x).value from (select jsonb_each_text('{"k": 1, "l": [2]}') x) s;
 --> k|1
@@ -108,6 +113,7 @@ select jsonb_path_query_array('["a word", "swords", "aa"]', '$[*] ? (@ like_rege
 select jsonb_path_query_array('["a\nb"]', '$[*] ? (@ like_regex "a.b")'), jsonb_path_query_array('["a\nb"]', '$[*] ? (@ like_regex "a.^b" flag "sm")');
 --> []|["a\nb"]
 
+-- Also run with partitions.
 create table checked (a int not null constraint positive check (a > 0));
 --> CREATE TABLE
 
@@ -117,3 +123,4 @@ select check_clause from information_schema.check_constraints natural join infor
 
 select * from json_populate_recordset(row(1, 2), '[]') as u (a int);
 --! 42804 function return row and query-specified return row do not match
+--. DETAIL: Returned row contains 2 attributes, but query expects 1.

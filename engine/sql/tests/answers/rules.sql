@@ -2,6 +2,7 @@
 create table stock (item text primary key, amount int not null default 0, price numeric);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table diary (at serial, what text, item text, was int, now int);
 --> CREATE TABLE
 
@@ -68,6 +69,7 @@ create view totals as select item, amount * price as worth from stock;
 
 insert into totals values ('x', 1);
 --! 0A000 cannot insert into column "worth" of view "totals"
+--. DETAIL: View columns that are not columns of their base relation are not updatable.
 
 create rule into_totals as on insert to totals do instead insert into stock (item, amount, price) values (new.item, 1, new.worth) returning item, price;
 --> CREATE RULE
@@ -80,6 +82,7 @@ insert into totals values ('bulb', 2);
 
 update totals set worth = 3 where item = 'lamp';
 --! 0A000 cannot update column "worth" of view "totals"
+--. DETAIL: View columns that are not columns of their base relation are not updatable.
 
 create rule of_totals as on update to totals do instead (update stock set price = new.worth / amount where item = old.item; insert into diary (what, item) values ('worth', new.item));
 --> CREATE RULE
@@ -89,6 +92,7 @@ update totals set worth = 30 where item = 'lamp';
 
 update totals set worth = 30 where item = 'lamp' returning *;
 --! 0A000 cannot perform UPDATE RETURNING on relation "totals"
+--. HINT: You need an unconditional ON UPDATE DO INSTEAD rule with a RETURNING clause.
 
 select * from totals where item in ('lamp', 'bulb') order by item;
 --> bulb|2
@@ -175,6 +179,7 @@ drop rule arrived on stock;
 
 drop rule if exists arrived on stock;
 --> DROP RULE
+--. NOTICE: rule "arrived" for relation "stock" does not exist, skipping
 
 -- Renamed columns and tables are followed.
 alter table stock rename column amount to pieces;
@@ -234,17 +239,31 @@ insert into store (item) values ('rope') on conflict do nothing;
 
 with changed as (delete from store returning item) select * from changed;
 --! 0A000 cannot perform DELETE RETURNING on relation "store"
+--. HINT: You need an unconditional ON DELETE DO INSTEAD rule with a RETURNING clause.
 
 drop table store;
 --! 2BP01 cannot drop table store because other objects depend on it
+--- DETAIL: view cheap depends on table store
+--- DETAIL: view totals depends on table store
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
+--+ DETAIL: rule into_totals on view totals depends on type store
+--+ DETAIL: rule of_totals on view totals depends on type store
 
 drop table store cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to 2 other objects
+--. DETAIL: drop cascades to view cheap
+--. DETAIL: drop cascades to view totals
+--+ NOTICE: drop cascades to 2 other objects
+--+ DETAIL: drop cascades to rule into_totals on view totals
+--+ DETAIL: drop cascades to rule of_totals on view totals
 
 -- Parameters.
+-- Also run with partitions.
 create table told (a int, b text);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table heard (a int, b text);
 --> CREATE TABLE
 
@@ -260,9 +279,11 @@ select * from heard order by a;
 --> 6|number 5
 
 -- Values of a length of their own, names without a row, DEFAULT, and what an action names that gets another name.
+-- Also run with partitions.
 create table staff (name char(10), flags bit(3), pay money);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table staff_log (name char(10), flags bit(3), what char(6) default 'none', n serial);
 --> CREATE TABLE
 

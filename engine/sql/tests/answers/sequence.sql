@@ -96,10 +96,12 @@ select nextval('one');
 
 alter sequence if exists nowhere restart;
 --> ALTER SEQUENCE
+--. NOTICE: relation "nowhere" does not exist, skipping
 
 alter sequence nowhere restart;
 --! 42P01 relation "nowhere" does not exist
 
+-- Also run with partitions.
 create table t (id serial primary key, a int, b bigint generated always as identity);
 --> CREATE TABLE
 
@@ -121,12 +123,16 @@ insert into t (a) values (3) returning id, b;
 
 drop sequence t_id_seq;
 --! 2BP01 cannot drop sequence t_id_seq because other objects depend on it
+--. DETAIL: default value for column id of table t depends on sequence t_id_seq
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop sequence t_b_seq;
 --! 2BP01 cannot drop sequence t_b_seq because column b of table t requires it
+--. HINT: You can drop column b of table t instead.
 
 alter sequence t_b_seq owned by none;
 --! 0A000 cannot change ownership of identity sequence
+--- DETAIL: Sequence "t_b_seq" is linked to table "t".
 
 alter sequence one owned by t.a;
 --> ALTER SEQUENCE
@@ -136,6 +142,7 @@ alter sequence one owned by t.nothing;
 
 alter sequence one owned by t;
 --! 42601 invalid OWNED BY option
+--. HINT: Specify OWNED BY table.column or OWNED BY NONE.
 
 alter table t alter b restart with 100;
 --> ALTER TABLE
@@ -158,6 +165,7 @@ alter table t alter b drop identity;
 
 alter table t alter b drop identity if exists;
 --> ALTER TABLE
+--. NOTICE: column "b" of relation "t" is not an identity column, skipping
 
 alter table t alter a add generated always as identity;
 --! 55000 column "a" of relation "t" must be declared NOT NULL before identity can be added
@@ -174,14 +182,18 @@ drop table t;
 select nextval('one');
 --! 42P01 relation "one" does not exist
 
+-- Also run with partitions.
 create table draws (a int default nextval('two'), b int);
 --> CREATE TABLE
 
 drop sequence two;
 --! 2BP01 cannot drop sequence two because other objects depend on it
+--. DETAIL: default value for column a of table draws depends on sequence two
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop sequence two cascade;
 --> DROP SEQUENCE
+--. NOTICE: drop cascades to default value for column a of table draws
 
 insert into draws (b) values (1) returning a;
 --> -
@@ -205,6 +217,7 @@ select a, nextval('fresh') from generate_series(1, 3) a where a > 1;
 --> 2|1
 --> 3|2
 
+-- Also run with partitions.
 create table kept (id serial, n int default nextval('fresh'));
 --> CREATE TABLE
 
@@ -234,6 +247,7 @@ alter index kept_m rename to kept;
 
 alter index if exists nowhere rename to x;
 --> ALTER INDEX
+--. NOTICE: relation "nowhere" does not exist, skipping
 
 drop index kept_m;
 --> DROP INDEX
@@ -249,7 +263,9 @@ alter table kept_anyway set unlogged;
 
 alter sequence if exists nowhere set logged;
 --> ALTER SEQUENCE
+--. NOTICE: relation "nowhere" does not exist, skipping
 
+-- Also run with partitions.
 create table no_sequence (n int);
 --> CREATE TABLE
 

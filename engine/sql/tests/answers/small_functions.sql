@@ -5,6 +5,7 @@ create extension unaccent;
 --> CREATE EXTENSION
 
 -- The session says what is alike.
+-- Also run with partitions.
 create table words (w text);
 --> CREATE TABLE
 
@@ -79,6 +80,7 @@ select table_name, constraint_name from information_schema.constraint_table_usag
 create domain d as int;
 --> CREATE DOMAIN
 
+-- Also run with partitions.
 create table of_d (x d, y text);
 --> CREATE TABLE
 

@@ -13,6 +13,7 @@ create domain list as int[];
 create type pair as (a char(3), b numeric(5, 1), c mood, d text[], e timestamp(2), f text collate "POSIX");
 --> CREATE TYPE
 
+-- Also run with partitions.
 create table t (id int, c code, p price, m mood, tags varchar(9)[], b bit(3), i interval day to second(3), j interval(2), k interval year, x text collate "C", d date, r real, z timetz(1), ms mood[]);
 --> CREATE TABLE
 

@@ -21,12 +21,15 @@ with one as (insert into child values (6)), other as (insert into parent values 
 
 with one as (insert into child values (7)) select 1;
 --! 23503 insert or update on table "child" violates foreign key constraint "child_parent_fkey"
+--. DETAIL: Key (parent)=(7) is not present in table "parent".
 
 with one as (insert into child values (7)) insert into parent values (8) returning id;
 --! 23503 insert or update on table "child" violates foreign key constraint "child_parent_fkey"
+--. DETAIL: Key (parent)=(7) is not present in table "parent".
 
 with one as (delete from parent where id = 2) delete from child where parent = 5 returning parent;
 --! 23503 update or delete on table "parent" violates foreign key constraint "child_parent_fkey" on table "child"
+--. DETAIL: Key (id)=(2) is still referenced from table "child".
 
 create table places (a int unique deferrable, b text);
 --> CREATE TABLE

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (a int, b int, c text);
 --> CREATE TABLE
 
@@ -20,6 +21,7 @@ create statistics one on a, b from t;
 
 create statistics if not exists one on a, b from t;
 --> CREATE STATISTICS
+--. NOTICE: statistics object "one" already exists, skipping
 
 create statistics four on a from t;
 --! 42P17 extended statistics require at least 2 columns
@@ -41,6 +43,7 @@ drop statistics three;
 
 drop statistics if exists nope;
 --> DROP STATISTICS
+--. NOTICE: statistics object "nope" does not exist, skipping
 
 alter table t drop column b;
 --> ALTER TABLE

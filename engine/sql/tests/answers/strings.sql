@@ -6,6 +6,7 @@ select format('%s %s', 'one');
 
 select format('%z', 1);
 --! 22023 unrecognized format() type specifier "z"
+--. HINT: For a single "%" use "%%".
 
 select format('%I', null);
 --! 22004 null values cannot be formatted as an SQL identifier
@@ -57,6 +58,7 @@ select parse_ident('"SomeSchema".someTable'), parse_ident('a.b[]', strict => fal
 
 select parse_ident('a..b');
 --! 22023 string is not a valid identifier: "a..b"
+--. DETAIL: No valid identifier before ".".
 
 select to_hex(255), to_hex(-1), ascii('x'), chr(233), initcap('hi THOMAS'), repeat('ab', 3), lpad('hi', 5, 'xy'), rpad('hi', 5), split_part('a,b,c', ',', -1), reverse('abc'), starts_with('abc', 'ab');
 --> ff|ffffffff|120|é|Hi Thomas|ababab|xyxhi|hi   |c|cba|t

@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table t (id int primary key, k int, s text);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table u (id int primary key, t int, v int);
 --> CREATE TABLE
 

@@ -33,6 +33,7 @@ select pg_relation_size(4000000);
 
 select pg_relation_size('t', 'nothing');
 --! 22023 invalid fork name
+--. HINT: Valid fork names are "main", "fsm", "vm", and "init".
 
 select txid_current() = txid_current(), txid_current() > 0;
 --> t|t
@@ -65,9 +66,11 @@ update t set b = 'y' where ctid = (select max(ctid) from t);
 select a, b from t;
 --> 1000|y
 
+-- Also run with partitions.
 create table l (id int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table r (id int, v text);
 --> CREATE TABLE
 

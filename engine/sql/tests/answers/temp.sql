@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table place (a int);
 --> CREATE TABLE
 
@@ -30,6 +31,7 @@ insert into gone (a) values (5), (6) returning id;
 
 insert into gone (a) values (5);
 --! 23505 duplicate key value violates unique constraint "gone_a_key"
+--. DETAIL: Key (a)=(5) already exists.
 
 create table never (a int) on commit drop;
 --! 42P16 ON COMMIT can only be used on temporary tables
@@ -104,9 +106,11 @@ create temp table passing (a int);
 
 create view of_passing as select * from passing;
 --> CREATE VIEW
+--. NOTICE: view "of_passing" will be a temporary view
 
 create view of_that as select a + 1 as b from of_passing;
 --> CREATE VIEW
+--. NOTICE: view "of_that" will be a temporary view
 
 create view stays as select 1 as a;
 --> CREATE VIEW
@@ -118,12 +122,14 @@ select relname, relpersistence from pg_class where relname in ('of_passing', 'of
 
 create view answers.of_passing as select * from passing;
 --! 42P16 cannot create temporary relation in non-temporary schema
+--. NOTICE: view "of_passing" will be a temporary view
 
 create function pg_temp.hidden() returns int language sql as 'select 1';
 --> CREATE FUNCTION
 
 select hidden();
 --! 42883 function hidden() does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select pg_temp.hidden();
 --> 1

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table posts (id int primary key, title text, body text, words tsvector);
 --> CREATE TABLE
 

@@ -3,12 +3,17 @@ select ts_rewrite('a & b'::tsquery, 'a', 'c'), ts_rewrite('a & b & c & d & e'::t
 
 select ts_rewrite('foo & (bar | !qq) & new & york'::tsquery, 'york & new', 'big & apple | nyc'), ts_rewrite('a & !b'::tsquery, 'b', ''), ts_rewrite('a'::tsquery, 'a', '');
 --> 'foo' & ( 'bar' | !'qq' ) & ( 'nyc' | 'big' & 'apple' )|'a'|
+--- NOTICE: text-search query doesn't contain lexemes: ""
+--- NOTICE: text-search query doesn't contain lexemes: ""
 
 select ts_rewrite('a <-> b <2> c'::tsquery, 'a <-> b', 'x & y'), ts_rewrite('a <2> b'::tsquery, 'a <-> b', 'x'), ts_rewrite('a <-> b'::tsquery, 'b', ''), ts_rewrite('a:*B | b'::tsquery, 'a', 'a | c');
 --> ( 'x' & 'y' ) <2> 'c'|'a' <2> 'b'|'a'|'b' | 'a' | 'c'
+--- NOTICE: text-search query doesn't contain lexemes: ""
 
 select ts_rewrite(''::tsquery, 'a', 'b'), ts_rewrite('b & a'::tsquery, '', 'b'), ts_rewrite('(a | b) & (c | d | e) & !f & g <-> h'::tsquery, 'b | a', 'k');
 --> |'b' & 'a'|'k' & !'f' & ( 'c' | 'e' | 'd' ) & 'g' <-> 'h'
+--- NOTICE: text-search query doesn't contain lexemes: ""
+--- NOTICE: text-search query doesn't contain lexemes: ""
 
 create table aliases (t tsquery, s tsquery);
 --> CREATE TABLE

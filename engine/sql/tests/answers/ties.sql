@@ -1,4 +1,5 @@
 -- Rows that ORDER BY does not tell apart come as PostgreSQL's sort leaves them.
+-- Not run in mode forced: a sort in temporary files leaves ties in another order, as it does in PostgreSQL.
 create table numbers as select n, n % 4 as rest, n % 7 as seven, 'row ' || n as name from generate_series(0, 199) n;
 --> SELECT 200
 

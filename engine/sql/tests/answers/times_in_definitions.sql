@@ -4,6 +4,7 @@ set timezone = 'Asia/Tokyo';
 create view shown as select timestamptz '2020-01-01 00:00' as a, date '01/02/2020' as b, '2020-01-01 00:00' as c, '{01/02/2020}'::date[] as d;
 --> CREATE VIEW
 
+-- Also run with partitions.
 create table t (a timestamptz default '2020-01-01 00:00', b timestamptz check (b <> '2020-01-01 00:00'), c date default '01/02/2020', made timestamptz default 'now', d boolean generated always as (a < '2020-01-01 01:00' and a > '2019-12-31 23:00') stored);
 --> CREATE TABLE
 
@@ -22,6 +23,7 @@ create function given(x timestamptz default '2020-01-01') returns timestamptz la
 create materialized view kept as select timestamptz '2020-01-01' as a;
 --> SELECT 1
 
+-- Also run with partitions.
 create table watched (a timestamptz);
 --> CREATE TABLE
 
@@ -34,6 +36,7 @@ create function refuse() returns trigger language plpgsql as $$ begin raise 'fir
 create trigger first before insert on watched for each row when (new.a = '2020-01-01') execute function refuse();
 --> CREATE TRIGGER
 
+-- Also run with partitions.
 create table log (a timestamptz);
 --> CREATE TABLE
 

@@ -55,6 +55,7 @@ commit;
 select pg_snapshot_xmin(pg_current_snapshot()) <= pg_snapshot_xmax(pg_current_snapshot());
 --> t
 
+-- Also run with partitions.
 create table event (id int, written xid8 default pg_current_xact_id());
 --> CREATE TABLE
 

@@ -18,6 +18,7 @@ create table parts (a int, b text) partition by list (a);
 create table part_1 partition of parts for values in (1);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table part_2 (b text, gone int, a int);
 --> CREATE TABLE
 
@@ -71,6 +72,7 @@ select said from heard order by at;
 
 create trigger wrong after insert on parts referencing new table as new_rows for each row execute function told();
 --! 0A000 "parts" is a partitioned table
+--. DETAIL: ROW triggers with transition tables are not supported on partitioned tables.
 
 create trigger wrong after insert on part_1 referencing new table as new_rows for each row execute function told();
 --! 0A000 ROW triggers with transition tables are not supported on partitions
@@ -106,9 +108,11 @@ select said from only heard order by at;
 create table homes (a int, b int, primary key (a, b));
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table guests (a int, b int default 9, c int, foreign key (a, b) references homes on delete set null (b));
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table others (a int, b int default 7, foreign key (a, b) references homes on delete set default (b));
 --> CREATE TABLE
 
@@ -141,6 +145,7 @@ select pg_get_constraintdef(oid), confdelsetcols from pg_constraint where conrel
 --> FOREIGN KEY (a, b) REFERENCES homes(a, b) ON DELETE SET NULL (b)|{2}
 
 -- A text that is run can name the tables, and a statement that changes nothing has empty ones.
+-- Also run with partitions.
 create table few (x int primary key);
 --> CREATE TABLE
 

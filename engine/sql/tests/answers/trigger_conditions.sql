@@ -2,6 +2,7 @@
 create type state as enum ('open', 'done');
 --> CREATE TYPE
 
+-- Also run with partitions.
 create table t (s state, note text);
 --> CREATE TABLE
 
@@ -24,9 +25,12 @@ insert into t values ('closed', 'closed'), ('closed', 'done'), ('open', '') retu
 
 drop function ok;
 --! 2BP01 cannot drop function ok(text) because other objects depend on it
+--. DETAIL: trigger noted on table t depends on function ok(text)
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop function ok cascade;
 --> DROP FUNCTION
+--. NOTICE: drop cascades to trigger noted on table t
 
 insert into t values ('closed', '') returning *;
 --> closed|

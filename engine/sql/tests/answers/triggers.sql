@@ -2,6 +2,7 @@
 create table t (id int primary key, a text, n int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table log (no serial, line text);
 --> CREATE TABLE
 
@@ -194,9 +195,12 @@ select tgname, tgtype, tgenabled from pg_trigger where not tgisinternal order by
 
 drop function see();
 --! 2BP01 cannot drop function see() because other objects depend on it
+--. DETAIL: trigger s on table seen depends on function see()
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop function see() cascade;
 --> DROP FUNCTION
+--. NOTICE: drop cascades to trigger s on table seen
 
 insert into seen values (9, 9) returning n;
 --> 9
@@ -225,9 +229,17 @@ create trigger twice_a before update of a, a on watched for each row execute fun
 
 alter table watched drop column b;
 --! 2BP01 cannot drop column b of table watched because other objects depend on it
+--. DETAIL: trigger of_b on table watched depends on column b of table watched
+--. DETAIL: trigger when_b on table watched depends on column b of table watched
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 alter table watched drop column b cascade;
 --> ALTER TABLE
+--- NOTICE: drop cascades to 2 other objects
+--- DETAIL: drop cascades to trigger of_b on table watched
+--- DETAIL: drop cascades to trigger when_b on table watched
+--+ NOTICE: drop cascades to trigger of_b on table watched
+--+ NOTICE: drop cascades to trigger when_b on table watched
 
 select count(*) from pg_trigger where tgrelid = 'watched'::regclass;
 --> 0
@@ -247,11 +259,13 @@ create trigger change_it before delete on watched for each row execute function 
 
 delete from watched;
 --! 27000 tuple to be deleted was already modified by an operation triggered by the current command
+--. HINT: Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.
 
 select * from watched;
 --> 1
 
 -- RETURNING of a view with INSTEAD OF triggers sees what else FROM has.
+-- Also run with partitions.
 create table towns (id int, name text);
 --> CREATE TABLE
 
@@ -283,3 +297,4 @@ delete from named_towns t using (values (1, 'x')) as v (id, why) where v.id = t.
 
 drop table towns cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to view named_towns

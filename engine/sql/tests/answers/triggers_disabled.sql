@@ -1,7 +1,9 @@
 -- DISABLE TRIGGER ALL turns off the end of a foreign key that is at the table.
+-- Also run with partitions.
 create table p (id int primary key);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table c (id int, p int references p on delete cascade on update cascade);
 --> CREATE TABLE
 
@@ -16,6 +18,7 @@ alter table c disable trigger user;
 
 insert into c values (9, 9);
 --! 23503 insert or update on table "c" violates foreign key constraint "c_p_fkey"
+--. DETAIL: Key (p)=(9) is not present in table "p".
 
 alter table c disable trigger all;
 --> ALTER TABLE
@@ -39,6 +42,7 @@ alter table c enable trigger all;
 
 insert into c values (7, 7);
 --! 23503 insert or update on table "c" violates foreign key constraint "c_p_fkey"
+--. DETAIL: Key (p)=(7) is not present in table "p".
 
 alter table p disable trigger all;
 --> ALTER TABLE
@@ -56,14 +60,18 @@ select * from c order by 1;
 
 insert into c values (7, 7);
 --! 23503 insert or update on table "c" violates foreign key constraint "c_p_fkey"
+--. DETAIL: Key (p)=(7) is not present in table "p".
 
 truncate p;
 --! 0A000 cannot truncate a table referenced in a foreign key constraint
+--. DETAIL: Table "c" references "p".
+--. HINT: Truncate table "c" at the same time, or use TRUNCATE ... CASCADE.
 
 select count(*) from pg_description where objoid in (select oid from pg_constraint where conrelid = 'c'::regclass);
 --> 0
 
 -- A key that comes later is enabled.
+-- Also run with partitions.
 create table later (p int references p);
 --> CREATE TABLE
 
@@ -72,6 +80,7 @@ insert into later values (4);
 
 delete from p;
 --! 23503 update or delete on table "p" violates foreign key constraint "later_p_fkey" on table "later"
+--. DETAIL: Key (id)=(4) is still referenced from table "later".
 
 alter table p enable trigger all;
 --> ALTER TABLE
@@ -90,7 +99,9 @@ rollback;
 
 insert into later values (5);
 --! 23503 insert or update on table "later" violates foreign key constraint "later_p_fkey"
+--. DETAIL: Key (p)=(5) is not present in table "p".
 
+-- Also run with partitions.
 create table tree (id int primary key, up int references tree deferrable initially deferred);
 --> CREATE TABLE
 
@@ -105,6 +116,7 @@ alter table tree enable trigger all;
 
 insert into tree values (2, 3);
 --! 23503 insert or update on table "tree" violates foreign key constraint "tree_up_fkey"
+--. DETAIL: Key (up)=(3) is not present in table "tree".
 
 -- Partitions have states of their own, for keys and for their table's triggers.
 create table parts (id int primary key, p int references p) partition by list (id);
@@ -116,6 +128,7 @@ create table part1 partition of parts for values in (1, 11, 21);
 create table part2 partition of parts for values in (2, 12, 22);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table log (what text);
 --> CREATE TABLE
 
@@ -133,6 +146,7 @@ insert into parts values (1, 99);
 
 insert into parts values (2, 99);
 --! 23503 insert or update on table "part2" violates foreign key constraint "parts_p_fkey"
+--. DETAIL: Key (p)=(99) is not present in table "p".
 
 insert into parts values (2, 4);
 --> INSERT 0 1
@@ -148,6 +162,7 @@ alter table parts enable trigger all;
 
 insert into parts values (11, 99);
 --! 23503 insert or update on table "part1" violates foreign key constraint "parts_p_fkey"
+--. DETAIL: Key (p)=(99) is not present in table "p".
 
 insert into parts values (11, 4);
 --> INSERT 0 1
@@ -166,6 +181,7 @@ select * from log order by 1;
 --> noted 2
 --> noted 21
 
+-- Also run with partitions.
 create table to_parts (id int references parts);
 --> CREATE TABLE
 
@@ -185,6 +201,7 @@ delete from parts where id = 2 and false;
 truncate log;
 --> TRUNCATE TABLE
 
+-- Also run with partitions.
 create table t (id int, p int references p on delete cascade);
 --> CREATE TABLE
 
@@ -227,6 +244,7 @@ set session_replication_role = local;
 
 select put(3, 99);
 --! 23503 insert or update on table "t" violates foreign key constraint "t_p_fkey"
+--. DETAIL: Key (p)=(99) is not present in table "p".
 
 select put(4, null);
 --> 4

@@ -10,6 +10,7 @@ insert into staff values (1, 'ann') returning *;
 
 insert into staff values (2, 'ann');
 --! 23505 duplicate key value violates unique constraint "staff_name_key"
+--. DETAIL: Key (name)=(ann) already exists.
 
 alter table staff add column more int;
 --! 42809 cannot add column to typed table
@@ -22,6 +23,7 @@ alter table staff rename column name to called;
 
 alter type person add attribute age int;
 --! 2BP01 cannot alter type "person" because it is the type of a typed table
+--. HINT: Use ALTER ... CASCADE to alter the typed tables too.
 
 alter type person add attribute age int cascade;
 --> ALTER TYPE
@@ -35,6 +37,7 @@ alter type person rename attribute age to years cascade;
 select years, name from staff;
 --> -|ann
 
+-- Also run with partitions.
 create table others (id int, name text, years int, more int);
 --> CREATE TABLE
 
@@ -65,9 +68,12 @@ create table wrong of others;
 
 drop type person;
 --! 2BP01 cannot drop type person because other objects depend on it
+--. DETAIL: table staff depends on type person
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop type person cascade;
 --> DROP TYPE
+--. NOTICE: drop cascades to table staff
 
 select count(*) from pg_class where relname in ('staff', 'others');
 --> 1
@@ -75,6 +81,7 @@ select count(*) from pg_class where relname in ('staff', 'others');
 create table points (x int, y int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table lines (name text, a points, b points, all_of points[]);
 --> CREATE TABLE
 
@@ -116,9 +123,20 @@ select (a).xx from lines;
 
 drop table points;
 --! 2BP01 cannot drop table points because other objects depend on it
+--- DETAIL: column all_of of table lines depends on type points[]
+--. DETAIL: column b of table lines depends on type points
+--- DETAIL: column a of table lines depends on type points
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
+--+ DETAIL: column all_of of table lines depends on type points
+--+ DETAIL: column a of table lines depends on type points
 
 drop table points cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to 3 other objects
+--. DETAIL: drop cascades to column all_of of table lines
+--. DETAIL: drop cascades to column b of table lines
+--- DETAIL: drop cascades to column a of table lines
+--+ DETAIL: drop cascades to column a of table lines
 
 select * from lines;
 --> short
@@ -137,3 +155,4 @@ insert into parts values (1, 'x');
 
 insert into parts values (1, 'x');
 --! 23505 duplicate key value violates unique constraint "part_1_b_key"
+--. DETAIL: Key (b)=(x) already exists.

@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table emp (id int primary key, name text, dept int, pay int default 100, skills text[], grid int[]);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table dept (id int primary key, title text, bonus int);
 --> CREATE TABLE
 
@@ -102,6 +104,7 @@ update emp set skills[1] = 5 where id = 1 returning skills;
 
 update emp set grid[1][1] = 'x'::text where id = 1;
 --! 42804 subscripted assignment to "grid" requires type integer but expression is of type text
+--. HINT: You will need to rewrite or cast the expression.
 
 update emp set pay = 1, pay = 2;
 --! 42601 multiple assignments to same column "pay"

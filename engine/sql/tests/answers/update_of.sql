@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table log (n serial, said text);
 --> CREATE TABLE
 
@@ -7,6 +8,7 @@ create function said() returns text language sql as 'with gone as (delete from l
 create function named() returns trigger language plpgsql as $$ begin insert into log (said) values (tg_name); return new; end $$;
 --> CREATE FUNCTION
 
+-- Also run with partitions.
 create table t (id int primary key, a int, b int, g int generated always as (a + 1) stored);
 --> CREATE TABLE
 

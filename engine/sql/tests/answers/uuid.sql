@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id uuid primary key default gen_random_uuid(), n int);
 --> CREATE TABLE
 
@@ -12,6 +13,7 @@ insert into t values ('11+11111-1111-1111-1111-111111111111', 4);
 
 insert into t values ('11111111111111111111111111111111', 4);
 --! 23505 duplicate key value violates unique constraint "t_pkey"
+--. DETAIL: Key (id)=(11111111-1111-1111-1111-111111111111) already exists.
 
 select * from t order by id desc;
 --> 3f3e3c3b-3a30-3938-3736-353433a2313e|3

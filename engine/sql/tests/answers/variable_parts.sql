@@ -11,6 +11,7 @@ do $$ declare a int[]; begin a[1] := 'x'; end $$;
 do $$ declare r record; begin select '{}'::jsonb as j into r; r.j['k'] := '1'; raise '%', r; end $$;
 --! P0001 ("{""k"": 1}")
 
+-- Also run with partitions.
 create table j (doc jsonb);
 --> CREATE TABLE
 
@@ -29,6 +30,7 @@ update j set doc['b'][2] = '3' returning doc;
 -- A part of a column does not.
 update j set doc['b'] = '3'::text;
 --! 42804 subscripted assignment to "doc" requires type jsonb but expression is of type text
+--. HINT: You will need to rewrite or cast the expression.
 
 -- Parameters by their numbers.
 create function unnamed(out int, out int) returns setof record language plpgsql as $$ begin $1 := -1; $2 := -2; return next; end $$;

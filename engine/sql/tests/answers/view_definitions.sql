@@ -1,7 +1,9 @@
 -- pg_get_viewdef(): queries as PostgreSQL writes them back.
+-- Also run with partitions.
 create table people (id int primary key, name text, born date, boss int, pay numeric(8,2));
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table jobs (person int references people, title varchar(20), since timestamp default now());
 --> CREATE TABLE
 
@@ -252,8 +254,15 @@ select pg_get_ruledef(oid) from pg_rewrite where ev_class = 'named'::regclass;
 
 drop schema elsewhere cascade;
 --> DROP SCHEMA
+--. NOTICE: drop cascades to 5 other objects
+--. DETAIL: drop cascades to table elsewhere.jobs
+--. DETAIL: drop cascades to view joined
+--. DETAIL: drop cascades to view using_it
+--. DETAIL: drop cascades to view subs
+--. DETAIL: drop cascades to view united
 
 -- What ANY looks at has the type of its elements.
+-- Also run with partitions.
 create table priced (id int, price numeric(8, 2), what text);
 --> CREATE TABLE
 

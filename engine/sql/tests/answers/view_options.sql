@@ -9,12 +9,14 @@ create view rw1 as select * from base where a < 3 with local check option;
 
 insert into rw1 values (2000, 'no');
 --! 44000 new row violates check option for view "rw1"
+--. DETAIL: Failing row contains (2000, no).
 
 insert into rw1 values (-3, 'Row -3');
 --> INSERT 0 1
 
 update rw1 set a = a + 10 where a = 2;
 --! 44000 new row violates check option for view "rw1"
+--. DETAIL: Failing row contains (12, Row 2).
 
 update rw1 set a = -4 where a = -3;
 --> UPDATE 1
@@ -38,12 +40,15 @@ create view rw2 as select * from rw1 where a > 0 with check option;
 
 insert into rw2 values (-5);
 --! 44000 new row violates check option for view "rw2"
+--. DETAIL: Failing row contains (-5, Unspecified).
 
 insert into rw2 values (5);
 --! 44000 new row violates check option for view "rw1"
+--. DETAIL: Failing row contains (5, Unspecified).
 
 insert into rw2 values (0);
 --! 23505 duplicate key value violates unique constraint "base_pkey"
+--. DETAIL: Key (a)=(0) already exists.
 
 select reloptions from pg_class where relname = 'rw2';
 --> {check_option=cascaded}
@@ -53,27 +58,33 @@ create or replace view rw2 as select * from rw1 where a > 0 with local check opt
 
 insert into rw2 values (-10);
 --! 44000 new row violates check option for view "rw2"
+--. DETAIL: Failing row contains (-10, Unspecified).
 
 insert into rw2 values (20);
 --! 44000 new row violates check option for view "rw1"
+--. DETAIL: Failing row contains (20, Unspecified).
 
 alter view rw1 set (check_option = here);
 --! 22023 invalid value for enum option "check_option": here
+--. DETAIL: Valid values are "local" and "cascaded".
 
 alter view rw1 set (check_option = local);
 --> ALTER VIEW
 
 insert into rw2 values (-20);
 --! 44000 new row violates check option for view "rw2"
+--. DETAIL: Failing row contains (-20, Unspecified).
 
 insert into rw2 values (30);
 --! 44000 new row violates check option for view "rw1"
+--. DETAIL: Failing row contains (30, Unspecified).
 
 alter view rw2 reset (check_option);
 --> ALTER VIEW
 
 insert into rw2 values (30);
 --! 44000 new row violates check option for view "rw1"
+--. DETAIL: Failing row contains (30, Unspecified).
 
 insert into rw2 values (-21);
 --> INSERT 0 1
@@ -84,9 +95,11 @@ select * from rw2 order by a;
 
 create view sums as select a, sum(a) over () as s from base with check option;
 --! 0A000 WITH CHECK OPTION is supported only on automatically updatable views
+--. HINT: Views that return window functions are not automatically updatable.
 
 create view counts as select count(*) from base with local check option;
 --! 0A000 WITH CHECK OPTION is supported only on automatically updatable views
+--. HINT: Views that return aggregate functions are not automatically updatable.
 
 create view barrier with (security_barrier) as select a from base;
 --> CREATE VIEW
@@ -113,6 +126,7 @@ alter view barrier reset (security_barrier);
 select relname, reloptions from pg_class where relname = 'barrier';
 --> barrier|-
 
+-- Also run with partitions.
 create table seen (a int);
 --> CREATE TABLE
 
@@ -124,15 +138,18 @@ create view ref as select * from base where exists (select from seen where seen.
 
 insert into ref values (7);
 --! 44000 new row violates check option for view "ref"
+--. DETAIL: Failing row contains (7, Unspecified).
 
 update ref set b = 'seen' where a = 1;
 --> UPDATE 1
 
 update ref set a = 8 where a = 1;
 --! 44000 new row violates check option for view "ref"
+--. DETAIL: Failing row contains (8, seen).
 
 insert into ref values (1, 'x') on conflict (a) do update set a = 9;
 --! 44000 new row violates check option for view "ref"
+--. DETAIL: Failing row contains (9, seen).
 
 select * from ref order by a;
 --> 1|seen
@@ -141,6 +158,7 @@ select * from ref order by a;
 create table parts (a int, b text) partition by range (a);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table parts_1 (b text, a int);
 --> CREATE TABLE
 
@@ -158,9 +176,11 @@ insert into some_parts values ('x', 4), ('y', 11);
 
 insert into some_parts values ('x', 5);
 --! 44000 new row violates check option for view "some_parts"
+--. DETAIL: Failing row contains (5, x).
 
 update some_parts set a = 5 where a = 11;
 --! 44000 new row violates check option for view "some_parts"
+--. DETAIL: Failing row contains (5, y).
 
 select * from some_parts order by a;
 --> x|4
@@ -189,8 +209,10 @@ select * from counts for update;
 
 merge into rw1 using seen on seen.a = rw1.a when matched then delete;
 --! 0A000 cannot execute MERGE on relation "rw1"
+--. DETAIL: This operation is not supported for views.
 
 -- A view's column has a default of its own, which INSERT gives instead of the table's.
+-- Also run with partitions.
 create table shelf (a int primary key, b text default 'of the table', c int default 5);
 --> CREATE TABLE
 
@@ -288,13 +310,19 @@ select bool_and(there) from with_places;
 
 drop table shelf cascade;
 --> DROP TABLE
+--. NOTICE: drop cascades to 3 other objects
+--. DETAIL: drop cascades to view books
+--. DETAIL: drop cascades to view few_books
+--. DETAIL: drop cascades to view with_places
 
+-- Also run with partitions.
 create table secret (owner int, word int);
 --> CREATE TABLE
 
 insert into secret values (1, 1), (2, 2);
 --> INSERT 0 2
 
+-- Also run with partitions.
 create table allowed (owner int, least int);
 --> CREATE TABLE
 

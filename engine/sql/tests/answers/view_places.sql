@@ -22,9 +22,12 @@ insert into placed (id) values (5);
 
 insert into placed values (null, 6, 'x');
 --! 0A000 cannot insert into column "ctid" of view "placed"
+--- DETAIL: View columns that refer to system columns are not updatable.
+--+ DETAIL: View columns that are not columns of their base relation are not updatable.
 
 update placed set ctid = null;
 --! 0A000 cannot update column "ctid" of view "placed"
+--. DETAIL: View columns that refer to system columns are not updatable.
 
 select id, label from placed order by id;
 --> 1|item 1

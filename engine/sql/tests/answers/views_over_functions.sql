@@ -1,4 +1,5 @@
 -- Rows of a table that functions give, in views: these keep the columns of their time.
+-- Also run with partitions.
 create table users (id text, seq int, more int, enabled bool);
 --> CREATE TABLE
 
@@ -79,6 +80,11 @@ select pg_get_viewdef('numbered');
 
 alter table users drop column more;
 --! 2BP01 cannot drop column more of table users because other objects depend on it
+--. DETAIL: view numbered depends on column more of table users
+--. DETAIL: view plain depends on column more of table users
+--. DETAIL: view renamed depends on column more of table users
+--. DETAIL: view taken_apart depends on column more of table users
+--. HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 alter table users drop column later;
 --> ALTER TABLE

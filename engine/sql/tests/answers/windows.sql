@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table t (id int primary key, dep text, pay int, day date, f float8, n numeric);
 --> CREATE TABLE
 
@@ -236,6 +237,7 @@ select rank() over (w order by id) from t window w as (order by id);
 
 select rank() over (w) from t window w as (order by id rows 1 preceding);
 --! 42P20 cannot copy window "w" because it has a frame clause
+--. HINT: Omit the parentheses in this OVER clause.
 
 select sum(id) over (range 1 preceding) from t;
 --! 42P20 RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column
@@ -263,6 +265,7 @@ select sum(id) over (order by dep range 1 preceding) from t;
 
 select sum(id) over (order by id range 1.5 preceding) from t;
 --! 0A000 RANGE with offset PRECEDING/FOLLOWING is not supported for column type integer and offset type numeric
+--. HINT: Cast the offset value to an appropriate type.
 
 select ntile(0) over () from t;
 --! 22014 argument of ntile must be greater than zero
@@ -275,9 +278,11 @@ select abs(id) over () from t;
 
 select nothing() over () from t;
 --! 42883 function nothing() does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select lag() over () from t;
 --! 42883 function lag() does not exist
+--. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 select rank() filter (where true) over () from t;
 --! 0A000 FILTER is not implemented for non-aggregate window functions
@@ -303,3 +308,5 @@ select * from v where id > 5 order by id;
 
 delete from v;
 --! 55000 cannot delete from view "v"
+--. DETAIL: Views that return window functions are not automatically updatable.
+--. HINT: To enable deleting from the view, provide an INSTEAD OF DELETE trigger or an unconditional ON DELETE DO INSTEAD rule.

@@ -12,6 +12,7 @@ with recursive t as (select 1 as n union all select n + 1 from t) select n from 
 --> 2
 --> 3
 
+-- Also run with partitions.
 create table tree (id int, parent int, name text);
 --> CREATE TABLE
 
@@ -50,6 +51,7 @@ with recursive s as (select n from t), t(n) as (select 1 union all select n + 1 
 
 with recursive t(n) as (select 1 union all select n + 1.5 from t where n < 3) select * from t;
 --! 42804 recursive query "t" column 1 has type integer in non-recursive term but type numeric overall
+--. HINT: Cast the output of the non-recursive term to the correct type.
 
 with recursive t(n) as (select n from t union all select 1) select * from t;
 --! 42P19 recursive reference to query "t" must not appear within its non-recursive term
@@ -81,6 +83,7 @@ with recursive down as (select id, parent from tree where parent is null union a
 --> 4|2|(2,4)
 --> 5|4|(3,5)
 
+-- Also run with partitions.
 create table edge (a int, b int);
 --> CREATE TABLE
 
@@ -121,6 +124,7 @@ with w as (select 1 / 0) select 1;
 --> 1
 
 -- Changes of rows.
+-- Also run with partitions.
 create table p (id int primary key, v int);
 --> CREATE TABLE
 

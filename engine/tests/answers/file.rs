@@ -1,0 +1,130 @@
+//! The format of a file of answers. A statement and its answer are one paragraph:
+//!
+//! ```text
+//! -- A comment.
+//! select a, b from t;
+//! --> 1|x                      a row, with - for NULL; or the command tag
+//!
+//! drop table t;
+//! --! 2BP01 cannot drop ...    an error
+//! --. DETAIL: ...              a notice, or a further field of an error or a notice
+//! --- HINT: ...                the same where only PostgreSQL sends it: a known difference
+//! --+ HINT: ...                the same where only Sextant sends it
+//! ```
+
+use std::fmt::{self, Display, Formatter};
+use std::path::Path;
+
+/// Runs before each file.
+pub(crate) const SETUP: &str = "create schema answers";
+
+/// The comment with which recording marks a table that can be partitioned without changing an answer.
+const PARTITIONED: &str = "-- Also run with partitions.\n";
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Case {
+    pub(crate) comment: String,
+    /// The statement creates a table that is partitioned in [`crate::Mode::Partitioned`].
+    pub(crate) is_partitioned: bool,
+    pub(crate) sql: String,
+    pub(crate) answer: Answer,
+}
+
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Answer {
+    /// The rows, or the command tag of a statement without a result.
+    pub(crate) rows: Vec<String>,
+    /// The SQLSTATE and the first line of the message.
+    pub(crate) error: Option<String>,
+    pub(crate) notes: Vec<Note>,
+}
+
+/// One line of a notice, a DETAIL or a HINT.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Note {
+    pub(crate) sender: Sender,
+    pub(crate) text: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sender {
+    Both,
+    Postgres,
+    Sextant,
+}
+
+const MARKS: [(Sender, &str); 3] =
+    [(Sender::Both, "--. "), (Sender::Postgres, "--- "), (Sender::Sextant, "--+ ")];
+
+impl Answer {
+    pub(crate) fn sqlstate(&self) -> Option<&str> {
+        self.error.as_ref().and_then(|error| error.get(..5))
+    }
+
+    /// Whether Sextant's notes are the expected ones. Those that both servers send must come in PostgreSQL's order.
+    pub(crate) fn expects_notes(&self, actual: &[Note]) -> bool {
+        let of = |sender: Sender| {
+            self.notes.iter().filter(move |note| note.sender == sender).map(|note| &note.text)
+        };
+        let mut rest: Vec<&String> = actual.iter().map(|note| &note.text).collect();
+        let has_own = of(Sender::Sextant)
+            .all(|own| rest.iter().position(|text| *text == own).map(|n| rest.remove(n)).is_some());
+        has_own && rest.into_iter().eq(of(Sender::Both))
+    }
+
+    /// Adds a line of a file, if it is one of an answer.
+    fn read_line(&mut self, line: &str) -> bool {
+        if let Some(row) = line.strip_prefix("-->") {
+            self.rows.push(row.strip_prefix(' ').unwrap_or(row).to_owned());
+        } else if let Some(error) = line.strip_prefix("--! ") {
+            self.error = Some(error.to_owned());
+        } else if let Some((sender, text)) =
+            MARKS.iter().find_map(|(sender, mark)| Some((*sender, line.strip_prefix(mark)?)))
+        {
+            self.notes.push(Note { sender, text: text.to_owned() });
+        } else {
+            return false;
+        }
+        true
+    }
+}
+
+impl Display for Answer {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        self.rows.iter().try_for_each(|row| writeln!(f, "--> {row}"))?;
+        self.error.iter().try_for_each(|error| writeln!(f, "--! {error}"))?;
+        self.notes.iter().try_for_each(|note| {
+            let mark = MARKS.iter().find(|(sender, _)| *sender == note.sender).map_or("", |(_, mark)| mark);
+            writeln!(f, "{mark}{}", note.text)
+        })
+    }
+}
+
+pub(crate) fn read(path: &Path) -> Vec<Case> {
+    let text = std::fs::read_to_string(path).expect("a file of answers");
+    let case = |paragraph: &str| {
+        let mut case = Case::default();
+        for line in paragraph.trim_matches('\n').lines() {
+            if case.sql.is_empty() && line == PARTITIONED.trim_end() {
+                case.is_partitioned = true;
+            } else if case.sql.is_empty() || !case.answer.read_line(line) {
+                let part = if case.sql.is_empty() && line.starts_with("--") {
+                    &mut case.comment
+                } else {
+                    &mut case.sql
+                };
+                part.extend([line, "\n"]);
+            }
+        }
+        case
+    };
+    text.split("\n\n").filter(|paragraph| !paragraph.trim().is_empty()).map(case).collect()
+}
+
+pub(crate) fn write(path: &Path, cases: &[Case]) {
+    let paragraph = |Case { comment, is_partitioned, sql, answer }: &Case| {
+        format!("{comment}{}{sql}{answer}", if *is_partitioned { PARTITIONED } else { "" })
+    };
+    std::fs::write(path, cases.iter().map(paragraph).collect::<Vec<_>>().join("\n"))
+        .expect("the file is written");
+}

@@ -1,0 +1,97 @@
+//! Plays the SQL files of `engine/sql/tests/answers/` against an engine in this process, and compares with what PostgreSQL 15 answered.
+//!
+//! Every file runs in every [`Mode`], each time as a test of its own (`joins::reloaded`) on a new volume in memory.
+//!
+//! ```sh
+//! cargo test -p sextant-engine --test answers joins             # the files and modes with this in their name
+//! RECORD=1 cargo test -p sextant-engine --test answers joins    # first records them anew on a temporary PostgreSQL 15
+//! ```
+//!
+//! | module | job |
+//! | --- | --- |
+//! | [`file`] | the format of the files |
+//! | [`mode`] | the ways to run a file, and what must be equal in each |
+//! | [`partitioned`] | turns a CREATE TABLE into one of a partitioned table |
+//! | [`record`] | records the answers of PostgreSQL |
+//! | [`session`] | a client for both servers |
+
+mod file;
+mod mode;
+mod partitioned;
+#[path = "../common/postgres_server.rs"]
+mod postgres_server;
+mod record;
+mod session;
+
+use std::fmt::Write as _;
+use std::net::TcpStream;
+use std::path::{Path, PathBuf};
+
+use libtest_mimic::{Arguments, Failed, Trial};
+use sextant_engine::server::{Limits, Server};
+use sextant_sql::Database;
+use sextant_volume::memory::MemoryStore;
+use tokio::net::TcpListener;
+
+use file::Case;
+use mode::Mode;
+use session::Session;
+
+fn main() {
+    let arguments = Arguments::from_args();
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("sql/tests/answers");
+    let files =
+        std::fs::read_dir(folder).expect("the folder of answers").map(|entry| entry.expect("a file").path());
+    let mut files: Vec<PathBuf> =
+        files.filter(|path| path.extension().is_some_and(|end| end == "sql")).collect();
+    files.sort();
+    let name = |path: &Path| path.file_stem().expect("a name").to_string_lossy().into_owned();
+    if std::env::var_os("RECORD").is_some() {
+        let wanted = arguments.filter.as_deref().unwrap_or_default();
+        record::all(files.iter().filter(|path| format!("{}::", name(path)).contains(wanted)));
+    }
+    let mut trials = Vec::new();
+    for path in &files {
+        let cases = file::read(path);
+        for mode in Mode::ALL.into_iter().filter(|mode| mode.applies_to(&cases)) {
+            let cases = cases.clone();
+            trials.push(Trial::test(format!("{}::{}", name(path), mode.name()), move || play(&cases, mode)));
+        }
+    }
+    libtest_mimic::run(&arguments, trials).exit();
+}
+
+fn play(cases: &[Case], mode: Mode) -> Result<(), Failed> {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let runtime =
+        builder.worker_threads(1).thread_stack_size(sextant_sql::STACK_BYTES).enable_all().build()?;
+    let database = runtime.block_on(Database::open(MemoryStore::new(), 32 << 20))?;
+    let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
+    let address = listener.local_addr()?;
+    let server = runtime.block_on(async { Server::new(database.clone(), Limits::default()) })?;
+    runtime.spawn(server.accept(listener));
+
+    let stream = TcpStream::connect(address)?;
+    stream.set_nodelay(true)?;
+    let mut session = Session::start(stream, "postgres", mode.settings());
+    session.run_or_panic(file::SETUP);
+    let (mut differences, mut loaded) = (String::new(), 0);
+    for case in cases {
+        if mode == Mode::Reloaded && database.catalog.version(None) != loaded {
+            runtime.block_on(database.reload_catalog())?;
+            loaded = database.catalog.version(None);
+            for (_, broken) in database.broken_definitions() {
+                writeln!(
+                    differences,
+                    "before {}{} cannot be loaded: {}\n",
+                    case.sql, broken.object, broken.cause
+                )?;
+            }
+        }
+        let answer = mode.run(&mut session, case);
+        if !mode.accepts(case, &answer) {
+            writeln!(differences, "{}{answer}instead of\n{}", case.sql, case.answer)?;
+        }
+    }
+    if differences.is_empty() { Ok(()) } else { Err(format!("\n{differences}").into()) }
+}

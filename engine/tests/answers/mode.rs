@@ -1,0 +1,107 @@
+//! The ways to run a file of answers. Each takes another code path to the same meaning.
+
+use std::io::{Read, Write};
+
+use crate::file::{Answer, Case};
+use crate::partitioned;
+use crate::session::Session;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    /// As a client would.
+    Plain,
+    /// The catalog is read back from its rows after every committed change, as after a restart or on a replica.
+    Reloaded,
+    /// The vectorized executor and storage filters work on tables of any size.
+    Vectorized,
+    /// The same with several workers, and with temporary files from the first row on.
+    Forced,
+    /// The row executor alone, in memory, on plans without optional rewrites.
+    Literal,
+    /// The marked tables are partitioned.
+    Partitioned,
+}
+
+impl Mode {
+    pub(crate) const ALL: [Mode; 6] =
+        [Mode::Plain, Mode::Reloaded, Mode::Vectorized, Mode::Forced, Mode::Literal, Mode::Partitioned];
+
+    pub(crate) fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+
+    /// A file can exempt itself from a mode in its first comment, with a reason.
+    pub(crate) fn applies_to(self, cases: &[Case]) -> bool {
+        let exemption = format!("-- Not run in mode {}:", self.name());
+        let is_exempt = cases.first().is_some_and(|case| case.comment.contains(&exemption));
+        !is_exempt && (self != Mode::Partitioned || cases.iter().any(|case| case.is_partitioned))
+    }
+
+    /// The session's settings. They are start-up parameters, so that RESET ALL keeps them.
+    pub(crate) fn settings(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Mode::Plain | Mode::Reloaded | Mode::Partitioned => &[],
+            Mode::Vectorized => {
+                &[("sextant.debug_vectorized", "force"), ("sextant.debug_storage_filters", "force")]
+            }
+            Mode::Forced => &[
+                ("sextant.debug_vectorized", "force"),
+                ("sextant.debug_storage_filters", "force"),
+                ("sextant.debug_parallel", "force"),
+                ("sextant.debug_spill", "force"),
+            ],
+            Mode::Literal => &[
+                ("sextant.debug_vectorized", "off"),
+                ("sextant.storage_filters", "off"),
+                ("sextant.debug_parallel", "off"),
+                ("sextant.debug_spill", "off"),
+                ("sextant.debug_rewrites", "off"),
+            ],
+        }
+    }
+
+    pub(crate) fn run<S: Read + Write>(self, session: &mut Session<S>, case: &Case) -> Answer {
+        match partitioned::statements(&case.sql).filter(|_| self == Mode::Partitioned && case.is_partitioned)
+        {
+            Some((table, partitions)) => {
+                let answer = session.run(&table);
+                let failed = partitions
+                    .iter()
+                    .map(|partition| session.run(partition))
+                    .find(|answer| answer.error.is_some());
+                failed.unwrap_or(answer)
+            }
+            None => session.run(&case.sql),
+        }
+    }
+
+    /// Whether an answer in this mode is the recorded one.
+    pub(crate) fn accepts(self, case: &Case, actual: &Answer) -> bool {
+        let expected = &case.answer;
+        if matches!(self, Mode::Plain | Mode::Reloaded) {
+            return (&expected.rows, &expected.error) == (&actual.rows, &actual.error)
+                && expected.expects_notes(&actual.notes);
+        }
+        // Without ORDER BY, another plan may return the rows in another order.
+        let rows = |answer: &Answer| {
+            let mut rows = answer.rows.clone();
+            if !is_ordered(&case.sql) {
+                rows.sort();
+            }
+            rows
+        };
+        rows(expected) == rows(actual)
+            && match self {
+                // Messages name the partition and its indexes.
+                Mode::Partitioned => expected.sqlstate() == actual.sqlstate(),
+                _ => expected.error == actual.error && expected.expects_notes(&actual.notes),
+            }
+    }
+}
+
+/// Whether a statement has an ORDER BY outside all parentheses.
+fn is_ordered(sql: &str) -> bool {
+    let sql = sql.to_lowercase();
+    let is_outermost = |at: usize| sql[at..].matches(')').count() <= sql[at..].matches('(').count();
+    sql.match_indices("order by").any(|(at, _)| is_outermost(at))
+}

@@ -1,0 +1,82 @@
+//! Records the answers of a temporary PostgreSQL 15, which also decides which tables can be partitioned without changing an answer.
+
+use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
+
+use crate::file::{self, Answer, Case, Sender};
+use crate::mode::Mode;
+use crate::partitioned;
+use crate::postgres_server::PostgresServer;
+use crate::session::Session;
+
+pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {
+    let settings = ["timezone=UTC", "jit=off", "autovacuum=off"];
+    let server =
+        PostgresServer::start_if_installed("postgres", &settings).expect("PostgreSQL 15 is installed");
+    for path in files {
+        let mut cases = file::read(path);
+        let mut session = empty_database(&server);
+        for case in &mut cases {
+            case.answer = with_known_differences(session.run(&case.sql), &case.answer);
+            case.is_partitioned = false;
+        }
+        drop(session);
+        let can_be_partitioned =
+            |case: &Case| case.answer.error.is_none() && partitioned::statements(&case.sql).is_some();
+        let tables: Vec<usize> = (0..cases.len()).filter(|n| can_be_partitioned(&cases[*n])).collect();
+        mark_partitioned(&server, &mut cases, &tables);
+        file::write(path, &cases);
+    }
+}
+
+/// A new answer of PostgreSQL with the marks that the file had on its notes.
+fn with_known_differences(mut new: Answer, old: &Answer) -> Answer {
+    for known in &old.notes {
+        let same = new.notes.iter_mut().find(|note| note.sender == Sender::Both && note.text == known.text);
+        match (known.sender, same) {
+            (Sender::Postgres, Some(note)) => note.sender = Sender::Postgres,
+            (Sender::Sextant, _) => new.notes.push(known.clone()),
+            _ => {}
+        }
+    }
+    new
+}
+
+/// Marks as many of these CREATE TABLE statements as possible: all together if PostgreSQL's answers stay the same, else each half.
+fn mark_partitioned(server: &PostgresServer, cases: &mut [Case], tables: &[usize]) {
+    if tables.is_empty() {
+        return;
+    }
+    tables.iter().for_each(|n| cases[*n].is_partitioned = true);
+    let mut session = empty_database(server);
+    if cases.iter().all(|case| Mode::Partitioned.accepts(case, &Mode::Partitioned.run(&mut session, case))) {
+        return;
+    }
+    drop(session);
+    tables.iter().for_each(|n| cases[*n].is_partitioned = false);
+    if tables.len() > 1 {
+        let (first, second) = tables.split_at(tables.len() / 2);
+        mark_partitioned(server, cases, first);
+        mark_partitioned(server, cases, second);
+    }
+}
+
+/// A session in a new database `postgres`, after the databases and roles of the last run have been dropped.
+fn empty_database(server: &PostgresServer) -> Session<UnixStream> {
+    let connect =
+        |database| Session::start(UnixStream::connect(server.socket()).expect("connected"), database, &[]);
+    let mut admin = connect("template1");
+    let leftovers = [
+        "select format('alter database %I is_template false', datname) from pg_database where oid > 4",
+        "select format('drop database %I with (force)', datname) from pg_database where oid > 4",
+        "select format('drop role %I', rolname) from pg_roles where oid >= 16384",
+    ];
+    for query in leftovers {
+        admin.run(query).rows.iter().for_each(|statement| admin.run_or_panic(statement));
+    }
+    admin.run_or_panic("create database postgres template template0 strategy file_copy");
+    drop(admin);
+    let mut session = connect("postgres");
+    session.run_or_panic(file::SETUP);
+    session
+}
