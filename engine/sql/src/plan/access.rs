@@ -140,7 +140,10 @@ impl IndexAccess {
         let [term] = terms.as_slice() else { return false };
         let Some(at) = self.index.columns.iter().position(|part| term.is_of(part)) else { return false };
         if matches!(term.kind, TermKind::NotNull) {
-            // No range of values has NULL in it.
+            // No range of values has NULL in it, but a composite value may have NULL fields.
+            if self.index.columns[at].ty.is_row() {
+                return false;
+            }
             return at < self.fixed.len() || (at == self.fixed.len() && !self.bounds.is_empty());
         }
         let TermKind::Compare(op, value) = term.kind else { return false };

@@ -80,11 +80,17 @@ impl Pass {
             match scanner.with_rows(|batch, taken| folding.take(&program, batch, taken)) {
                 Some(Next::Taken) => {}
                 Some(Next::ByRows) => {
+                    // The folding may have the group of such a row, which would come out twice if the row went to a partition.
+                    self.may_partition = false;
                     while !input.is_between()
                         && let Some(batch) = input.next_boxed(cx).await?
                     {
                         width = Some(batch.width());
                         self.take(&batch, cx).await?;
+                    }
+                    self.may_partition = true;
+                    if self.budget.is_full() {
+                        break;
                     }
                 }
                 Some(Next::End) | None => break,

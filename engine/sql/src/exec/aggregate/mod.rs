@@ -141,6 +141,8 @@ struct Pass {
     keys: Vec<Datum>,
     key: Vec<u8>,
     partitions: Option<Partitions>,
+    /// Rows whose group does not fit may go to partitions.
+    may_partition: bool,
     /// Arguments to be sorted: by group, call and what sorts them.
     sorter: Sorter<Row>,
     /// Arguments of aggregates that users made, with group and call: their functions are called once a batch is through.
@@ -161,7 +163,19 @@ impl Pass {
         }
         let sorter = Sorter::new(budget.another(), usize::MAX);
         let (keys, key, partitions, waiting) = (Vec::new(), Vec::new(), None, Vec::new());
-        Pass { plan, budget, level: 0, groups, by_key, keys, key, partitions, sorter, waiting }
+        Pass {
+            plan,
+            budget,
+            level: 0,
+            groups,
+            by_key,
+            keys,
+            key,
+            partitions,
+            may_partition: true,
+            sorter,
+            waiting,
+        }
     }
 
     async fn take(&mut self, batch: &RowBatch, cx: &mut Cx<'_>) -> SqlResult<()> {
@@ -234,7 +248,7 @@ impl Pass {
         if let Some(n) = self.by_key.get(key) {
             return Ok(Some(*n));
         }
-        if self.budget.is_full() && self.level < LEVELS && !self.groups.is_empty() {
+        if self.budget.is_full() && self.may_partition && self.level < LEVELS && !self.groups.is_empty() {
             return Ok(None);
         }
         self.budget

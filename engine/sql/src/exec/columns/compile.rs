@@ -7,6 +7,7 @@ use super::code::{Code, Operator};
 use super::held::Typed;
 use super::load::bare;
 use super::pattern::Pattern;
+use super::semantics::{for_equality, for_order, has_plain_null};
 use super::vector::{Kind, Values, constant};
 use crate::expr::{Cast, EvalCx, Expr};
 
@@ -61,16 +62,18 @@ impl Compiler<'_> {
             Expr::And(parts) => Some((Code::All(self.conditions(parts)?), SqlType::BOOL)),
             Expr::Or(parts) => Some((Code::Any(self.conditions(parts)?), SqlType::BOOL)),
             Expr::Not(of) => Some((Code::Not(self.condition(of)?.into()), SqlType::BOOL)),
-            Expr::IsNull(not, of) => Some((Code::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
+            Expr::IsNull(not, of) => match **of {
+                Expr::Column(n) if !has_plain_null(self.ty(n)?) => None,
+                _ => Some((Code::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
+            },
             Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
             Expr::Cast(cast) if !expr.is_stable() => self.cast(cast),
             Expr::Call(call) if !expr.is_stable() => match (call.function.name, &call.args[..]) {
-                ("~~", [text, pattern]) if call.types.iter().all(|ty| ty.oid != oids::BPCHAR) => {
+                ("~~", [text, pattern]) if call.types.iter().all(|ty| is_unpadded(*ty)) => {
                     let (text, ty) = self.any(text)?;
                     let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
-                    (is_text(ty) && ty.oid != oids::BPCHAR)
-                        .then(|| (Code::Like(false, text.into(), pattern), SqlType::BOOL))
+                    is_unpadded(ty).then(|| (Code::Like(false, text.into(), pattern), SqlType::BOOL))
                 }
                 ("extract", [part, of]) if self.fixed(part)?.as_str() == Some("year") => {
                     let (of, ty) = self.any(of)?;
@@ -132,9 +135,10 @@ impl Compiler<'_> {
             return Some((Code::IsText(not, pair.into()), SqlType::BOOL));
         }
         let ((a, left), (b, right)) = (self.any(&pair.0)?, self.any(&pair.1)?);
+        let kind = for_order(ty)?;
         let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
         let fits = left.oid == right.oid || (is_int(left) && is_int(right));
-        (fits && Kind::of(left) == Kind::of(right) && !is_text(left))
+        (fits && Kind::of(left) == Some(kind) && Kind::of(right) == Some(kind))
             .then(|| (Code::Compare(op, Box::new((a, b))), SqlType::BOOL))
     }
 
@@ -144,11 +148,12 @@ impl Compiler<'_> {
             return self.text(expr, ty);
         }
         let (code, of) = self.compile(expr)?;
-        (Kind::of(of) == Some(Kind::Int)).then_some(code)
+        are_ints(of, ty).then_some(code)
     }
 
     /// A text to be compared as a type.
     fn text(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
+        for_equality(ty)?;
         let padded = ty.oid == oids::BPCHAR;
         if let Some(Datum::Text(text)) = self.fixed(expr) {
             return Some(Code::Text(bare(&text, padded).to_vec()));
@@ -181,7 +186,7 @@ impl Compiler<'_> {
             _ => None,
         };
         let items = items.iter().map(int).collect::<Option<Vec<_>>>()?;
-        (Kind::of(of) == Some(Kind::Int)).then(|| (Code::InInts(not, code.into(), items), SqlType::BOOL))
+        are_ints(of, ty).then(|| (Code::InInts(not, code.into(), items), SqlType::BOOL))
     }
 
     fn case(&self, whens: &[(Expr, Expr)], otherwise: &Expr) -> Option<Compiled> {
@@ -203,12 +208,15 @@ impl Compiler<'_> {
 
     fn cast(&self, cast: &Cast) -> Option<Compiled> {
         let (code, from) = self.any(&cast.expr)?;
-        if cast.of.is_some() || cast.to.typmod >= 0 {
+        // A text constant does not tell its type, so the code may stand for a type with other rules than text.
+        let is_as_bound = from.oid == cast.from.oid || (is_unpadded(from) && is_unpadded(cast.from));
+        if !is_as_bound || cast.of.is_some() || cast.to.typmod >= 0 {
             return None;
         }
         let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
         let code = match (from.oid, cast.to.oid) {
-            (a, b) if a == b => code,
+            // char(n) keeps its padding.
+            (a, b) if a == b => return Some((code, from)),
             (oids::INT2, oids::INT4 | oids::INT8) | (oids::INT4, oids::INT8) => code,
             (_, oids::NUMERIC) if is_int(from) => Code::ToDecimal(code.into()),
             (_, oids::FLOAT8) if is_int(from) => Code::ToFloat(code.into()),
@@ -219,6 +227,15 @@ impl Compiler<'_> {
         };
         Some((code, cast.to))
     }
+}
+
+/// Whether values of type `of`, compared as `ty`, are equal exactly if their integers are.
+fn are_ints(of: SqlType, ty: SqlType) -> bool {
+    Kind::of(of) == Some(Kind::Int) && for_equality(ty) == Some(Kind::Int)
+}
+
+fn is_unpadded(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::TEXT | oids::VARCHAR)
 }
 
 fn is_text(ty: SqlType) -> bool {

@@ -8,6 +8,7 @@ use super::code::Code;
 use super::compile::Compiler;
 use super::groups::Groups;
 use super::pipeline::Pipeline;
+use super::semantics::for_equality;
 use super::totals::{Call, Grouped, Total};
 use super::{ROWS, Usual};
 use crate::aggregates::Part;
@@ -65,7 +66,8 @@ impl Program {
             let mut key = key.clone();
             key.substitute(given);
             let (code, of) = compiler.compile(&key)?;
-            (of.oid == ty.oid).then_some((code, *ty))
+            // The code's own type has the length to which char(n) is padded.
+            (of.oid == ty.oid && for_equality(*ty).is_some()).then_some((code, of))
         });
         let keys = keys.collect::<Option<_>>()?;
         let calls = plan.calls.iter().map(|call| {

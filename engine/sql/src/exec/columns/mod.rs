@@ -11,6 +11,7 @@
 //! | `vector`, `decimal` | values of a column |
 //! | `load` | columns out of stored rows |
 //! | `code`, `compile` | expressions that work on vectors |
+//! | `semantics` | which types and collations vectors may compare |
 //! | `eval`, `calculate`, `compare`, `choose` | running them |
 //! | `pattern` | LIKE |
 //! | `sieve` | the filter of a scan |
@@ -37,6 +38,7 @@ mod pattern;
 mod pipeline;
 mod probe;
 mod selection;
+mod semantics;
 mod sieve;
 mod sums;
 mod totals;

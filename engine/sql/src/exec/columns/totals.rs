@@ -9,6 +9,7 @@ use super::code::Code;
 use super::compare::order_of;
 use super::compile::Compiler;
 use super::eval::Chunk;
+use super::semantics::for_order;
 use super::sums::DecimalSums;
 use super::vector::{Kind, Seen, Values, int_datum, place};
 use super::{Odd, Usual};
@@ -49,7 +50,7 @@ pub(super) struct Given<'v, 'a> {
 impl Call {
     /// Of an aggregate, with what is kept of it; `None` where the way by rows has to see to it.
     pub(super) fn new(call: &AggregateCall, compiler: &Compiler<'_>) -> Option<(Call, Total)> {
-        if call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
+        if call.made.is_some() || call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
             return None;
         }
         let filter = match &call.filter {
@@ -63,7 +64,7 @@ impl Call {
             (name @ ("sum" | "avg" | "min" | "max"), [arg]) => {
                 let (code, of) = compiler.compile(arg)?;
                 let is_int = matches!(of.oid, oids::INT2 | oids::INT4 | oids::INT8);
-                let total = match (name, Kind::of(of)?) {
+                let total = match (name, for_order(of)?) {
                     ("sum" | "avg", Kind::Int) if is_int => Total::Ints(Vec::new()),
                     ("sum" | "avg", Kind::Decimal) => Total::Decimals(DecimalSums::default()),
                     ("sum" | "avg", Kind::Float) => Total::Floats(name == "avg", Vec::new()),

@@ -56,6 +56,10 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
         }
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
+            // A pipeline computes only the columns that are read, which would skip the effects of the others.
+            if exprs.iter().any(Expr::is_volatile) {
+                return None;
+            }
             let (pipeline, given) = pipeline(input, cx)?;
             let mut exprs = exprs.as_ref().clone();
             exprs.iter_mut().for_each(|expr| expr.substitute(&given));
