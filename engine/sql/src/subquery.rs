@@ -60,7 +60,11 @@ impl OuterSubquery {
 impl PlannedSubquery {
     pub(crate) fn new(bound: Subquery, rewrites: Rewrites) -> PlannedSubquery {
         let is_volatile = bound.rel.is_volatile();
-        PlannedSubquery { plan: plan::plan(bound.rel, rewrites), kind: bound.kind, ty: bound.ty, is_volatile }
+        let plan = match (bound.kind, bound.rel.width()) {
+            (SubqueryKind::Exists, width) => plan::plan_columns(bound.rel, vec![false; width], rewrites),
+            _ => plan::plan(bound.rel, rewrites),
+        };
+        PlannedSubquery { plan, kind: bound.kind, ty: bound.ty, is_volatile }
     }
 
     /// As EXPLAIN shows it.

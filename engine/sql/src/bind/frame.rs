@@ -48,6 +48,16 @@ pub(crate) struct Distance {
     pub(crate) negative: Expr,
 }
 
+impl Frame {
+    /// The expressions that give its offsets.
+    pub(crate) fn offsets(&self) -> impl Iterator<Item = &Expr> {
+        [&self.start, &self.end].into_iter().filter_map(|edge| match edge {
+            Edge::Offset(offset) => Some(&offset.by),
+            Edge::Unbounded | Edge::CurrentRow => None,
+        })
+    }
+}
+
 impl Default for Frame {
     /// From the start of the partition to the last row that is equal to the current one.
     fn default() -> Frame {

@@ -237,16 +237,11 @@ impl Binder<'_> {
         scope.left_out.extend(left_out);
         let (on, merged) = self.join_condition(condition, &mut scope, widths.0, (kind, swap))?;
         let (left_rel, right_rel) = (Box::new(left_rel), Box::new(right_rel));
+        let (right_rel, args) = match swap || kind == JoinKind::Full {
+            true => (without_left(right_rel, args, &scope.columns[..widths.0])?, Vec::new()),
+            false => (right_rel, args),
+        };
         let rel = if !args.is_empty() {
-            if swap || kind == JoinKind::Full {
-                let looked_at =
-                    |n: usize| args.iter().any(|arg| arg.any(&mut |part| *part == Expr::Column(n)));
-                let table = (0..widths.0).find(|n| looked_at(*n)).map(|n| scope.columns[n].table.as_str());
-                let table = table.unwrap_or_default();
-                let message = format!("invalid reference to FROM-clause entry for table \"{table}\"");
-                return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
-                    .detail("The combining JOIN type must be INNER or LEFT for a LATERAL reference."));
-            }
             Rel::Apply { kind, left: left_rel, right: right_rel, args, on }
         } else if kind == JoinKind::Full && on.as_ref().is_some_and(Expr::has_subplan) {
             return Err(SqlError::unsupported("FULL JOIN on a sub-query that looks at its rows"));
@@ -454,6 +449,21 @@ fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
     (Rel::System(relation), Scope { columns, ..Scope::default() })
+}
+
+/// The right side of a RIGHT or FULL join with its arguments, which may come from the queries around but not from the left side.
+fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlResult<Box<Rel>> {
+    let mut columns = Vec::new();
+    args.iter().for_each(|arg| arg.columns(&mut columns));
+    if let Some(first) = columns.iter().min() {
+        let message = format!("invalid reference to FROM-clause entry for table \"{}\"", left[*first].table);
+        return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
+            .detail("The combining JOIN type must be INNER or LEFT for a LATERAL reference."));
+    }
+    if args.is_empty() {
+        return Ok(right);
+    }
+    Ok(Box::new(Rel::Apply { kind: JoinKind::Inner, left: Box::new(Rel::One), right, args, on: None }))
 }
 
 /// A column that USING names, on one side of a join.

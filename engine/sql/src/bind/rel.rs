@@ -8,7 +8,7 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType};
 
 use super::common::CommonQuery;
-use super::{AggregateCall, Windowing};
+use super::{AggregateCall, Frame, Windowing};
 use crate::catalog::{Partitions, TableInfo};
 use crate::expr::{Expr, RowsItem};
 use crate::system::SystemRelation;
@@ -224,7 +224,7 @@ impl Rel {
     }
 
     /// Calls `f` with the relations that it is made of.
-    fn each_input(&self, f: &mut dyn FnMut(&Rel)) {
+    pub(crate) fn each_input(&self, f: &mut dyn FnMut(&Rel)) {
         match self {
             Rel::One | Rel::Table { .. } | Rel::System(_) | Rel::Values { .. } | Rel::Functions(..) => {}
             Rel::Working(_) | Rel::Common(..) => {}
@@ -256,7 +256,7 @@ impl Rel {
     }
 
     /// Calls `f` with each of its own expressions.
-    fn each_expr(&self, f: &mut dyn FnMut(&Expr)) {
+    pub(crate) fn each_expr(&self, f: &mut dyn FnMut(&Expr)) {
         match self {
             Rel::Values { rows, .. } => rows.iter().flatten().for_each(f),
             Rel::Functions(items, _) | Rel::ProjectSet(_, items) => {
@@ -267,13 +267,12 @@ impl Rel {
             Rel::Join { on, .. } => on.iter().for_each(f),
             Rel::Apply { args, on, .. } => args.iter().chain(on).for_each(f),
             Rel::Aggregate { keys, calls, .. } => {
-                keys.iter()
-                    .map(|(key, _)| key)
-                    .chain(calls.iter().flat_map(AggregateCall::exprs))
-                    .for_each(f);
+                let of_calls = calls.iter().flat_map(|call| call.exprs().chain(&call.direct));
+                keys.iter().map(|(key, _)| key).chain(of_calls).for_each(f);
             }
             Rel::Window { windowing, .. } => {
-                windowing.calls.iter().flat_map(|(call, _)| call.exprs()).for_each(f);
+                let offsets = windowing.frames.iter().flat_map(Frame::offsets);
+                windowing.calls.iter().flat_map(|(call, _)| call.exprs()).chain(offsets).for_each(f);
             }
             Rel::Sort(_, keys) => keys.iter().for_each(|key| f(&key.expr)),
             Rel::Limit { limit, offset, .. } => limit.iter().chain(offset).for_each(f),

@@ -30,7 +30,14 @@ impl Binder<'_> {
         if !NAMES.contains(&name) {
             return None;
         }
-        let constant = |datum, ty| Some(Ok(Typed::new(Expr::Const(datum), ty)));
+        // Where an outer join has found no row, the row's id is NULL, and so are these.
+        let nullable_id =
+            scope.hidden(table, is_id).filter(|n| scope.left_out.contains(&scope.columns[*n].table));
+        let constant = |datum, ty| {
+            let Some(id) = nullable_id else { return Some(Ok(Typed::new(Expr::Const(datum), ty))) };
+            let when = (Expr::IsNull(true, Box::new(Expr::Column(id))), Expr::Const(datum));
+            Some(Ok(Typed::new(Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))), ty)))
+        };
         let owner = scope.table_oid(table);
         if let (Some(owner), true) = (owner, self.sees_inserted) {
             match name {

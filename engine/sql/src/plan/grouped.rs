@@ -1,8 +1,10 @@
 //! Conditions on what an aggregate of other rows comes to, as in `price < (SELECT avg(price) FROM t WHERE t.kind = outer.kind)`. Where no index
-//! leads to the rows of one value, all of them are grouped by it once, and joined.
+//! leads to the rows of one value, all of them are grouped by it once, and joined. That computes groups which the query never asks for, so
+//! it is done only where nothing in them can fail.
 
 use sextant_values::{Datum, SqlType};
 
+use super::failing::{call_may_fail, may_fail, rel_may_fail};
 use super::subplan::{around, is_led_to_any, is_outer};
 use crate::bind::{AggregateCall, JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
@@ -64,7 +66,8 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         return None;
     }
     // What the rows around are compared with becomes what is grouped by.
-    let (mut keys, mut on, mut own) = (Vec::new(), Vec::new(), Vec::new());
+    let mut keys: Vec<(Expr, SqlType)> = Vec::new();
+    let (mut on, mut own) = (Vec::new(), Vec::new());
     for condition in conditions {
         if !looks_out(&condition) {
             own.push(condition);
@@ -95,9 +98,17 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         .collect();
     let mut result = result.clone();
     result.substitute(&columns);
+    // The join computes the outer keys for every row, also where CASE or OR would have skipped the sub-query.
+    if may_fail(&on) && !always_runs_subplan(condition) {
+        return None;
+    }
     let mut condition = condition.clone();
     put(&mut condition, &result);
-    if calls.iter().flat_map(AggregateCall::exprs).chain([&condition]).any(may_fail) {
+    if calls.iter().any(call_may_fail)
+        || own.iter().any(may_fail)
+        || keys.iter().any(|(key, _)| may_fail(key))
+        || rel_may_fail(rows)
+    {
         return None;
     }
     // Without rows a comparison is not true: then a row around that finds none is not wanted.
@@ -105,23 +116,27 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         Expr::Compare(_, _, pair) => is_strict(&pair.0, width) || is_strict(&pair.1, width),
         _ => false,
     };
-    let kind = if is_strict && !counts { JoinKind::Inner } else { JoinKind::Left };
+    // Above a left join the condition sees only the groups that were asked for.
+    let kind = if is_strict && !counts && !may_fail(&condition) { JoinKind::Inner } else { JoinKind::Left };
     let input = match Expr::and(own) {
         Some(condition) => Rel::Filter(Box::new(rows.clone()), condition),
         None => rows.clone(),
     };
-    let keys: Vec<(Expr, SqlType)> = keys;
     let right = Rel::Aggregate { input: Box::new(input), keys, calls: calls.clone(), always: Vec::new() };
     Some(Grouped { right, on, condition, kind })
 }
 
-/// Whether everyday values make it fail. All groups are computed, those too that the query has taken care not to ask for.
-fn may_fail(expr: &Expr) -> bool {
-    expr.any(&mut |part| match part {
-        Expr::Binary(operator, pair) => matches!(operator.name, "/" | "%") && !pair.1.is_stable(),
-        Expr::Cast(cast) => cast.explicit && cast.from.is_string(),
+/// Whether each evaluation of an expression evaluates the sub-query in it.
+fn always_runs_subplan(expr: &Expr) -> bool {
+    match expr {
+        Expr::SubPlan(_) => true,
+        Expr::Compare(_, _, pair) | Expr::Binary(_, pair) => {
+            always_runs_subplan(&pair.0) || always_runs_subplan(&pair.1)
+        }
+        Expr::Cast(cast) => always_runs_subplan(&cast.expr),
+        Expr::Coalesce(parts) => parts.first().is_some_and(always_runs_subplan),
         _ => false,
-    })
+    }
 }
 
 fn subplans<'e>(expr: &'e Expr, out: &mut Vec<&'e SubPlan>) {

@@ -6,6 +6,7 @@ use sextant_values::SqlType;
 
 use super::apply::{self, Lateral};
 use super::moved::Moved;
+use super::pushdown::implied;
 use super::{Join, Plan, Request, filtered, lookup, order};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
@@ -46,7 +47,8 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     let width = left_width + right_width;
     if on.as_ref().is_some_and(Expr::has_subplan) {
         // Only where the right side is run can it be waited for.
-        let plan = apply::build(Lateral { kind, left, right, args: Vec::new(), on }, request);
+        let args = right.outer_arguments();
+        let plan = apply::build(Lateral { kind, left, right, args, on }, request);
         return Moved::whole(plan, if kind.gives_left() { left_width } else { width });
     }
     let given = if kind.gives_left() { left_width } else { width };
@@ -78,12 +80,16 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
             _ => here.push(condition),
         }
     }
+    if kind != JoinKind::Full && order::table_of(&right).is_none() {
+        to_right.extend(here.iter().flat_map(|equality| implied_on_right(equality, &to_left, left_width)));
+    }
     for condition in above.iter().chain(&here) {
         needed.mark(width, condition);
     }
     let needed = needed.needed.unwrap_or_default();
     let of = |filters, needed: &[bool]| Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
     let left = super::build_moved(left, of(to_left, &needed[..left_width])).narrowed(&needed[..left_width]);
+    let left = if kind == JoinKind::Full { left.materialized() } else { left };
     let lookup = match kind {
         JoinKind::Full => None,
         _ => {
@@ -102,6 +108,7 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     }
     let right = super::build_moved(right, of(to_right, &needed[left_width..]));
     let right = right.narrowed(&needed[left_width..]);
+    let right = if kind.gives_left() { right } else { right.materialized() };
     let mut columns = left.columns(0);
     columns.extend(right.columns(left.width));
     here.iter_mut().chain(&mut above).for_each(|condition| condition.substitute(&columns));
@@ -115,6 +122,17 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
         width: left_width + if kind.gives_left() { 0 } else { right_width },
         columns: (!is_whole).then_some(columns),
     }
+}
+
+/// What the conditions on the left rows say of the right rows that an equality joins to them.
+fn implied_on_right(equality: &Expr, on_left: &[Expr], left_width: usize) -> Vec<Expr> {
+    let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return Vec::new() };
+    let (Expr::Column(a), Expr::Column(b)) = **pair else { return Vec::new() };
+    let (left, right) = (a.min(b), a.max(b));
+    if left >= left_width || right < left_width {
+        return Vec::new();
+    }
+    on_left.iter().filter_map(|condition| implied(condition, (left, right), *ty)).collect()
 }
 
 /// Splits off conditions of the form left = right.

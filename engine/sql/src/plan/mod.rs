@@ -6,10 +6,12 @@
 //! (`order`, `estimate`, `selectivity`).
 
 mod access;
+mod aggregate;
 mod apply;
 mod estimate;
 mod explain;
 mod extreme;
+mod failing;
 mod grouped;
 mod implies;
 mod inverted;
@@ -20,6 +22,7 @@ mod lookup;
 mod moved;
 mod order;
 mod prune;
+mod pushdown;
 mod selectivity;
 mod subplan;
 mod term;
@@ -199,7 +202,7 @@ fn columns_of(keys: &[SortKey]) -> Ordering {
 /// What is asked of a plan from above.
 #[derive(Debug, Clone, Default)]
 struct Request {
-    /// Conditions on its rows.
+    /// Conditions on its rows. Their columns need not be among the `needed` ones: the node that applies a condition asks for them.
     filters: Vec<Expr>,
     /// Columns that are looked at; all when `None`.
     needed: Option<Vec<bool>>,
@@ -208,6 +211,17 @@ struct Request {
 }
 
 impl Request {
+    fn needs(&self, column: usize) -> bool {
+        self.needed.as_ref().is_none_or(|needed| needed.get(column).copied().unwrap_or(false))
+    }
+
+    /// Takes the conditions out, for a node that applies them to its own rows of `width` columns, and asks for their columns.
+    fn keep_filters(&mut self, width: usize) -> Vec<Expr> {
+        let filters = std::mem::take(&mut self.filters);
+        filters.iter().for_each(|filter| self.mark(width, filter));
+        filters
+    }
+
     fn mark(&mut self, width: usize, expr: &Expr) {
         let Some(needed) = &mut self.needed else { return };
         needed.resize(width, false);
@@ -301,7 +315,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::Project(input, exprs) => project(*input, exprs, request),
         rel @ (Rel::Join { .. } | Rel::Filter(..)) => build_moved(rel, request).restored(),
         Rel::Aggregate { input, keys, calls, always } => {
-            aggregate(*input, Aggregation { keys, calls, always }, request)
+            aggregate::build(*input, Aggregation { keys, calls, always }, request)
         }
         Rel::Window { input, windowing } => window::build(*input, windowing, request),
         Rel::Apply { kind, left, right, args, on } => {
@@ -320,7 +334,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         },
         Rel::Limit { input, limit, offset } => match late::above_limit(*input, limit, offset) {
             Rel::Limit { input, limit, offset } => {
-                let filters = std::mem::take(&mut request.filters);
+                let filters = request.keep_filters(input.width());
                 let plan = build(*input, request);
                 let plan = Plan::Limit(Box::new(plan), limit.map(Arc::new), offset.map(Arc::new));
                 filtered(plan, filters)
@@ -328,22 +342,28 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             rel => build(rel, request),
         },
         Rel::Ties { input, keys, limit, offset } => {
-            let filters = std::mem::take(&mut request.filters);
+            let filters = request.keep_filters(input.width());
             keys.iter().for_each(|key| request.mark(input.width(), &key.expr));
             let plan = Plan::Ties(Box::new(build(*input, request)), Arc::new(Ties { keys, limit, offset }));
             filtered(plan, filters)
         }
         Rel::Distinct(input, types) => {
-            let inner = Request { filters: request.filters, ..Request::default() };
-            Plan::Distinct(Box::new(build(*input, inner)), Arc::new(types))
+            // Below it a volatile condition would get one try for each duplicate.
+            let (above, filters) = request.filters.into_iter().partition(Expr::is_volatile);
+            let inner = Request { filters, ..Request::default() };
+            filtered(Plan::Distinct(Box::new(build(*input, inner)), Arc::new(types)), above)
         }
         Rel::DistinctOn(input, keys) => {
-            let plan = Plan::DistinctOn(Box::new(build(*input, Request::default())), Arc::new(keys));
-            filtered(plan, request.filters)
+            let key_type = |n| keys.iter().find(|(key, _)| *key == Expr::Column(n)).map(|(_, ty)| *ty);
+            let (filters, above) = request
+                .filters
+                .into_iter()
+                .partition(|filter| pushdown::keeps_groups_whole(filter, &key_type));
+            let inner = Request { filters, ..Request::default() };
+            filtered(Plan::DistinctOn(Box::new(build(*input, inner)), Arc::new(keys)), above)
         }
         Rel::Append(inputs) => {
-            let each =
-                |input| build(input, Request { filters: request.filters.clone(), ..Request::default() });
+            let each = |input| build(input, Request { order: Vec::new(), ..request.clone() });
             Plan::Append(inputs.into_iter().map(each).collect(), None)
         }
         Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, &request),
@@ -505,10 +525,13 @@ fn scan(
     filtered(Plan::Scan(Arc::new(scan)), above)
 }
 
-fn project(input: Rel, mut exprs: Vec<Expr>, request: Request) -> Plan {
+fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     // A condition on the output is one on the input, unless it would run a volatile function twice.
     let movable = exprs.iter().all(|e| e.is_stable() || matches!(e, Expr::Column(_)) || has_only_columns(e));
-    let (pushed, kept) = if movable { (request.filters, Vec::new()) } else { (Vec::new(), request.filters) };
+    let (pushed, kept) = match movable {
+        true => (std::mem::take(&mut request.filters), Vec::new()),
+        false => (Vec::new(), request.keep_filters(exprs.len())),
+    };
     let mut below =
         Request { filters: Vec::new(), needed: Some(vec![false; input.width()]), order: Vec::new() };
     let width = input.width();
@@ -516,11 +539,12 @@ fn project(input: Rel, mut exprs: Vec<Expr>, request: Request) -> Plan {
         filter.substitute(&exprs);
         below.filters.push(filter);
     }
-    for (n, expr) in exprs.iter().enumerate() {
-        let is_needed = request.needed.as_ref().is_none_or(|needed| needed.get(n).copied().unwrap_or(false));
-        let has_effect = !movable;
-        if is_needed || has_effect {
+    for (n, expr) in exprs.iter_mut().enumerate() {
+        if request.needs(n) || (!movable && expr.is_volatile()) {
             below.mark(width, expr);
+        } else if !matches!(expr, Expr::Column(_)) {
+            // Its inputs are not read, and it could fail on the NULLs in their place.
+            *expr = Expr::Const(Datum::Null);
         }
     }
     for (n, order, text) in &request.order {
@@ -556,23 +580,6 @@ fn project_set(input: Rel, sets: Vec<RowsItem>, request: Request) -> Plan {
 
 fn has_only_columns(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
-}
-
-fn aggregate(input: Rel, mut of: Aggregation, request: Request) -> Plan {
-    let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    let input = computed_before(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
-    if let Some(plan) = extreme::by_indexes(&input, &of) {
-        return filtered(plan, request.filters);
-    }
-    let width = input.width();
-    let mut below = Request { needed: Some(vec![false; width]), ..Request::default() };
-    for expr in of.keys.iter().map(|(e, _)| e).chain(of.calls.iter().flat_map(AggregateCall::exprs)) {
-        below.mark(width, expr);
-    }
-    let input = build_moved(input, below);
-    let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    of.keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.enter(expr));
-    filtered(Plan::Aggregate(Box::new(input.plan), Arc::new(of)), request.filters)
 }
 
 /// Computes those of the expressions below that may have to wait, for a sub-query or a sequence: they are columns then.

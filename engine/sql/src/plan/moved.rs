@@ -53,6 +53,25 @@ impl Moved {
         Moved { width: kept.len(), plan: with_columns(self.plan, &kept), columns: Some(columns) }
     }
 
+    /// The same with every computed column in the plan's rows. The nullable side of an outer join needs this: computed above the join, a
+    /// constant or a COALESCE would not be NULL for a row without a match.
+    pub(super) fn materialized(self) -> Moved {
+        let is_computed = |expr: &Expr| !matches!(expr, Expr::Column(_) | Expr::Const(Datum::Null));
+        let mut columns = match self.columns {
+            Some(columns) if columns.iter().any(is_computed) => columns,
+            _ => return self,
+        };
+        let mut exprs = Vec::new();
+        for column in columns.iter_mut().filter(|column| !matches!(column, Expr::Const(Datum::Null))) {
+            exprs.push(std::mem::replace(column, Expr::Column(exprs.len())));
+        }
+        Moved {
+            width: exprs.len(),
+            plan: Plan::Project(Box::new(self.plan), Arc::new(exprs)),
+            columns: Some(columns),
+        }
+    }
+
     /// The plan with the relation's columns.
     pub(super) fn restored(self) -> Plan {
         match self.columns {

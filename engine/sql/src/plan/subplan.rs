@@ -23,10 +23,12 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
             _ => return None,
         },
         // `x = ANY (SELECT ...)`: for a condition NULL is as good as FALSE.
-        Expr::Quantified(of) if !of.all && !of.left.has_subplan() => match &of.array {
-            Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left, &of.test))),
-            _ => return None,
-        },
+        Expr::Quantified(of) if !of.all && !of.left.has_subplan() && !of.left.is_volatile() => {
+            match &of.array {
+                Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left, &of.test))),
+                _ => return None,
+            }
+        }
         _ => return None,
     };
     let wanted = if equal.is_some() { SubqueryKind::Elements } else { SubqueryKind::Exists };

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::pushdown::keeps_groups_whole;
 use super::{Plan, Request, filtered};
 use crate::bind::{Rel, Windowing};
 use crate::expr::Expr;
@@ -17,12 +18,8 @@ pub(super) fn build(input: Rel, mut windowing: Windowing, request: Request) -> P
         return super::project(Rel::Window { input: Box::new(input), windowing }, columns, request);
     }
     // A condition on what partitions the rows takes whole partitions away; any other one would change windows.
-    let is_of_partitions = |filter: &Expr| {
-        let mut columns = Vec::new();
-        filter.columns(&mut columns);
-        let partitions = |n: &usize| windowing.partition.iter().any(|(column, _)| column == n);
-        !columns.is_empty() && columns.iter().all(partitions) && super::has_only_columns(filter)
-    };
+    let key_type = |n: usize| windowing.partition.iter().find(|(column, _)| *column == n).map(|(_, ty)| *ty);
+    let is_of_partitions = |filter: &Expr| keeps_groups_whole(filter, &key_type);
     let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);
     let mut needed = request.needed.unwrap_or_else(|| vec![true; width]);
     needed.resize(width, false);

@@ -5,6 +5,7 @@ use sextant_values::SqlType;
 
 use super::Set;
 use crate::expr::{Comparison, Expr};
+use crate::plan::pushdown::implied;
 
 /// A column of the group, and its relation.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -80,6 +81,24 @@ impl Classes {
             for (at, column) in class.iter().enumerate() {
                 let first = class[..at].iter().find(|other| other.leaf == column.leaf);
                 found.extend(first.map(|first| (column.leaf, self.equal(n, first, column))));
+            }
+        }
+        found
+    }
+
+    /// The values that follow for columns of the `wanted` relations, where a condition in `alone` fixes another column of their class.
+    pub(super) fn implied(&self, alone: &[Vec<Expr>], wanted: &dyn Fn(usize) -> bool) -> Vec<(usize, Expr)> {
+        let mut found = Vec::new();
+        for (class, ty) in self.classes.iter().zip(&self.types) {
+            for to in class.iter().filter(|column| wanted(column.leaf)) {
+                let fixing = |from: &Column| {
+                    alone[from.leaf]
+                        .iter()
+                        .find_map(|condition| implied(condition, (from.place, to.place), *ty))
+                };
+                if fixing(to).is_none() {
+                    found.extend(class.iter().find_map(fixing).map(|condition| (to.leaf, condition)));
+                }
             }
         }
         found

@@ -43,7 +43,7 @@ impl Group {
                 self.ask(on, &columns);
                 columns
             }
-            Rel::Filter(input, condition) if !condition.has_subplan() && is_open(&input) => {
+            Rel::Filter(input, condition) if is_movable_condition(&condition) && is_open(&input) => {
                 let columns = self.collect(*input, computed);
                 self.ask(Some(condition), &columns);
                 columns
@@ -91,10 +91,15 @@ fn is_open(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
         Rel::Join { kind, .. } => *kind == JoinKind::Inner,
-        Rel::Filter(input, condition) => !condition.has_subplan() && is_open(input),
+        Rel::Filter(input, condition) => is_movable_condition(condition) && is_open(input),
         Rel::Project(input, exprs) => exprs.iter().all(is_moved) && is_open(input),
         _ => false,
     }
+}
+
+/// Whether a condition may be applied above a join. A volatile one must be evaluated once for each row of its own relation.
+fn is_movable_condition(condition: &Expr) -> bool {
+    !condition.has_subplan() && !condition.is_volatile()
 }
 
 /// Whether an expression may be computed elsewhere, and more than once.

@@ -51,10 +51,10 @@ struct Part {
     leaf: Option<usize>,
 }
 
-pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, request: Request) -> Moved {
+pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Request) -> Moved {
     let (group, outputs) = Group::of(left, right, on);
     let mut conditions = group.conditions;
-    for mut filter in request.filters {
+    for mut filter in std::mem::take(&mut request.filters) {
         filter.substitute(&outputs);
         filter.conjuncts(&mut conditions);
     }
@@ -62,10 +62,8 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, request: Request) -
     conditions.extend(shared);
     // What has to be waited for is asked last.
     let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::has_subplan);
-    let is_asked =
-        |n: usize| request.needed.as_ref().is_none_or(|needed| needed.get(n).copied().unwrap_or(false));
     let outputs: Vec<Option<Expr>> =
-        outputs.into_iter().enumerate().map(|(n, expr)| is_asked(n).then_some(expr)).collect();
+        outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
 
     let mut classes = Classes::default();
     let leaf_of = |column: usize| group.leaves.partition_point(|(first, _)| *first <= column) - 1;
@@ -85,7 +83,9 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, request: Request) -
             several.push((set, condition));
         }
     }
-    for (leaf, condition) in classes.within() {
+    // A table is looked up by the join itself. Any other relation would compute rows that nobody asks for, and might fail on them.
+    let implied = classes.implied(&alone, &|leaf| table_of(&group.leaves[leaf].1).is_none());
+    for (leaf, condition) in classes.within().into_iter().chain(implied) {
         alone[leaf].push(condition);
     }
     let mut needed = vec![false; group.width];
@@ -213,7 +213,7 @@ fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Grap
     }
 }
 
-fn table_of(rel: &Rel) -> Option<&crate::catalog::TableInfo> {
+pub(super) fn table_of(rel: &Rel) -> Option<&crate::catalog::TableInfo> {
     match rel {
         Rel::Secured(rows, _) => table_of(rows),
         Rel::Table { table, locking: None, .. } => Some(table),

@@ -1,0 +1,65 @@
+//! Aggregations: conditions on group keys move below them, and aggregates that nobody reads cannot fail the query.
+
+use std::sync::Arc;
+
+use sextant_values::Datum;
+
+use super::failing::call_may_fail;
+use super::pushdown::keeps_groups_whole;
+use super::{Aggregation, Plan, Request, build_moved, computed_before, extreme, filtered};
+use crate::bind::{AggregateCall, Rel};
+use crate::expr::Expr;
+
+pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Plan {
+    let filters = request.keep_filters(of.keys.len() + of.calls.len());
+    let columns = drop_unread(&mut of, &request);
+    let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
+    let input = computed_before(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
+    // A group that exists even without rows would not be removed by a condition on the rows.
+    let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.always.is_empty());
+    let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
+        .into_iter()
+        .partition(|filter| !filter.has_subplan() && keeps_groups_whole(filter, &key_type));
+    if !below.is_empty() {
+        let keys: Vec<Expr> = of.keys.iter().map(|(key, _)| key.clone()).collect();
+        below.iter_mut().for_each(|filter| filter.substitute(&keys));
+    }
+    let plan = extreme::by_indexes(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
+    match columns {
+        Some(columns) => filtered(Plan::Project(Box::new(plan), Arc::new(columns)), above),
+        None => filtered(plan, above),
+    }
+}
+
+fn over_rows(input: Rel, mut of: Aggregation, filters: Vec<Expr>) -> Plan {
+    let width = input.width();
+    let mut below = Request { filters, needed: Some(vec![false; width]), order: Vec::new() };
+    for expr in of.keys.iter().map(|(e, _)| e).chain(of.calls.iter().flat_map(AggregateCall::exprs)) {
+        below.mark(width, expr);
+    }
+    let input = build_moved(input, below);
+    let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
+    of.keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.enter(expr));
+    Plan::Aggregate(Box::new(input.plan), Arc::new(of))
+}
+
+/// Removes the calls that nobody reads and that can fail. Returns the original columns over the remaining ones, if any call was removed.
+fn drop_unread(of: &mut Aggregation, request: &Request) -> Option<Vec<Expr>> {
+    let keys = of.keys.len();
+    let is_dropped = |n: usize, call: &AggregateCall| {
+        !request.needs(keys + n) && call_may_fail(call) && !call.exprs().any(Expr::is_volatile)
+    };
+    if !of.calls.iter().enumerate().any(|(n, call)| is_dropped(n, call)) {
+        return None;
+    }
+    let mut columns: Vec<Expr> = (0..keys).map(Expr::Column).collect();
+    for (n, call) in std::mem::take(&mut of.calls).into_iter().enumerate() {
+        if is_dropped(n, &call) {
+            columns.push(Expr::Const(Datum::Null));
+        } else {
+            columns.push(Expr::Column(keys + of.calls.len()));
+            of.calls.push(call);
+        }
+    }
+    Some(columns)
+}

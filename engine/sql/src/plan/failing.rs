@@ -1,0 +1,111 @@
+//! Whether an expression can fail for some rows. A rewrite may evaluate an expression for rows that the query does not ask for only if
+//! it cannot. Whatever is not known here counts as able to fail.
+
+use sextant_values::operators::{ADD, MUL, SUB};
+use sextant_values::{SqlType, oids};
+
+use crate::bind::{AggregateCall, Rel};
+use crate::expr::{Cast, Expr};
+
+/// Functions of text that accept every value.
+const TOTAL_FUNCTIONS: [&str; 6] = ["lower", "upper", "length", "btrim", "ltrim", "rtrim"];
+
+pub(super) fn may_fail(expr: &Expr) -> bool {
+    may_fail_as(expr, None)
+}
+
+/// `ty` is the expression's type, where that is known.
+fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
+    let is_numeric = ty.is_some_and(|ty| ty.oid == oids::NUMERIC);
+    match expr {
+        // It has one result for all rows, so the choice of rows makes no difference.
+        _ if expr.is_stable() => false,
+        Expr::Column(_) => false,
+        Expr::Compare(_, ty, pair) | Expr::Distinct(_, ty, pair) => {
+            may_fail_as(&pair.0, Some(*ty)) || may_fail_as(&pair.1, Some(*ty))
+        }
+        // A numeric overflows only beyond 131,072 digits.
+        Expr::Binary(operator, pair)
+            if is_numeric && [&ADD, &SUB, &MUL].iter().any(|op| std::ptr::eq(*op, *operator)) =>
+        {
+            may_fail_as(&pair.0, ty) || may_fail_as(&pair.1, ty)
+        }
+        Expr::Cast(cast) => !widens(cast) || may_fail_as(&cast.expr, Some(cast.from)),
+        Expr::Coalesce(parts) => parts.iter().any(|part| may_fail_as(part, ty)),
+        Expr::Case(whens, otherwise) => {
+            whens.iter().any(|(when, then)| may_fail(when) || may_fail_as(then, ty))
+                || may_fail_as(otherwise, ty)
+        }
+        Expr::Call(call) => {
+            let is_total = match (call.function.name, &call.args[..]) {
+                ("~~", [_, pattern]) => pattern.is_stable(),
+                (name, [_]) => TOTAL_FUNCTIONS.contains(&name),
+                _ => false,
+            };
+            !is_total || call.args.iter().any(may_fail)
+        }
+        Expr::And(_)
+        | Expr::Or(_)
+        | Expr::Not(_)
+        | Expr::IsNull(..)
+        | Expr::IsBool(..)
+        | Expr::In(..)
+        | Expr::InSubquery(..)
+        | Expr::Extreme(..)
+        | Expr::Row(..)
+        | Expr::Field(..) => {
+            let mut found = false;
+            expr.each_part(&mut |part| found = found || may_fail(part));
+            found
+        }
+        _ => true,
+    }
+}
+
+fn is_integer(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8)
+}
+
+/// Whether the target type has room for every value of the source type.
+fn widens(cast: &Cast) -> bool {
+    let (from, to) = (cast.from, cast.to);
+    let fits = match to.oid {
+        oids::INT4 | oids::INT8 => is_integer(from) && from.len() <= to.len(),
+        oids::NUMERIC | oids::FLOAT8 => is_integer(from) || from.oid == to.oid || from.oid == oids::FLOAT4,
+        oids::TEXT | oids::VARCHAR | oids::BPCHAR => true,
+        // Only dates after the year 294,276 are out of range.
+        oids::TIMESTAMP | oids::TIMESTAMPTZ => from.oid == oids::DATE,
+        _ => false,
+    };
+    fits && to.typmod < 0
+}
+
+/// Whether an aggregate or its arguments can fail. Sums of floats, intervals and money can overflow.
+pub(super) fn call_may_fail(call: &AggregateCall) -> bool {
+    let ty = call.types.first().copied();
+    let is_total = match call.aggregate.name {
+        "count" | "min" | "max" | "bool_and" | "bool_or" | "every" => true,
+        "sum" | "avg" => ty.is_some_and(|ty| is_integer(ty) || ty.oid == oids::NUMERIC),
+        _ => false,
+    };
+    !is_total
+        || call.made.is_some()
+        || call.args.iter().any(|arg| may_fail_as(arg, ty))
+        || call.filter.iter().chain(call.order.iter().map(|by| &by.expr)).any(may_fail)
+}
+
+/// Whether reading all rows of a relation can fail where reading some of them would not.
+pub(super) fn rel_may_fail(rel: &Rel) -> bool {
+    let mut found = false;
+    match rel {
+        // A materialized query computes all of its rows in any case.
+        Rel::Common(query, _) => found = query.inlined().is_some_and(rel_may_fail),
+        Rel::Aggregate { keys, calls, .. } => {
+            found = keys.iter().any(|(key, _)| may_fail(key)) || calls.iter().any(call_may_fail);
+        }
+        Rel::Functions(..) | Rel::ProjectSet(..) | Rel::Window { .. } => found = true,
+        _ => rel.each_expr(&mut |expr| found = found || may_fail(expr)),
+    }
+    rel.each_input(&mut |input| found = found || rel_may_fail(input));
+    found
+}

@@ -1,0 +1,60 @@
+//! Which conditions may move below a grouping, and which follow from an equality.
+
+use sextant_values::{SqlType, oids};
+
+use crate::expr::{Comparison, Expr};
+
+/// Whether a condition has the same result for all rows of a group, so that it may be applied before the groups are formed. `key_type`
+/// gives the type by which a column is grouped, or `None` for a column that is no key.
+pub(super) fn keeps_groups_whole(filter: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
+    let mut columns = Vec::new();
+    filter.columns(&mut columns);
+    !columns.is_empty() && !filter.is_volatile() && treats_equals_alike(filter, key_type)
+}
+
+/// Equal values may look different, as 1.0 and 1.00 do. An expression may only compare such a key, and by the rules of the grouping.
+fn treats_equals_alike(expr: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
+    let compared = |side: &Expr, ty: SqlType| match side {
+        Expr::Column(n) if key_type(*n).is_some_and(|key| key.oid == ty.oid && key.tells_apart_as(ty)) => {
+            true
+        }
+        _ => treats_equals_alike(side, key_type),
+    };
+    match expr {
+        Expr::Column(n) => key_type(*n).is_some_and(has_one_spelling),
+        Expr::Compare(_, ty, pair) | Expr::Distinct(_, ty, pair) => {
+            compared(&pair.0, *ty) && compared(&pair.1, *ty)
+        }
+        Expr::In(needle, list, ty, _) => compared(needle, *ty) && list.iter().all(|item| compared(item, *ty)),
+        _ => {
+            let mut all = true;
+            expr.each_part(&mut |part| all = all && treats_equals_alike(part, key_type));
+            all
+        }
+    }
+}
+
+/// Whether equal values of a type are identical.
+fn has_one_spelling(ty: SqlType) -> bool {
+    match ty.oid {
+        oids::BOOL | oids::INT2 | oids::INT4 | oids::INT8 | oids::OID | oids::UUID | oids::BYTEA => true,
+        oids::DATE | oids::TIME | oids::TIMESTAMP | oids::TIMESTAMPTZ => true,
+        oids::TEXT | oids::VARCHAR | oids::NAME => ty.text_order().is_deterministic(),
+        _ => ty.is_enum(),
+    }
+}
+
+/// What follows for column `to` if it equals column `from` as `ty`, and a condition fixes `from` to one value.
+pub(super) fn implied(condition: &Expr, (from, to): (usize, usize), ty: SqlType) -> Option<Expr> {
+    let Expr::Compare(Comparison::Eq, compared, pair) = condition else { return None };
+    let value = match &**pair {
+        (Expr::Column(n), value) | (value, Expr::Column(n)) if *n == from && value.is_stable() => value,
+        _ => return None,
+    };
+    let is_integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
+    let is_same = compared.oid == ty.oid && compared.tells_apart_as(ty);
+    let are_integers = is_integer(*compared) && is_integer(ty);
+    let ty = if are_integers && compared.len() > ty.len() { *compared } else { ty };
+    (is_same || are_integers)
+        .then(|| Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(to), value.clone()))))
+}
