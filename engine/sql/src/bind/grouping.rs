@@ -120,7 +120,8 @@ impl Binder<'_> {
         for expr in exprs {
             let Typed { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
             let ty = self.arranged(ty)?.told_apart();
-            places.push(keys.iter().position(|(key, _)| *key == expr).unwrap_or_else(|| {
+            let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.tells_apart_as(ty);
+            places.push(keys.iter().position(is_same).unwrap_or_else(|| {
                 keys.push((expr, ty));
                 keys.len() - 1
             }));

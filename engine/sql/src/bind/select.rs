@@ -146,23 +146,23 @@ impl Binder<'_> {
         if is_distinct {
             rel = Rel::Distinct(Box::new(rel), self.all_told_apart(&types)?);
         }
-        if !on.is_empty() {
-            // The rows of one key must come together; what ORDER BY says decides among them.
-            let mut keys: Vec<SortKey> = Vec::new();
-            for n in &on {
-                if !order.iter().any(|k: &SortKey| k.expr == Expr::Column(*n)) {
-                    keys.push(sort_key(*n, self.arranged(types[*n])?, KeyOrder::default()));
-                }
+        // The rows of one key of DISTINCT ON must come together; what else ORDER BY says decides among them.
+        let sorts = |key: &SortKey, (n, ty): &(usize, SqlType)| {
+            key.expr == Expr::Column(*n) && key.ty.tells_apart_as(*ty)
+        };
+        let mut leading = order.iter().take_while(|key| on.iter().any(|one| sorts(key, one))).count();
+        for one in &on {
+            if !order[..leading].iter().any(|key| sorts(key, one)) {
+                order.insert(leading, sort_key(one.0, one.1, KeyOrder::default()));
+                leading += 1;
             }
-            keys.append(&mut order);
-            order = keys;
         }
         if !order.is_empty() {
             rel = Rel::Sort(Box::new(rel), order);
         }
         if !on.is_empty() {
-            let key = |n: &usize| Ok((Expr::Column(*n), self.arranged(types[*n])?.told_apart()));
-            rel = Rel::DistinctOn(Box::new(rel), on.iter().map(key).collect::<SqlResult<_>>()?);
+            let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.told_apart())).collect();
+            rel = Rel::DistinctOn(Box::new(rel), keys);
         }
         if !marks.is_empty() {
             rel = Rel::Lock(Box::new(rel), marks);
@@ -272,20 +272,22 @@ impl Binder<'_> {
         Ok(keys)
     }
 
+    /// The keys of DISTINCT ON: their places in the select list, and the types that they are compared as.
     fn distinct_on(
         &mut self,
         keys: &[ast::Expr],
         outputs: &mut Vec<Output>,
         scope: &Scope,
-    ) -> SqlResult<Vec<usize>> {
+    ) -> SqlResult<Vec<(usize, SqlType)>> {
         let shown = outputs.len();
         keys.iter()
             .map(|key| match self.output_reference(key, &outputs[..shown], "DISTINCT ON")? {
-                Some(n) => Ok(n),
+                Some(n) => Ok((n, self.arranged(outputs[n].typed.ty)?)),
                 None => {
                     let typed = self.expr(key, scope)?;
                     let typed = self.known(typed)?;
-                    Ok(place(typed, outputs))
+                    let ty = self.arranged(typed.ty)?;
+                    Ok((place(typed, outputs), ty))
                 }
             })
             .collect()

@@ -26,7 +26,7 @@ impl Change {
     ) -> SqlResult<()> {
         let one_by_one = self.is_seen_before();
         while let Some(batch) = node.next_boxed(cx).await? {
-            if !one_by_one {
+            if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
                 self.insert_all_or(batch, conflict, cx, changed).await?;
                 continue;
             }

@@ -297,6 +297,17 @@ impl Change {
         (0..self.leaves.all().len()).any(|leaf| self.before(leaf, Events::INSERT).is_some())
     }
 
+    /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
+    pub(super) fn sees_earlier_rows(&self) -> bool {
+        let checks = self.leaves.all().iter().flat_map(|leaf| &leaf.rules.checks).chain(&self.view_checks);
+        let policies = self.guards.inserted.iter().map(|policy| &policy.condition);
+        checks
+            .map(|check| &check.condition)
+            .chain(policies)
+            .chain(&self.returning)
+            .any(Expr::sees_earlier_rows)
+    }
+
     /// The same under EXPLAIN ANALYZE.
     pub(crate) async fn run_watched(
         &self,
@@ -506,7 +517,7 @@ impl Change {
     async fn insert_from(&self, mut node: Node, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
         let one_by_one = self.is_seen_before();
         while let Some(batch) = node.next_boxed(cx).await? {
-            if !one_by_one {
+            if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
                 self.insert_rows(batch, cx, changed).await?;
                 continue;
             }

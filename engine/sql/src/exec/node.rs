@@ -5,7 +5,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_tables::turn::{self, Pace};
-use sextant_values::functions::Volatility;
 use sextant_values::key::{self, KeyOrder};
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
@@ -30,7 +29,7 @@ use super::watched::WatchedNode;
 use super::window::WindowNode;
 use crate::RowBatch;
 use crate::bind::SortKey;
-use crate::expr::{EvalCx, Expr, RoutineCall};
+use crate::expr::{EvalCx, Expr};
 use crate::plan::{Plan, Pruning, Watch};
 use crate::statement::Sifted;
 use crate::system::SystemRelation;
@@ -126,6 +125,9 @@ impl Node {
             Plan::ProjectSet(input, sets) => {
                 Node::ProjectSet(Box::new(ProjectSetNode::new(new(input), sets.clone())))
             }
+            Plan::Filter(input, filter) if filter.sees_earlier_rows() => {
+                Node::Filter(Box::new(Node::Singly(boxed(input), Vec::new())), filter.clone())
+            }
             Plan::Filter(input, filter) => Node::Filter(boxed(input), filter.clone()),
             Plan::Project(input, exprs) => {
                 return Node::Project(Box::new(Projection::new(new(input), exprs.clone())));
@@ -212,11 +214,12 @@ impl Node {
             Node::Project(projection) => projection.input.want_few(is_one),
             Node::Filter(input, filter) => {
                 input.want_few(is_one);
-                if filter.has_effect() {
+                if filter.has_effect() && !matches!(**input, Node::Singly(..)) {
                     let rows = std::mem::replace(&mut **input, Node::One(true));
                     **input = Node::Singly(Box::new(rows), Vec::new());
                 }
             }
+            Node::Singly(input, _) => input.want_few(is_one),
             Node::Watched(watched) => watched.want_few(is_one),
             Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.want_few(is_one)),
             _ => {}
@@ -425,8 +428,7 @@ pub(super) async fn project(
 
 /// Whether a row has to be handed on before the next one is made: a volatile routine sees what the statement has inserted so far.
 fn sees_rows_before(exprs: &[Expr]) -> bool {
-    let looks = |call: &RoutineCall| call.callee.waits && call.volatility() == Volatility::Volatile;
-    exprs.iter().any(|expr| expr.any(&mut |part| matches!(part, Expr::Routine(call) if looks(call))))
+    exprs.iter().any(Expr::sees_earlier_rows)
 }
 
 /// Keeps the rows for which `keep` answers true.

@@ -205,6 +205,17 @@ impl Expr {
         self.is_volatile_beside(&[])
     }
 
+    /// True when it may call a volatile routine that runs statements. Such a routine sees what the statement has done to earlier rows,
+    /// so each row has to be finished before this is evaluated for the next.
+    pub(crate) fn sees_earlier_rows(&self) -> bool {
+        self.any(&mut |part| match part {
+            Expr::Routine(call) => call.callee.waits && call.volatility() == Volatility::Volatile,
+            Expr::SubPlan(plan) => plan.query.is_volatile,
+            Expr::Domain(_, rules) => rules.checks.iter().any(|(_, check)| check.sees_earlier_rows()),
+            _ => false,
+        })
+    }
+
     /// True when it matters for how many rows it is computed: it takes a lock, draws from a sequence, or may write.
     pub(crate) fn has_effect(&self) -> bool {
         self.is_volatile_beside(LOOKING)
@@ -279,6 +290,9 @@ impl PartialEq for Expr {
     fn eq(&self, other: &Expr) -> bool {
         use Expr as E;
         match (self, other) {
+            // 0 and -0 are equal numbers, but not the same constant.
+            (E::Const(Datum::Float8(a)), E::Const(Datum::Float8(b))) => a.to_bits() == b.to_bits(),
+            (E::Const(Datum::Float4(a)), E::Const(Datum::Float4(b))) => a.to_bits() == b.to_bits(),
             (E::Const(a), E::Const(b)) => a == b,
             (E::Column(a), E::Column(b))
             | (E::Param(a), E::Param(b))

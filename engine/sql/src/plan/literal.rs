@@ -67,6 +67,9 @@ pub(super) fn build(rel: Rel) -> Plan {
 /// A join in the written order. Equalities of its own ON clause are its hash keys.
 fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
     if on.as_ref().is_some_and(Expr::has_subplan) {
+        if kind == JoinKind::Inner {
+            return filtered(joined(kind, left, right, None), on.into_iter().collect());
+        }
         let args = right.outer_arguments();
         return lateral(kind, left, right, args, on);
     }
