@@ -9,18 +9,18 @@ const ROWS: u32 = 3000;
 pub(super) struct Dice(pub(super) u64);
 
 impl Dice {
-    fn below(&mut self, n: usize) -> usize {
+    pub(super) fn below(&mut self, n: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
         self.0 ^= self.0 << 17;
         (self.0 >> 11) as usize % n
     }
 
-    fn of<'t>(&mut self, items: &[&'t str]) -> &'t str {
+    pub(super) fn of<'t>(&mut self, items: &[&'t str]) -> &'t str {
         items[self.below(items.len())]
     }
 
-    fn chance(&mut self, one_in: usize) -> bool {
+    pub(super) fn chance(&mut self, one_in: usize) -> bool {
         self.below(one_in) == 0
     }
 

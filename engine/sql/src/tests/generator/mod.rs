@@ -1,0 +1,109 @@
+//! A seeded generator of schemas and statements that needs no second server. Each statement runs on every execution path, on partitioned
+//! tables, and on databases that were opened anew from their stores. All results must equal those of the plan without rewrites.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `types` | the types of columns and their values |
+//! | `schema` | tables, rows, indexes, partitions and views |
+//! | `expr`, `query`, `change` | expressions, queries, and INSERT, UPDATE and DELETE |
+//! | `compare` | runs a statement everywhere and reports differences |
+//!
+//! A generated statement is valid and has one right result: it cannot overflow, it sorts by all columns before a LIMIT, and it never shows
+//! which of several equal values (`1.0` and `1.00`, `'a'` and `'A'`) a grouping has kept.
+//!
+//! `SEXTANT_QUERY_SEEDS=FROM..TO` chooses the seeds, and `SEXTANT_QUERY_LOG=1` prints every statement before it runs.
+
+mod change;
+mod compare;
+mod expr;
+mod query;
+mod schema;
+mod types;
+
+use std::ops::Range;
+
+use self::compare::{Databases, Statement};
+use self::schema::Relation;
+use super::vectors::Dice;
+
+/// The seeds of an ordinary test run.
+const SEEDS: Range<u64> = 0..8;
+/// Statements for each seed.
+const STATEMENTS: usize = 60;
+/// The product of the sizes of all relations in a statement stays below this.
+const ROW_BUDGET: usize = 6000;
+
+/// The state of one seed.
+struct Generator {
+    dice: Dice,
+    /// Tables first, then views, then the queries of the WITH clause that is being written.
+    relations: Vec<Relation>,
+    /// How many aliases have been handed out.
+    aliases: usize,
+    /// By what factor further relations may still multiply the rows of the statement.
+    budget: usize,
+}
+
+impl Generator {
+    fn new(seed: u64) -> Generator {
+        // Neighbouring seeds must give unrelated sequences, and xorshift must not start at zero.
+        let dice = Dice(seed.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
+        Generator { dice, relations: Vec::new(), aliases: 0, budget: ROW_BUDGET }
+    }
+
+    fn pick<T: Clone>(&mut self, items: &[T]) -> T {
+        items[self.dice.below(items.len())].clone()
+    }
+
+    fn alias(&mut self) -> String {
+        self.aliases += 1;
+        format!("r{}", self.aliases)
+    }
+
+    fn statement(&mut self) -> Statement {
+        (self.aliases, self.budget) = (0, ROW_BUDGET);
+        match self.dice.below(20) {
+            0..=2 => self.change(),
+            3 => Statement::Fallible(self.fallible_query()),
+            4..=7 => Statement::Query(self.report()),
+            _ => Statement::Query(self.top_query()),
+        }
+    }
+}
+
+fn seeds() -> Range<u64> {
+    let Ok(given) = std::env::var("SEXTANT_QUERY_SEEDS") else { return SEEDS };
+    let (from, to) = given.split_once("..").expect("SEXTANT_QUERY_SEEDS is FROM..TO");
+    from.parse().unwrap()..to.parse().unwrap()
+}
+
+/// Runs the statements of a seed. Returns how many of them gave rows, or the report of the first difference.
+async fn play(seed: u64) -> Result<usize, String> {
+    let mut generator = Generator::new(seed);
+    let mut databases = Databases::create(seed, generator.schema()).await?;
+    let mut with_rows = 0;
+    for _ in 0..STATEMENTS {
+        with_rows += usize::from(databases.compare(generator.statement()).await?);
+    }
+    Ok(with_rows)
+}
+
+#[test]
+fn generated_statements_have_the_same_results_on_every_path() {
+    let (mut failures, mut with_rows) = (Vec::new(), 0);
+    for seed in seeds() {
+        // The stack is as large as that of a session's thread.
+        let thread = std::thread::Builder::new().name(format!("seed {seed}")).stack_size(crate::STACK_BYTES);
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        match thread.spawn(move || runtime.block_on(play(seed))).unwrap().join() {
+            Ok(Ok(count)) => with_rows += count,
+            Ok(Err(report)) => failures.push(report),
+            Err(_) => {
+                failures.push(format!("seed {seed} panicked; SEXTANT_QUERY_LOG=1 prints its statements"))
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{} seeds failed:\n\n{}", failures.len(), failures.join("\n\n"));
+    let statements = seeds().count() * STATEMENTS;
+    assert!(with_rows * 3 > statements, "only {with_rows} of {statements} statements gave rows");
+}
