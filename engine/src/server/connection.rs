@@ -260,18 +260,18 @@ async fn converse(
     };
     loop {
         let frame = match wire.buffered()? {
-            Some(frame) => {
-                // A client that never pauses must not outlive the engine.
-                if let Some(end) = ticket.interrupt.ended_between(session.is_amid()) {
-                    return Err(Failure::Fatal(end.error()));
-                }
-                frame
-            }
+            Some(frame) => frame,
             None => match wait(session, wire, &mut heard).await? {
                 Some(frame) => frame,
                 None => return Ok(()),
             },
         };
+        // A session that was told to end runs nothing more, however early its client's message came.
+        if let Some(end) = ticket.interrupt.ended_between(session.is_amid())
+            && !session.is_bare_sync(&frame)
+        {
+            return Err(Failure::Fatal(end.error()));
+        }
         if matches!(session.handle(frame, wire).await?, Flow::End) {
             return Ok(());
         }

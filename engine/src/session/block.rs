@@ -41,6 +41,8 @@ pub(super) struct Block {
     deferrable: Option<bool>,
     /// A statement has run: the isolation level stands.
     pub(super) used: bool,
+    /// The transaction was begun only to hold the locks of planning; no statement has run in it.
+    pub(super) only_planned: bool,
     /// Its statements come in one query string.
     pub(super) is_of_several: bool,
     /// The outermost first; each has its number in the transaction below.

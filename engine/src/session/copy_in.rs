@@ -7,12 +7,13 @@
 use std::pin::pin;
 
 use bytes::Bytes;
-use sextant_sql::{CopyFormat, CopyIn, CopyPlace, CopySpec, StatementKind};
+use sextant_sql::{CopyEncoding, CopyFormat, CopyIn, CopyPlace, CopySpec, StatementKind};
 use sextant_tables::turn;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::copy::{Binary, Fields, Format, Lines};
+use super::encoding::decode_value;
 use super::run::Tag;
 use super::{Failure, Session, violation};
 use crate::wire::frontend::{self, Frontend};
@@ -45,7 +46,10 @@ impl Session {
         backend::copy_response(&mut wire.out, b'G', sink.columns().len() as u16, binary);
         wire.flush().await?;
         let rows = match binary {
-            true => self.take(BinaryRows { reader: Binary::default(), sink, row: 0 }, wire).await?,
+            true => {
+                let encoding = self.derived.encoding;
+                self.take(BinaryRows { reader: Binary::default(), encoding, sink, row: 0 }, wire).await?
+            }
             false => self.take(TextRows::new(spec, sink), wire).await?,
         };
         Ok(format!("COPY {rows}").into())
@@ -225,6 +229,8 @@ fn check_header(fields: &Fields, sink: &CopyIn) -> SqlResult<()> {
 /// Rows in the binary format.
 struct BinaryRows {
     reader: Binary,
+    /// The client's.
+    encoding: CopyEncoding,
     sink: CopyIn,
     row: u64,
 }
@@ -243,7 +249,10 @@ impl BinaryRows {
             let mut values = Vec::with_capacity(got);
             for (n, field) in fields.iter().enumerate() {
                 values.push(match field {
-                    Some(bytes) => self.sink.decode_column(bytes, n)?,
+                    Some(bytes) => {
+                        let bytes = decode_value(bytes, true, self.sink.columns()[n].ty, self.encoding)?;
+                        self.sink.decode_column(&bytes, n)?
+                    }
                     None => Datum::Null,
                 });
             }

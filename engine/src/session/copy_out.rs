@@ -2,11 +2,13 @@
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding, CopyFormat, CopySpec, StatementKind};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, encode_binary, sqlstate, text_of};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
 
 use super::copy::encoding::encode;
 use super::copy::{Format, write_header, write_trailer};
+use super::encoding::try_message;
 use super::portal::{Portal, Progress};
+use super::rows::{Formats, put_values};
 use super::run::Tag;
 use super::{Failure, Session, metrics};
 use crate::wire::{Wire, backend};
@@ -24,7 +26,10 @@ impl Session {
                 return Err(SqlError::internal("COPY TO cannot be run twice").into());
             }
         };
-        spec.encoding.get_or_insert(self.derived.encoding);
+        // As in PostgreSQL, the ENCODING option does not apply to the binary format.
+        if spec.encoding.is_none() || spec.format == CopyFormat::Binary {
+            spec.encoding = Some(self.derived.encoding);
+        }
         let columns = &plan.columns;
         let mut writer = Writer::new(&spec, columns)?;
         let mut running = self.start(&plan, portal.kind(), parameters)?;
@@ -43,7 +48,10 @@ impl Session {
             self.guard.send_if_full(wire).await?;
         }
         if is_binary {
-            writer.binary(&mut wire.out, write_trailer);
+            writer.binary(&mut wire.out, |out| {
+                write_trailer(out);
+                Ok(())
+            })?;
         }
         backend::copy_done(&mut wire.out);
         self.notices(&mut running, wire);
@@ -94,9 +102,8 @@ impl Writer<'_> {
 
     fn row(&mut self, out: &mut BytesMut, row: &[Datum], formatting: &Formatting<'_>) -> SqlResult<()> {
         if self.is_binary {
-            let columns = self.columns;
-            self.binary(out, |out| binary_row(out, row, columns));
-            return Ok(());
+            let (columns, how) = (self.columns, (formatting, self.encoding));
+            return self.binary(out, |out| put_values(out, row, columns, &Formats::Binary, how));
         }
         let text = |(datum, column): (&Datum, &Column)| {
             (!datum.is_null()).then(|| text_of(datum, column.ty, formatting))
@@ -125,28 +132,17 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn binary(&mut self, out: &mut BytesMut, write: impl FnOnce(&mut BytesMut)) {
+    fn binary(
+        &mut self,
+        out: &mut BytesMut,
+        write: impl FnOnce(&mut BytesMut) -> SqlResult<()>,
+    ) -> SqlResult<()> {
         let header_due = std::mem::take(&mut self.header_due);
-        backend::message(out, b'd', |out| {
+        try_message(out, b'd', |out| {
             if header_due {
                 write_header(out);
             }
-            write(out);
-        });
-    }
-}
-
-fn binary_row(out: &mut BytesMut, row: &[Datum], columns: &[Column]) {
-    out.put_u16(row.len() as u16);
-    for (datum, column) in row.iter().zip(columns) {
-        if datum.is_null() {
-            out.put_i32(-1);
-            continue;
-        }
-        let start = out.len();
-        out.put_u32(0);
-        encode_binary(datum, column.ty, out);
-        let len = (out.len() - start - 4) as u32;
-        out[start..start + 4].copy_from_slice(&len.to_be_bytes());
+            write(out)
+        })
     }
 }

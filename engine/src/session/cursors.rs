@@ -15,7 +15,6 @@ use sextant_sql::{
 };
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, now_micros, sqlstate};
 
-use super::encoding::encode_row;
 use super::portal::{Portal, Progress, Running, Statement};
 use super::rows::{self, Formats};
 use super::run::{Ran, Tag};
@@ -367,9 +366,8 @@ impl Session {
         let Some(plan) = &reader.portal.plan else { return Ok(()) };
         let names = plan.names(&self.context.session().search_path);
         let formatting = Formatting { styles: &self.derived.styles, catalog: &names, began: self.began() };
-        let (start, columns) = (wire.out.len(), reader.portal.columns());
-        rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, &formatting);
-        encode_row(&mut wire.out, start, columns, reader.formats, self.derived.encoding)
+        let (columns, how) = (reader.portal.columns(), (&formatting, self.derived.encoding));
+        rows::write(&mut wire.out, &row[..columns.len()], columns, reader.formats, how)
     }
 
     /// Lets the next rows come; false when there are no more.

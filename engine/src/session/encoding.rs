@@ -1,17 +1,17 @@
 //! `client_encoding`: what comes from a client is made UTF-8 before it is read, and what goes to it leaves in its encoding.
 //!
-//! Values of rows are told apart from binary ones when a row is written ([`encode_row`]); the other messages are strings and numbers,
-//! and are converted as they leave. A value with a character that the encoding lacks is an error, in a message it is a `?`.
+//! Values are converted one by one, the text inside binary values too ([`super::binary_text`]). The other messages are strings and
+//! numbers, and are converted as they leave. A value with a character that the encoding lacks is an error, in a message it is a `?`.
 
 use std::borrow::Cow;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use sextant_sql::{Column, CopyEncoding};
-use sextant_values::{SqlResult, SqlType, oids};
+use sextant_sql::CopyEncoding;
+use sextant_values::{Datum, Formatting, SqlResult, SqlType, encode_binary, encode_text};
 
-use super::copy::encoding::{Decoder, encode};
-use super::rows::Formats;
-use crate::wire::Frame;
+use super::binary_text::convert;
+use super::copy::encoding::{Decoder, encode, utf8};
+use crate::wire::{Frame, backend};
 
 /// Text that a client sent.
 pub(super) fn decode(bytes: &[u8], encoding: CopyEncoding) -> SqlResult<Cow<'_, str>> {
@@ -49,79 +49,64 @@ pub(super) fn decode_frame(frame: Frame, encoding: CopyEncoding) -> SqlResult<Fr
     Ok(Frame { tag: frame.tag, body: Bytes::from(parts.concat()) })
 }
 
-/// Whether a value's binary form is its text.
-fn is_text(ty: SqlType) -> bool {
-    ty.is_string() || ty.oid == oids::JSON
-}
-
-/// A parameter's bytes in UTF-8.
-pub(super) fn decode_parameter(
+/// A value that a client sent, with its text in UTF-8.
+pub(super) fn decode_value(
     bytes: &[u8],
     is_binary: bool,
     ty: SqlType,
     encoding: CopyEncoding,
 ) -> SqlResult<Cow<'_, [u8]>> {
-    if encoding == CopyEncoding::Utf8 || is_binary && !is_text(ty) {
+    if encoding == CopyEncoding::Utf8 || bytes.is_ascii() {
         return Ok(Cow::Borrowed(bytes));
     }
-    Ok(match decode(bytes, encoding)? {
-        Cow::Borrowed(text) => Cow::Borrowed(text.as_bytes()),
-        Cow::Owned(text) => Cow::Owned(text.into_bytes()),
-    })
+    let to_utf8 = |text: &[u8], out: &mut Vec<u8>| {
+        out.extend_from_slice(decode(text, encoding)?.as_bytes());
+        Ok(())
+    };
+    convert(bytes, if is_binary { ty } else { SqlType::TEXT }, &to_utf8).map(Cow::Owned)
 }
 
-/// Converts the DataRow that was written from `start` on.
+/// Appends a value after its length, -1 for NULL, with its text in the client's encoding.
 ///
 /// # Errors
 /// 22P05 for a character that the encoding lacks.
-pub(super) fn encode_row(
+#[inline]
+pub(super) fn put_value(
     out: &mut BytesMut,
-    start: usize,
-    columns: &[Column],
-    formats: &Formats,
-    encoding: CopyEncoding,
+    (datum, ty): (&Datum, SqlType),
+    is_binary: bool,
+    (formatting, encoding): (&Formatting<'_>, CopyEncoding),
 ) -> SqlResult<()> {
-    // Tag, length and the number of columns.
-    const HEAD: usize = 7;
-    if encoding == CopyEncoding::Utf8 || out[start..].is_ascii() {
+    out.put_i32(-1);
+    if datum.is_null() {
         return Ok(());
     }
-    let row = out.split_off(start);
-    let encoded = encode_values(&row[HEAD..], columns, formats, encoding)?;
-    out.put_u8(row[0]);
-    out.put_u32((encoded.len() + HEAD - 1) as u32);
-    out.put_slice(&row[HEAD - 2..HEAD]);
-    out.put_slice(&encoded);
+    let start = out.len();
+    match is_binary {
+        true => encode_binary(datum, ty, out),
+        false => encode_text(datum, ty, formatting, out),
+    }
+    if encoding != CopyEncoding::Utf8 && !out[start..].is_ascii() {
+        let from_utf8 = |text: &[u8], out: &mut Vec<u8>| encode(utf8(text)?, encoding, out);
+        let converted = convert(&out[start..], if is_binary { ty } else { SqlType::TEXT }, &from_utf8)?;
+        out.truncate(start);
+        out.put_slice(&converted);
+    }
+    let len = (out.len() - start) as u32;
+    out[start - 4..start].copy_from_slice(&len.to_be_bytes());
     Ok(())
 }
 
-fn encode_values(
-    mut rest: &[u8],
-    columns: &[Column],
-    formats: &Formats,
-    encoding: CopyEncoding,
-) -> SqlResult<BytesMut> {
-    let mut out = BytesMut::with_capacity(rest.len());
-    let mut bytes = Vec::new();
-    for (n, column) in columns.iter().enumerate() {
-        let Some((head, behind)) = rest.split_first_chunk::<4>() else { break };
-        let len = usize::try_from(i32::from_be_bytes(*head)).unwrap_or_default();
-        let (value, behind) = behind.split_at(len.min(behind.len()));
-        rest = behind;
-        match std::str::from_utf8(value) {
-            Ok(text) if !text.is_ascii() && (!formats.binary(n) || is_text(column.ty)) => {
-                bytes.clear();
-                encode(text, encoding, &mut bytes)?;
-                out.put_u32(bytes.len() as u32);
-                out.put_slice(&bytes);
-            }
-            _ => {
-                out.put_slice(head);
-                out.put_slice(value);
-            }
-        }
-    }
-    Ok(out)
+/// Appends a message, or nothing if `body` fails.
+#[inline]
+pub(super) fn try_message(
+    out: &mut BytesMut,
+    tag: u8,
+    body: impl FnOnce(&mut BytesMut) -> SqlResult<()>,
+) -> SqlResult<()> {
+    let (start, mut result) = (out.len(), Ok(()));
+    backend::message(out, tag, |out| result = body(out));
+    result.inspect_err(|_| out.truncate(start))
 }
 
 /// Appends messages as they are to leave. Rows and COPY data are already as the client wants them.
@@ -170,7 +155,6 @@ fn in_message(text: &[u8], encoding: CopyEncoding) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::backend;
 
     #[test]
     fn messages_leave_in_the_clients_encoding() {

@@ -9,7 +9,7 @@ use sextant_sql::catalog::Names;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, decode_binary, decode_text, sqlstate};
 
 use super::block::State;
-use super::encoding::decode_parameter;
+use super::encoding::decode_value;
 use super::portal::{Portal, Statement};
 use super::rows::{self, Formats};
 use super::run::{Derived, Ran};
@@ -46,6 +46,8 @@ impl Session {
 
     /// Sync: the end of a pipeline.
     pub(super) async fn sync(&mut self, wire: &mut Wire) -> Result<(), Failure> {
+        // The client may have paused for longer than the last statement's timeout.
+        self.start_clock();
         if let Err(error) = self.finish_implicit(wire).await {
             self.answer_error(&error, wire)?;
         }
@@ -60,8 +62,10 @@ impl Session {
         wire: &mut Wire,
     ) -> Result<(), Failure> {
         self.statements.check_free(name)?;
-        let statement = match self.known_plan(text, &declared) {
-            Some(statement) if !self.waits_for_commits() => statement,
+        let known = self.known_plan(text, &declared).filter(|_| !self.waits_for_commits());
+        known.iter().for_each(|statement| self.announce(statement));
+        let statement = match known {
+            Some(statement) if self.lock_cached(&statement, wire).await? => statement,
             _ => Box::pin(self.parse_anew(text, declared, wire)).await?,
         };
         self.statements.list(name, text, &statement, false);
@@ -83,6 +87,7 @@ impl Session {
         let Some(one) = parsed.pop() else { return Ok(Arc::new(Statement::empty())) };
         self.refuse_in_failed(&one.kind)?;
         self.await_commits(&one.kind, wire).await?;
+        self.activity.runs(&one.text);
         let statement = self.statement_of(one, declared).await?;
         if statement.plan.is_some() {
             // A client that parses the same text for every execution (pgbench -M extended, ORMs) pays once.
@@ -175,6 +180,7 @@ impl Session {
             kind => {
                 if let Some(what) = kind.own_transactions()
                     && self.block.state == State::Implicit
+                    && !self.block.only_planned
                 {
                     return Err(super::steer::not_in_block(what).into());
                 }
@@ -221,7 +227,7 @@ pub(super) fn parameters(
             None => Datum::Null,
             Some(bytes) => {
                 let is_binary = formats.binary(n);
-                let bytes = decode_parameter(bytes, is_binary, *ty, derived.encoding)?;
+                let bytes = decode_value(bytes, is_binary, *ty, derived.encoding)?;
                 match is_binary {
                     true => decode_binary(&bytes, *ty, &formatting)?,
                     false => decode_text(utf8(&bytes)?, *ty, &formatting)?,

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use bytes::BytesMut;
 use sextant_sql::StatementKind;
-use sextant_values::{Datum, Formatting, SqlError, SqlType, encode_binary, encode_text};
+use sextant_values::{Datum, Formatting, SqlError, SqlType};
 
+use super::encoding::{put_value, try_message};
 use super::extended::parameters;
 use super::{Failure, Session, codes};
+use crate::wire::Wire;
 use crate::wire::frontend::{Bind, FunctionCall};
-use crate::wire::{Wire, backend};
 
 impl Session {
     pub(super) async fn function_call(
@@ -70,11 +70,9 @@ impl Session {
         let ty = plan.columns.first().map_or(SqlType::VOID, |column| column.ty);
         let names = plan.names(&self.context.session().search_path);
         let formatting = Formatting { styles: &self.derived.styles, catalog: &names, began: self.began() };
-        let encode = |out: &mut BytesMut| match call.result_format {
-            0 => encode_text(&result, ty, &formatting, out),
-            _ => encode_binary(&result, ty, out),
-        };
-        backend::function_result(&mut wire.out, (!result.is_null()).then_some(encode));
-        Ok(())
+        let how = (&formatting, self.derived.encoding);
+        Ok(try_message(&mut wire.out, b'V', |out| {
+            put_value(out, (&result, ty), call.result_format != 0, how)
+        })?)
     }
 }

@@ -1,8 +1,10 @@
 //! What ends a statement before it is done: its timeout, a cancellation, the engine's end, a client that has gone.
 //!
 //! Stopping drops the statement's future where it waits. Work that never waits gives way every millisecond
-//! ([`sextant_tables::turn`]), so a stop takes effect wherever a statement is. What must hold: a commit that is given up after its
-//! record went to the log is reported as of unknown outcome (08007), never as done and never as undone.
+//! ([`sextant_tables::turn`]), so a stop takes effect wherever a statement is.
+//!
+//! What must hold: a commit is reported truthfully. Before its record is in the log it is rolled back and reported as failed. Afterwards
+//! the session waits a little for it to become durable and reports success; if it does not, the outcome is unknown (08007).
 
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
@@ -11,17 +13,32 @@ use std::task::Poll;
 use std::time::Duration;
 
 use sextant_redo::Lsn;
-use sextant_tables::txn::Transaction;
+use sextant_tables::txn::{Transaction, poll_noting_commit};
 use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::LogStore;
 use tokio::task::unconstrained;
 use tokio::time::Instant;
 
 use super::{End, Interrupt, codes};
 use crate::wire::Wire;
 
+/// How long a statement that is stopped still waits for a logged commit to become durable.
+const COMMIT_GRACE: Duration = Duration::from_secs(1);
+
+/// What a stopped statement does once the commit that it was waiting for is durable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum AfterCommit {
+    /// It stops: the commit was one of a procedure, which has more to do.
+    Stop,
+    /// It returns its result, if that needs no other wait.
+    Finish,
+}
+
 /// See the module. One for each session.
 pub(super) struct Guard {
     interrupt: Arc<Interrupt>,
+    /// The log that commits go to.
+    store: Arc<dyn LogStore>,
     /// When the statement that runs must be over.
     deadline: Option<Instant>,
     /// How often it is looked whether the client of a long statement is still there.
@@ -29,8 +46,8 @@ pub(super) struct Guard {
 }
 
 impl Guard {
-    pub(super) fn new(interrupt: Arc<Interrupt>) -> Guard {
-        Guard { interrupt, deadline: None, client_check: None }
+    pub(super) fn new(interrupt: Arc<Interrupt>, store: Arc<dyn LogStore>) -> Guard {
+        Guard { interrupt, store, deadline: None, client_check: None }
     }
 
     /// A message is about to be handled: a cancellation that came before it is forgotten.
@@ -70,7 +87,16 @@ impl Guard {
         client: &Wire,
         work: Pin<&mut impl Future<Output = SqlResult<T>>>,
     ) -> SqlResult<T> {
-        self.run_beside(Some(client), work).await
+        self.run_beside(Some(client), work, AfterCommit::Stop).await
+    }
+
+    /// The same for a statement that ends with the commit of a transaction of its own, such as CREATE DATABASE.
+    pub(super) async fn run_to_commit<T>(
+        &self,
+        client: &Wire,
+        work: Pin<&mut impl Future<Output = SqlResult<T>>>,
+    ) -> SqlResult<T> {
+        self.run_beside(Some(client), work, AfterCommit::Finish).await
     }
 
     /// The same for work that is short, or hears of the client's end by itself.
@@ -78,39 +104,68 @@ impl Guard {
         &self,
         work: Pin<&mut impl Future<Output = SqlResult<T>>>,
     ) -> SqlResult<T> {
-        self.run_beside(None, work).await
+        self.run_beside(None, work, AfterCommit::Stop).await
     }
 
     async fn run_beside<T>(
         &self,
         client: Option<&Wire>,
         mut work: Pin<&mut impl Future<Output = SqlResult<T>>>,
+        after: AfterCommit,
     ) -> SqlResult<T> {
         // Most is done at once, and nothing has to listen for what stops it.
-        if let Poll::Ready(result) = poll_fn(|cx| Poll::Ready(work.as_mut().poll(cx))).await {
-            return result;
+        let mut stopped = None;
+        let ran = poll_fn(|cx| {
+            let (poll, commit) = poll_noting_commit(work.as_mut(), cx);
+            if let Poll::Ready(result) = poll {
+                return Poll::Ready(Ok(result));
+            }
+            let stopped = stopped.get_or_insert_with(|| Box::pin(unconstrained(self.stopped(client))));
+            stopped.as_mut().poll(cx).map(|error| Err((error, commit)))
+        });
+        match ran.await {
+            Ok(result) => result,
+            Err((error, None)) => Err(error),
+            Err((error, Some(commit))) => Box::pin(self.stop_in_commit(work, commit, error, after)).await,
         }
-        let mut stopped = Box::pin(unconstrained(self.stopped(client)));
-        tokio::select! {
-            biased;
-            result = work => result,
-            error = &mut stopped => Err(error),
+    }
+
+    /// Ends work that `error` stopped while it was waiting for the commit at `commit`.
+    async fn stop_in_commit<T>(
+        &self,
+        mut work: Pin<&mut impl Future<Output = SqlResult<T>>>,
+        mut commit: Lsn,
+        error: SqlError,
+        after: AfterCommit,
+    ) -> SqlResult<T> {
+        let is_urgent = matches!(self.ended(), Some(End::Lost | End::Stop | End::Gone));
+        let limit = Instant::now() + if is_urgent { Duration::ZERO } else { COMMIT_GRACE };
+        loop {
+            let durable = tokio::time::timeout_at(limit, self.store.durable(commit)).await;
+            if !matches!(durable, Ok(Ok(_))) {
+                return Err(unknown_outcome(&error));
+            }
+            if after == AfterCommit::Stop {
+                return Err(error);
+            }
+            // The task that wakes commits may not have reached this one yet.
+            tokio::task::yield_now().await;
+            match poll_fn(|cx| Poll::Ready(poll_noting_commit(work.as_mut(), cx))).await {
+                (Poll::Ready(result), _) => return result,
+                (Poll::Pending, None) => return Err(error),
+                (Poll::Pending, Some(_)) if Instant::now() > limit => return Err(unknown_outcome(&error)),
+                (Poll::Pending, Some(next)) => commit = next,
+            }
         }
     }
 
     /// Commits, and waits until that is durable. The LSN of the commit; zero when nothing was written.
     pub(super) async fn commit(&self, client: &Wire, txn: Transaction) -> SqlResult<Lsn> {
-        let sign = txn.commit_sign();
-        let work = pin!(async { txn.commit().await.map_err(SqlError::from) });
-        // Pinned where it is made: `select!` would move it.
-        let stopped = pin!(unconstrained(self.stopped(Some(client))));
-        tokio::select! {
-            biased;
-            result = work => result,
-            error = stopped => {
-                Err(if sign.is_logged() { unknown_outcome(&error) } else { error })
-            }
+        if let Some(end) = self.ended().filter(|end| !end.lets_finish()) {
+            return Err(end.error());
         }
+        let work = pin!(async { txn.commit().await.map_err(SqlError::from) });
+        self.run_to_commit(client, work).await
     }
 
     /// Sends the write buffer if it is long. A client that does not read holds its statement back; only the engine's end breaks
@@ -162,5 +217,5 @@ fn unknown_outcome(why: &SqlError) -> SqlError {
         codes::TRANSACTION_RESOLUTION_UNKNOWN,
         format!("{} while a commit was on its way to storage: its outcome is unknown", why.message),
     )
-    .hint("It may or may not hold. Look before doing it again.")
+    .hint("The transaction may have been committed. Check before you repeat it.")
 }

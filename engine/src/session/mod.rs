@@ -10,7 +10,7 @@
 //! | `steer`, `cursors`, `settings` | statements about the session itself |
 //! | `copy_in`, `copy_out`, `copy` | COPY |
 //! | `channels` | LISTEN and NOTIFY |
-//! | `encoding` | clients that do not speak UTF-8 |
+//! | `encoding`, `binary_text` | clients that do not speak UTF-8 |
 //! | `plans` | plans by the text of their statement |
 //! | `guard`, `interrupt` | timeouts and cancellation |
 //! | `report`, `codes`, `metrics` | errors, SQLSTATEs, counters |
@@ -24,6 +24,7 @@
 //! skipped up to Sync; nothing is collected that can be streamed.
 
 mod audit;
+mod binary_text;
 mod block;
 mod channels;
 pub mod codes;
@@ -150,11 +151,11 @@ impl Session {
         Session {
             mailbox,
             statements: Statements::listed_in(context.prepared()),
+            guard: Guard::new(interrupt, Arc::clone(db.txns.pool().store())),
             context,
             db,
             settings,
             settings_in_context: u64::MAX,
-            guard: Guard::new(interrupt),
             block: Block::default(),
             derived,
             portals: Portals::default(),
@@ -229,6 +230,12 @@ impl Session {
     #[must_use]
     pub fn is_amid(&self) -> bool {
         self.block.is_explicit() || self.in_cycle
+    }
+
+    /// Whether a message only asks for ReadyForQuery. It is answered even if the session must end, because drivers take a COMMIT for
+    /// failed until they get that.
+    pub(crate) fn is_bare_sync(&self, frame: &Frame) -> bool {
+        frame.tag == b'S' && self.in_cycle && self.block.txn.is_none()
     }
 
     /// Takes a setting of the startup packet.
@@ -417,12 +424,13 @@ impl Session {
     /// Tells the client, and fails the transaction.
     fn answer_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
         self.fail();
-        report::error(&mut wire.out, "ERROR", error);
-        match self.guard.ended() {
-            None => Ok(()),
-            Some(end) if end.lets_finish() => Ok(()),
-            Some(end) => Err(Failure::Fatal(end.error())),
+        // Drivers report the last error before ReadyForQuery. If the session must end, it therefore says so only afterwards.
+        let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;
+        let end = self.guard.ended().filter(|end| !end.lets_finish() && !is_unknown);
+        if end != Some(End::Terminate) {
+            report::error(&mut wire.out, "ERROR", error);
         }
+        end.map_or(Ok(()), |end| Err(Failure::Fatal(end.error())))
     }
 
     fn ready(&mut self, out: &mut BytesMut) {

@@ -1,13 +1,14 @@
 //! Rows and their shape, written straight into the write buffer.
 
 use bytes::{BufMut, BytesMut};
-use sextant_sql::Column;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, encode_binary, encode_text, oids};
+use sextant_sql::{Column, CopyEncoding};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, oids};
 
 use crate::wire::backend::{self, Field};
 use crate::wire::frontend::Shorts;
 
 use super::codes;
+use super::encoding::{put_value, try_message};
 
 /// In which form columns, or parameters, travel.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -86,24 +87,22 @@ pub(super) fn write(
     row: &[Datum],
     columns: &[Column],
     formats: &Formats,
-    formatting: &Formatting<'_>,
-) {
-    backend::message(out, b'D', |out| {
-        out.put_u16(row.len() as u16);
-        for (n, (datum, column)) in row.iter().zip(columns).enumerate() {
-            if datum.is_null() {
-                out.put_i32(-1);
-                continue;
-            }
-            let start = out.len();
-            out.put_u32(0);
-            if formats.binary(n) {
-                encode_binary(datum, column.ty, out);
-            } else {
-                encode_text(datum, column.ty, formatting, out);
-            }
-            let len = (out.len() - start - 4) as u32;
-            out[start..start + 4].copy_from_slice(&len.to_be_bytes());
-        }
-    });
+    how: (&Formatting<'_>, CopyEncoding),
+) -> SqlResult<()> {
+    try_message(out, b'D', |out| put_values(out, row, columns, formats, how))
+}
+
+/// Appends the number of values of a row, then each after its length.
+pub(super) fn put_values(
+    out: &mut BytesMut,
+    row: &[Datum],
+    columns: &[Column],
+    formats: &Formats,
+    how: (&Formatting<'_>, CopyEncoding),
+) -> SqlResult<()> {
+    out.put_u16(row.len() as u16);
+    for (n, (datum, column)) in row.iter().zip(columns).enumerate() {
+        put_value(out, (datum, column.ty), formats.binary(n), how)?;
+    }
+    Ok(())
 }

@@ -9,9 +9,9 @@ use sextant_sql::{CopyEncoding, IsolationLevel, ParsedStatement, Prepared, RowBa
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlError, SqlResult, Styles, sqlstate};
 
+use super::block::State;
 use super::consistency::Consistency;
-use super::encoding::encode_row;
-use super::portal::{Portal, Progress, Running};
+use super::portal::{Portal, Progress, Running, Statement};
 use super::slow::Part;
 use super::{Failure, Session, metrics, report, rows};
 use crate::wire::{Keepalive, Wire};
@@ -110,7 +110,7 @@ impl Session {
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message));
         }
         // The first one begins when its transaction does.
-        if self.block.txn.is_some() {
+        if !std::mem::take(&mut self.block.only_planned) && self.block.txn.is_some() {
             self.context.start_statement();
         }
         self.ensure_transaction()?;
@@ -135,12 +135,35 @@ impl Session {
         Ok(())
     }
 
-    /// Makes a plan.
+    /// Begins the transaction that holds a statement's locks from planning on.
+    fn begin_planning(&mut self) -> SqlResult<()> {
+        if self.db.is_replica() {
+            return Ok(());
+        }
+        self.block.only_planned |= self.block.state == State::Idle;
+        self.ensure_transaction()?;
+        if let Some(txn) = self.block.txn.as_mut() {
+            txn.set_lock_timeout(self.derived.lock_timeout);
+        }
+        Ok(())
+    }
+
+    /// Takes the locks of a cached plan. False if the catalog has changed meanwhile, so that the statement must be planned again.
+    pub(super) async fn lock_cached(&mut self, statement: &Statement, wire: &Wire) -> SqlResult<bool> {
+        let Some(plan) = &statement.plan else { return Ok(true) };
+        self.begin_planning()?;
+        let Some(txn) = self.block.txn.as_mut() else { return Ok(true) };
+        let work = pin!(plan.lock(&self.db, txn));
+        self.guard.run(wire, work).await
+    }
+
+    /// Makes a plan, and locks its tables: it stays valid until the transaction ends.
     pub(super) async fn plan(
         &mut self,
         parsed: &sextant_sql::ParsedStatement,
         declared: &[u32],
     ) -> SqlResult<Arc<Prepared>> {
+        self.begin_planning()?;
         metrics::PLANS_MADE.inc();
         let start = self.stopwatch.start();
         let txn = self.block.txn.as_mut();
@@ -243,9 +266,8 @@ impl Session {
             while running.next < running.batch.len() {
                 let row = running.batch.row(running.next);
                 let formatting = running.execution.formatting();
-                let (start, columns) = (wire.out.len(), portal.columns());
-                rows::write(&mut wire.out, row, columns, &portal.formats, &formatting);
-                encode_row(&mut wire.out, start, columns, &portal.formats, self.derived.encoding)?;
+                let how = (&formatting, self.derived.encoding);
+                rows::write(&mut wire.out, row, portal.columns(), &portal.formats, how)?;
                 running.next += 1;
                 portal.sent += 1;
                 if portal.sent == limit {

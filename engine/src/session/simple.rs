@@ -33,7 +33,10 @@ impl Session {
         if let Some(statement) = self.known_plan(sql, &[])
             && !self.waits_for_commits()
         {
-            return self.run_one(&statement, true, wire).await;
+            self.announce(&statement);
+            if self.lock_cached(&statement, wire).await? {
+                return self.run_one(&statement, true, wire).await;
+            }
         }
         let parsed = self.derived.parse(sql)?;
         let count = parsed.len();
@@ -49,6 +52,7 @@ impl Session {
             }
             self.refuse_in_failed(&one.kind)?;
             self.await_commits(&one.kind, wire).await?;
+            self.activity.runs(&one.text);
             let statement = self.statement_of(one, Box::new([])).await?;
             if let (1, Some(_)) = (count, &statement.plan) {
                 self.plans.put(sql, &statement);
@@ -114,7 +118,6 @@ impl Session {
         if !statement.parameters().is_empty() {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1").into());
         }
-        self.announce(statement);
         let kind = statement.kind();
         let mut portal = Portal::new(statement, Vec::new(), Formats::Text);
         let tag = match kind {

@@ -42,6 +42,10 @@ impl Session {
         let statement = Arc::clone(&portal.statement);
         let kind = statement.kind();
         self.refuse_in_failed(kind)?;
+        // The locks that Parse has taken for another statement would hold up this one's own transactions.
+        if std::mem::take(&mut self.block.only_planned) && !matches!(kind, K::Declare { .. }) {
+            self.block.txn = None;
+        }
         if self.block.state == State::Idle {
             self.block.state = State::Implicit;
         }
@@ -228,17 +232,17 @@ impl Session {
         if describe {
             rows::describe(&mut wire.out, &columns, &Formats::Text);
         }
-        let plain = &Formatting::default();
+        let (plain, encoding) = (&Formatting::default(), self.derived.encoding);
         self.show_modes();
         let settings = self.settings.lock();
         if name == "all" {
             for setting in settings.all() {
                 let row = [setting.name, &setting.shown, setting.about].map(Datum::text);
-                rows::write(&mut wire.out, &row, &columns, &portal.formats, plain);
+                rows::write(&mut wire.out, &row, &columns, &portal.formats, (plain, encoding))?;
             }
         } else {
             let value = settings.show(name)?;
-            rows::write(&mut wire.out, &[Datum::text(value)], &columns, &portal.formats, plain);
+            rows::write(&mut wire.out, &[Datum::text(value)], &columns, &portal.formats, (plain, encoding))?;
         }
         Ok(Cow::Borrowed("SHOW"))
     }
@@ -390,7 +394,7 @@ impl Session {
         let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
         let limit = self.derived.lock_timeout;
         let work = pin!(sextant_sql::index_concurrently(&self.db, &self.context, statement, limit));
-        for notice in self.guard.run(wire, work).await? {
+        for notice in self.guard.run_to_commit(wire, work).await? {
             self.notify(notice.severity, &notice.fields, wire);
         }
         Ok(tag.into())
@@ -401,7 +405,7 @@ impl Session {
         self.may_change_databases("ALTER DATABASE", "ALTER DATABASE RENAME")?;
         let limit = self.derived.lock_timeout;
         let work = pin!(sextant_sql::rename_database(&self.db, &self.context, (from, to), limit));
-        self.guard.run(wire, work).await?;
+        self.guard.run_to_commit(wire, work).await?;
         Ok("ALTER DATABASE".into())
     }
 
@@ -416,7 +420,7 @@ impl Session {
         let Some(statement) = &portal.statement.parsed else { return Ok(tag.into()) };
         let limit = self.derived.lock_timeout;
         let work = pin!(sextant_sql::change_databases(&self.db, &self.context, statement, limit));
-        for notice in self.guard.run(wire, work).await? {
+        for notice in self.guard.run_to_commit(wire, work).await? {
             self.notify(notice.severity, &notice.fields, wire);
         }
         Ok(tag.into())
@@ -451,7 +455,7 @@ impl Session {
                 }
                 _ => sextant_sql::reindex_all(&self.db, &self.context, spec, limit),
             });
-            for notice in self.guard.run(wire, work).await? {
+            for notice in self.guard.run_to_commit(wire, work).await? {
                 self.notify(notice.severity, &notice.fields, wire);
             }
             return Ok("REINDEX".into());

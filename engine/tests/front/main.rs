@@ -1,6 +1,7 @@
 //! The engine's front door over a volume in memory: raw protocol, real clients, and the tools people use.
 
 mod channels;
+mod commits;
 mod copy;
 mod cursors;
 mod door;
@@ -8,6 +9,7 @@ mod encodings;
 mod harness;
 mod large_objects;
 mod life;
+mod migrations;
 mod protocol;
 mod raw;
 mod routed;

@@ -91,7 +91,7 @@ async fn postgresql_does_the_same() {
     let Some(postgres) = Postgres::start_if_installed().await else { return };
     let mut wrong = Vec::new();
     let mut n = 0;
-    for (path, text) in crate::scripts() {
+    for (path, text) in crate::scripts_in("scripts") {
         let script = Script::parse(&text);
         for level in script.levels() {
             n += 1;

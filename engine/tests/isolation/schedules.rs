@@ -122,6 +122,41 @@ fn referring_setup(random: &mut Random) -> Vec<String> {
     ]
 }
 
+/// The statements of [`statement`], and one time in four DDL on their table.
+fn statement_or_ddl(random: &mut Random) -> String {
+    if random.below(4) > 0 {
+        return statement(random);
+    }
+    let all = [
+        "alter table t add extra int default 7",
+        "alter table t drop extra",
+        "alter table t add constraint small check (n < 45)",
+        "alter table t drop constraint small",
+        "alter table t alter n type numeric(9, 0)",
+        "alter table t alter n type numeric(12, 0)",
+        "cluster t using t_pkey",
+        "truncate t",
+    ];
+    random.pick(&all).to_owned()
+}
+
+const PARTITIONED_SETUP: [&str; 4] = [
+    "create table t (id int primary key, n int not null) partition by range (id)",
+    "create table low partition of t for values from (1) to (4)",
+    "create table high partition of t for values from (4) to (9)",
+    "insert into t values (1, 10), (2, 20), (4, 40), (5, 50)",
+];
+
+/// The statements of [`statement`], and one time in four a change of a key that moves its row to the other partition.
+fn statement_or_move(random: &mut Random) -> String {
+    if random.below(4) > 0 {
+        return statement(random);
+    }
+    let (low, high) = (1 + random.below(3), 4 + random.below(3));
+    let (from, to) = if random.below(2) == 0 { (low, high) } else { (high, low) };
+    format!("update t set id = {to} where id = {from}")
+}
+
 /// What schedules are made of.
 struct Kind {
     setup: fn(&mut Random) -> Vec<String>,
@@ -133,6 +168,11 @@ struct Kind {
 const PLAIN: Kind = Kind { setup: |_| SETUP.map(str::to_owned).to_vec(), statement, tables: &["t"] };
 
 const REFERRING: Kind = Kind { setup: referring_setup, statement: referring_statement, tables: &["p", "c"] };
+
+const WITH_DDL: Kind = Kind { statement: statement_or_ddl, ..PLAIN };
+
+const PARTITIONED: Kind =
+    Kind { setup: |_| PARTITIONED_SETUP.map(str::to_owned).to_vec(), statement: statement_or_move, ..PLAIN };
 
 /// The script of a seed. Each session begins, and begins anew after its end; at last all end and what is left is read.
 fn schedule(kind: &Kind, seed: u64) -> String {
@@ -229,4 +269,16 @@ async fn random_schedules_come_out_as_in_postgresql() {
 async fn random_schedules_with_foreign_keys_come_out_as_in_postgresql() {
     let Some(all) = compare(&REFERRING, "referring").await else { return };
     reaches(&all, &REFERRING_REACHED);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn random_schedules_with_ddl_come_out_as_in_postgresql() {
+    let Some(all) = compare(&WITH_DDL, "ddl").await else { return };
+    reaches(&all, &["-> waits", "goes on", ",7)"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn random_schedules_with_partitions_come_out_as_in_postgresql() {
+    let Some(all) = compare(&PARTITIONED, "partitioned").await else { return };
+    reaches(&all, &["-> waits", "goes on -> ! 40001"]);
 }

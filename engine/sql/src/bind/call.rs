@@ -1,6 +1,7 @@
 //! Function calls.
 
 use sextant_parser::ast::{FunctionCall, Spelling};
+use sextant_tables::txn::TableLock;
 use sextant_values::functions::is_of_extension;
 use sextant_values::functions::resolve::{Resolved, Unresolved};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, sqlstate};
@@ -232,6 +233,8 @@ impl Binder<'_> {
         match self.view.relation(oid) {
             Some(Relation::Sequence(sequence)) => {
                 self.use_sequence(oid);
+                // ALTER SEQUENCE copies the position: a value drawn before it commits would be drawn again.
+                self.tables.push((oid, TableLock::AccessShare));
                 Ok(Typed::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
             }
             other => {

@@ -17,12 +17,23 @@ use crate::plan::implies;
 pub(crate) struct OnConflict {
     /// By OID.
     pub(crate) arbiters: Vec<u32>,
+    /// False if the statement names no key, so that every index of a partition counts.
+    pub(crate) has_target: bool,
     /// DO UPDATE: the new values, and WHERE; over the row that is there and the one that was to be inserted.
     pub(crate) update: Option<(NewValues, Option<Expr>)>,
 }
 
-fn object_state(message: impl Into<String>) -> SqlError {
+/// 55000: a key that may be there twice for a while cannot decide a conflict.
+pub(crate) fn deferrable_arbiter() -> SqlError {
+    let message =
+        "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters";
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+}
+
+/// 42P10
+pub(crate) fn no_arbiter() -> SqlError {
+    let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
+    SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
 }
 
 impl Binder<'_> {
@@ -38,9 +49,7 @@ impl Binder<'_> {
         }
         let arbiters = self.arbiters(conflict.target.as_ref(), target)?;
         if arbiters.iter().any(|index| index.timing.is_deferrable()) {
-            return Err(object_state(
-                "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters",
-            ));
+            return Err(deferrable_arbiter());
         }
         if conflict.update.is_some() && arbiters.iter().any(|index| index.exclusion.is_some()) {
             let message = "ON CONFLICT DO UPDATE not supported with exclusion constraints";
@@ -56,7 +65,11 @@ impl Binder<'_> {
                 Some((sets, filter.map(|filter| sight.place(target, filter))))
             }
         };
-        Ok(OnConflict { arbiters: arbiters.iter().map(|index| index.oid).collect(), update })
+        Ok(OnConflict {
+            arbiters: arbiters.iter().map(|index| index.oid).collect(),
+            has_target: conflict.target.is_some(),
+            update,
+        })
     }
 
     fn arbiters(
@@ -74,6 +87,7 @@ impl Binder<'_> {
             Some(ConflictTarget::Constraint(name)) => {
                 let index = table.indexes.iter().find(|index| index.constraint && index.name == *name);
                 return match index {
+                    Some(index) if !index.valid => Err(no_arbiter()),
                     Some(index) => {
                         let own =
                             index.columns.iter().filter_map(|part| target.scope.columns.get(part.column()?));
@@ -109,8 +123,7 @@ impl Binder<'_> {
         };
         let found: Vec<Arc<IndexInfo>> = unique.filter(fits).cloned().collect();
         if found.is_empty() {
-            let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
-            return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
+            return Err(no_arbiter());
         }
         Ok(found)
     }

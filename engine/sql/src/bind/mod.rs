@@ -103,7 +103,7 @@ use crate::catalog::{
 pub(crate) use aggregate::AggregateCall;
 pub(crate) use collation::find_collation;
 pub(crate) use common::CommonQuery;
-pub(crate) use conflict::OnConflict;
+pub(crate) use conflict::{OnConflict, deferrable_arbiter, no_arbiter};
 pub(crate) use dml::{BoundDelete, BoundUpdate, Found};
 pub(crate) use figure::figured_name;
 pub(crate) use foreign::{Link, Linked, Referential, same_keys};

@@ -7,7 +7,7 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::rel::Rel;
-use super::rules::Rules;
+use super::rules::{Membership, Rules};
 use super::{Binder, Scope};
 use crate::catalog::{Partitions, Places, TableInfo, same_columns};
 use crate::expr::Expr;
@@ -17,6 +17,8 @@ use crate::expr::cast::Context;
 #[derive(Debug)]
 pub(crate) struct Leaves {
     pub(crate) partitions: Option<Arc<Partitions>>,
+    /// The bounds of a partitioned table that is itself a partition.
+    pub(crate) above: Option<Membership>,
     /// Each with the rules of its rows, and the places of the table's columns in it.
     pub(crate) tables: Vec<(Arc<TableInfo>, Rules, Places)>,
 }
@@ -65,16 +67,19 @@ impl Binder<'_> {
     ) -> SqlResult<Leaves> {
         let Some(partitions) = parts else {
             let own = (0..table.columns.len()).map(Some).collect();
-            return Ok(Leaves { partitions: None, tables: vec![(table.clone(), self.rules(table)?, own)] });
+            return Ok(Leaves {
+                partitions: None,
+                above: None,
+                tables: vec![(table.clone(), self.rules(table)?, own)],
+            });
         };
         let mut tables = Vec::new();
         for (leaf, columns) in partitions.leaves() {
             self.tables.push((leaf.oid, TableLock::RowExclusive));
-            let rules = self.rules(&leaf)?;
-            let rules = if partitions.inherited { rules } else { Rules { partition: None, ..rules } };
+            let rules = self.rules_without_bound(&leaf)?;
             tables.push((leaf, rules, columns));
         }
-        Ok(Leaves { partitions: Some(partitions), tables })
+        Ok(Leaves { partitions: Some(partitions), above: self.membership(table), tables })
     }
 
     /// A value of a partition's bound.

@@ -53,6 +53,11 @@ pub(crate) struct Check {
 impl Binder<'_> {
     /// The rules of a table.
     pub(crate) fn rules(&mut self, table: &TableInfo) -> SqlResult<Rules> {
+        Ok(Rules { partition: self.membership(table), ..self.rules_without_bound(table)? })
+    }
+
+    /// The rules for rows that were routed to a table, and so are within its partition bound.
+    pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<Rules> {
         let mut rules = Rules { broken: self.view.require_writable(table).err(), ..Rules::default() };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
             rules.generated.push((n, self.stored_generation(table, column)?));
@@ -62,7 +67,6 @@ impl Binder<'_> {
             let of = declared.map(|declared| self.domain_rules(declared)).transpose()?;
             rules.domains.extend(of.flatten().map(|of| (n, of)));
         }
-        rules.partition = self.membership(table);
         for check in &table.checks {
             rules
                 .checks
@@ -88,7 +92,8 @@ impl Binder<'_> {
         })
     }
 
-    pub(super) fn membership(&self, table: &TableInfo) -> Option<Membership> {
+    /// The bounds that the rows of a partition must be within, at every level above it.
+    pub(crate) fn membership(&self, table: &TableInfo) -> Option<Membership> {
         let mut levels = Vec::new();
         let (mut child, mut of) = (table.oid, table.partition_of.clone());
         while let Some(up) = of {

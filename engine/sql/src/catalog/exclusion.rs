@@ -7,6 +7,7 @@
 //! What must hold: whoever asks for a row has locked what is equal of it to the end of the transaction. So of two transactions that bring
 //! rows which exclude each other the second one waits, and sees the other's.
 
+use std::cmp::Ordering;
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash, Hasher};
 use std::ops::Bound;
@@ -17,7 +18,7 @@ use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
 use sextant_tables::turn;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, key, sqlstate, text_of};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, compare, key, sqlstate, text_of};
 
 use super::access_method::{AccessMethod, Entries};
 use super::index::{IndexColumn, IndexInfo};
@@ -117,7 +118,6 @@ struct Search<'a> {
     table: &'a TableInfo,
     index: &'a IndexInfo,
     of: &'a Exclusion,
-    row: &'a [Datum],
     values: &'a [Datum],
     newest: &'a Snapshot,
     found: Found,
@@ -127,15 +127,17 @@ impl Search<'_> {
     /// Looks at a row that is there; whether it and the new one exclude each other.
     fn see(&mut self, id: RowId, there: &[Datum]) -> SqlResult<bool> {
         let Some(other) = values_of(self.index, there)? else { return Ok(false) };
-        if !self.of.excludes(self.values, &other) {
-            return Ok(false);
-        }
-        if !self.found.has_own && self.index.same_inputs(self.row, there) {
+        let excludes = self.of.excludes(self.values, &other);
+        // With an operator such as <>, a row does not exclude itself.
+        let mut parts = self.index.columns.iter().zip(self.values.iter().zip(&other));
+        if !self.found.has_own
+            && parts.all(|(part, (a, b))| a == b || compare(a, b, part.ty).is_some_and(Ordering::is_eq))
+        {
             self.found.has_own = true;
-        } else if self.found.other.is_none() {
+        } else if excludes && self.found.other.is_none() {
             self.found.other = Some((id, other));
         }
-        Ok(true)
+        Ok(excludes)
     }
 
     /// Looks at the rows of some entries; with `neighbours` as far as they exclude the new one.
@@ -187,12 +189,30 @@ impl Search<'_> {
 /// What is known of a row beside those that are there.
 struct Looked {
     values: Vec<Datum>,
-    excludes_itself: bool,
     found: Found,
 }
 
-/// Looks for rows that exclude one, which `is_there` itself or not. `is_alone`: nobody else writes to the table.
+/// Like [`look_once`], but first waits for a transaction that is changing or deleting the row in conflict.
 async fn look(
+    txn: &mut Transaction,
+    (table, index): (&TableInfo, &IndexInfo),
+    row: &[Datum],
+    is_there: bool,
+    is_alone: bool,
+) -> SqlResult<Option<Looked>> {
+    loop {
+        let mark = txn.locks_taken();
+        let looked = look_once(txn, (table, index), row, is_there, is_alone).await?;
+        let found = looked.as_ref().map(|looked| &looked.found).filter(|found| found.has_own);
+        match found.and_then(|found| found.other.as_ref()) {
+            Some((other, _)) if table.store.wait_for_writer(txn, *other, mark).await? => {}
+            _ => return Ok(looked),
+        }
+    }
+}
+
+/// Looks for rows that exclude one, which `is_there` itself or not. `is_alone`: nobody else writes to the table.
+async fn look_once(
     txn: &mut Transaction,
     (table, index): (&TableInfo, &IndexInfo),
     row: &[Datum],
@@ -233,7 +253,7 @@ async fn search(
     let (prefix, equal) = (of.prefix(index, &values), of.equal());
     let excludes_itself = of.excludes(&values, &values);
     let found = Found { has_own: !is_there, other: None };
-    let mut search = Search { table, index, of, row, values: &values, newest, found };
+    let mut search = Search { table, index, of, values: &values, newest, found };
     let among = |prefix: &Vec<u8>| match prefix.is_empty() {
         true => Bound::Unbounded,
         false => Bound::Included(prefix.clone()),
@@ -257,7 +277,7 @@ async fn search(
         () => search.along((among(&prefix), among(&prefix)), Direction::Forward, false).await?,
     }
     let found = search.found;
-    Ok(Some(Looked { values, excludes_itself, found }))
+    Ok(Some(Looked { values, found }))
 }
 
 /// 23P01 when a row that was written excludes another one. `is_alone`: nobody else writes to the table.
@@ -275,9 +295,7 @@ pub(crate) async fn must_exclude(
     };
     match looked.found.other {
         // It may have been changed or deleted since.
-        Some((_, other)) if looked.found.has_own || !looked.excludes_itself => {
-            Err(conflict(table, index, of, &looked.values, &other))
-        }
+        Some((_, other)) if looked.found.has_own => Err(conflict(table, index, of, &looked.values, &other)),
         _ => Ok(()),
     }
 }
@@ -294,7 +312,7 @@ pub(super) async fn excluding(
 }
 
 /// Asks for all rows of a table that nobody else writes to.
-pub(super) async fn must_exclude_all(
+pub(crate) async fn must_exclude_all(
     txn: &mut Transaction,
     table: &TableInfo,
     index: &IndexInfo,

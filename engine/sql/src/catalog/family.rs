@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_values::PartitionMember;
 
-use super::index::IndexInfo;
+use super::index::{IndexColumn, IndexInfo};
 use super::model::{CatalogView, ForeignKeyInfo, Relation, TableInfo};
 use crate::kept::{Renaming, rename};
 
@@ -16,6 +16,7 @@ pub(crate) fn is_index_like(
     let names = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
         index.columns.iter().map(|part| part.shown(&of.columns)).collect()
     };
+    let order = |part: &IndexColumn| part.ty.text_order();
     let moved = Renaming::Table { from: &parent.name, to: &table.name };
     let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
     own.unique == index.unique
@@ -29,11 +30,17 @@ pub(crate) fn is_index_like(
             .eq(index.include.iter().map(|n| &parent.columns[*n].name))
         && own.primary == index.primary
         && own.method == index.method
+        && own.columns.iter().map(order).eq(index.columns.iter().map(order))
         && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
         && names(table, own) == names(parent, index)
 }
 
 impl TableInfo {
+    /// The valid index that a partition has for an index of a table above it.
+    pub(crate) fn index_for(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+        self.indexes.iter().find(|own| own.valid && is_index_like((self, own), (above, index)))
+    }
+
     /// The foreign key that a partition has from its table. Earlier versions gave it a name of its own.
     pub(crate) fn key_from(&self, above: &TableInfo, key: &ForeignKeyInfo) -> Option<&Arc<ForeignKeyInfo>> {
         let has_same_columns = |own: &ForeignKeyInfo| {
@@ -79,8 +86,11 @@ impl CatalogView {
     pub(crate) fn needs_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
         let table = self.table(own.table).filter(|_| own.valid)?;
         let parent = self.table(table.partition_of.as_ref()?.parent)?;
-        let above: Vec<_> =
-            parent.indexes.iter().filter(|index| is_index_like((table, own), (parent, index))).collect();
+        let above: Vec<_> = parent
+            .indexes
+            .iter()
+            .filter(|index| index.valid && is_index_like((table, own), (parent, index)))
+            .collect();
         let first = *above.first()?;
         let like = table
             .indexes

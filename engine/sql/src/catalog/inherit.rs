@@ -3,6 +3,7 @@
 //! A table with heirs is read and changed as a partitioned one is, but that it is one of its own parts, and that rows stay where they
 //! are. `pg_inherits` has a row for each parent; without a bound, which partitions have.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_pages::space;
@@ -24,6 +25,17 @@ impl CatalogView {
         let mut followers = self.parts_of(table);
         followers.extend(self.heirs_of(table));
         followers
+    }
+
+    /// A table, then its partitions or heirs at every level, each once, parents first.
+    pub(crate) fn with_descendants(&self, table: u32) -> Vec<u32> {
+        let (mut all, mut seen) = (vec![table], HashSet::from([table]));
+        let mut next = 0;
+        while let Some(oid) = all.get(next) {
+            all.extend(self.followers_of(*oid).iter().map(|one| one.oid).filter(|oid| seen.insert(*oid)));
+            next += 1;
+        }
+        all
     }
 
     /// The tables that a table has columns of.

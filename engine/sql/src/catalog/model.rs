@@ -613,7 +613,7 @@ impl CatalogView {
     pub(super) fn apply(&mut self, change: &Change) {
         match change {
             Change::Put(relation) => {
-                let relation = &self.current(relation);
+                let relation = &self.with_schema_name(self.current(relation));
                 self.remove(relation.oid());
                 let (namespace, name) = relation.name();
                 self.names.entry(namespace).or_default().insert(name.to_owned(), relation.oid());
@@ -645,7 +645,10 @@ impl CatalogView {
                     None => _ = self.comments.remove(place),
                 }
             }
-            Change::PutType(info) => self.put_type(info),
+            Change::PutType(info) => match self.new_schema_name(info.namespace, &info.schema) {
+                Some(schema) => self.put_type(&Arc::new(info.moved((info.namespace, &schema), &info.name))),
+                None => self.put_type(info),
+            },
             Change::PutRoutine(routine) => self.put_routine(routine),
             Change::RemoveRoutine(oid) => self.remove_routine(*oid),
             Change::PutTrigger(trigger) => self.put_trigger(trigger),

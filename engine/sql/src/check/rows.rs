@@ -10,7 +10,7 @@ use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, 
 use super::{Finding, as_json, describe, indexes};
 use crate::bind::{Binder, Link, Rules};
 use crate::catalog::{CatalogView, ColumnInfo, Commented, TableInfo, stored};
-use crate::exec::{Cx, check_not_null, check_row, is_there_in, key_to_ask};
+use crate::exec::{Cx, check_not_null, check_row, is_there, key_to_ask};
 use crate::prepare::lock_tables;
 use crate::{SessionContext, quoted};
 
@@ -151,7 +151,7 @@ impl CheckedTable {
         }
         for link in &self.foreign_keys {
             let outcome = match key_to_ask(link, values) {
-                Ok(Some(key)) => is_there_in(link, &key, cx.snapshot).await,
+                Ok(Some(key)) => is_there(link, &key, cx.snapshot).await,
                 other => other.map(drop),
             };
             outcomes.push(("foreign_key_violation", outcome));

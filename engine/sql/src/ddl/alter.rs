@@ -7,7 +7,7 @@ use sextant_parser::ast::{
     TableConstraintKind,
 };
 use sextant_tables::table::{RowBatch, TableScan};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::create_table::{
@@ -59,7 +59,9 @@ impl Ddl<'_> {
         if let Some(Relation::Index(index)) = self.find(name)? {
             for action in &alter.actions {
                 match action {
-                    Action::AttachPartition { name: part, bound: None } => self.attach_index(&index, part)?,
+                    Action::AttachPartition { name: part, bound: None } => {
+                        self.attach_index(&index, part).await?
+                    }
                     other => alter_index(&index.name, other)?,
                 }
             }
@@ -105,7 +107,7 @@ impl Ddl<'_> {
             Action::NotOf => self.set_type_of_table(name, None).await,
             Action::AddColumn { if_not_exists, column } => {
                 self.add_column(name, column, *if_not_exists).await?;
-                self.know_rows(name)
+                self.know_rows(name).await
             }
             Action::DropColumn { if_exists, name: column, cascade } => {
                 self.drop_column(name, column, *if_exists, *cascade).await
@@ -184,7 +186,11 @@ impl Ddl<'_> {
     }
 
     async fn add_constraint(&mut self, name: &ObjectName, constraint: &TableConstraint) -> SqlResult<()> {
-        let mut table = self.lock(name, TableLock::AccessExclusive).await?;
+        let lock = match constraint.kind {
+            TableConstraintKind::ForeignKey { .. } => TableLock::ShareRowExclusive,
+            _ => TableLock::AccessExclusive,
+        };
+        let mut table = self.lock(name, lock).await?;
         let valid = !constraint.timing.not_valid;
         match &constraint.kind {
             TableConstraintKind::Check { condition, no_inherit } => {
@@ -235,7 +241,7 @@ impl Ddl<'_> {
         if columns.is_empty() {
             return Ok(table);
         }
-        let snapshot = self.txn.snapshot();
+        let snapshot = self.txn.newest();
         let mut scan = TableScan::new(snapshot);
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
@@ -252,7 +258,8 @@ impl Ddl<'_> {
     }
 
     async fn validate_constraint(&mut self, table: &ObjectName, name: &str) -> SqlResult<()> {
-        let table = self.lock(table, TableLock::AccessExclusive).await?;
+        // Writers go on: they already obey a constraint that is NOT VALID.
+        let table = self.lock(table, TableLock::ShareUpdateExclusive).await?;
         let mut changed = (*table).clone();
         if let Some(check) = changed.checks.iter_mut().find(|check| check.name == name && !check.valid) {
             check.valid = true;
@@ -260,9 +267,7 @@ impl Ddl<'_> {
         } else if let Some(key) = changed.foreign_keys.iter_mut().find(|key| key.name == name && !key.valid) {
             Arc::make_mut(key).valid = true;
             let key = key.clone();
-            // Nobody may take a key away while the rows are checked.
-            self.txn.lock_table(key.parent, TableLock::ShareRowExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_with_partitions(key.parent, TableLock::RowShare).await?;
             self.ask_keys(&table, &key).await?;
         } else if !table.has_constraint(name) {
             let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);

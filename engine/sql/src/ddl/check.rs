@@ -49,8 +49,9 @@ impl Ddl<'_> {
         }
     }
 
-    async fn ask_rows(&mut self, table: &TableInfo, check: &Check) -> SqlResult<()> {
-        let snapshot = self.txn.snapshot();
+    /// 23514 if a committed row breaks a check.
+    pub(super) async fn ask_rows(&mut self, table: &TableInfo, check: &Check) -> SqlResult<()> {
+        let snapshot = self.txn.latest();
         let mut scan = TableScan::new(snapshot.clone());
         let mut cx = Cx::plain(self.db, self.ctx, self.txn, &snapshot);
         let (mut batch, mut wanted) = (RowBatch::new(), Vec::new());

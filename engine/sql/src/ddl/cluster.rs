@@ -1,14 +1,16 @@
 //! CLUSTER: a table's rows copied in the order of one of its indexes. The table remembers which that was, for the next time.
+//! Rows are copied with their history, so older snapshots see what they saw before.
 
 use std::sync::Arc;
 
 use sextant_parser::ast::{At, Cluster, ObjectName};
+use sextant_tables::table::RowId;
 use sextant_tables::txn::TableLock;
-use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, refuse_pending};
 use crate::bind::{Rel, SortKey};
-use crate::catalog::{AccessMethod, Commented, IndexInfo, KeySource, Relation, TableInfo, relation};
+use crate::catalog::{AccessMethod, Commented, IndexInfo, KeySource, Relation, TableInfo};
 use crate::exec::{Cx, Node, Remembered};
 use crate::expr::Expr;
 use crate::plan;
@@ -44,10 +46,7 @@ impl Ddl<'_> {
                 SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
             })?,
         };
-        let mut changed = with_mark(&table, Some(index.oid));
-        // Every copy has all columns.
-        changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
-        changed.layout = TableInfo::layout_of(&changed.columns);
+        let changed = with_mark(&table, Some(index.oid));
         let changed = self.db.catalog.empty_copy(self.txn, &table, changed).await?;
         self.copy_in_order(&table, &index, &changed).await?;
         self.txn.begin_statement();
@@ -61,7 +60,7 @@ impl Ddl<'_> {
         index: &IndexInfo,
         copy: &TableInfo,
     ) -> SqlResult<()> {
-        let (alias, locking, with_id) = (table.name.clone(), None, false);
+        let (alias, locking, with_id) = (table.name.clone(), None, true);
         let rows = Rel::Table { table: table.clone(), alias, locking, with_id };
         let keys = index.columns.iter().map(|part| {
             let expr = match &part.source {
@@ -70,16 +69,22 @@ impl Ddl<'_> {
             };
             SortKey { expr, ty: part.ty, order: part.order }
         });
-        let plan = plan::plan(Rel::Sort(Box::new(rows), keys.collect()), self.ctx.paths().rewrites);
+        let sorted = Rel::Sort(Box::new(rows), keys.collect());
+        let plan = plan::plan(
+            Rel::Project(Box::new(sorted), vec![Expr::Column(table.columns.len())]),
+            self.ctx.paths().rewrites,
+        );
         // A snapshot from before the lock would lose what was committed since.
         let (snapshot, remembered) = (self.txn.newest(), Remembered::default());
         let plain = Cx::plain(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = Cx { remembered: Some(&remembered), ..plain };
         let mut node = Node::new(&plan);
         while let Some(batch) = node.next(&mut cx).await? {
-            relation::insert_unindexed(cx.txn, copy, &batch).await?;
+            let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));
+            let ids: Vec<RowId> = ids.collect();
+            copy.store.copy_from(cx.txn, &table.store, &ids).await?;
         }
-        Ok(())
+        Ok(copy.store.copy_deleted_from(cx.txn, &table.store).await?)
     }
 
     /// ALTER TABLE ... CLUSTER ON, SET WITHOUT CLUSTER: says what the next CLUSTER goes by.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{At, CreateCollation, DefinitionOption, Drop, ObjectName, ObjectReference};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, TextOrder, sqlstate};
 
@@ -224,8 +224,7 @@ impl Ddl<'_> {
     /// Drops a collation; what is ordered by it goes along, or is 2BP01.
     pub(super) async fn drop_collation(&mut self, made: &CollationInfo, cascade: bool) -> SqlResult<()> {
         // Whoever is about to use it has a lock on it until that can be seen.
-        self.txn.lock_table(made.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-        self.txn.begin_statement();
+        self.lock_oid(made.oid, TableLock::AccessExclusive).await?;
         let view = self.view();
         let what = format!("collation {}", made.name);
         let types = types_of(&view, made.oid);
@@ -277,8 +276,7 @@ impl Ddl<'_> {
         if oid < FIRST_USER_OID || ty.collation == Collation::INDETERMINATE {
             return Ok(());
         }
-        self.txn.lock_table(oid, TableLock::AccessShare, LockWait::Block).await?;
-        self.txn.begin_statement();
+        self.lock_oid(oid, TableLock::AccessShare).await?;
         match self.view().collation_name(oid) {
             Some(_) => Ok(()),
             None => Err(undefined_collation(&oid.to_string())),

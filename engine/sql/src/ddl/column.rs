@@ -205,7 +205,7 @@ impl Ddl<'_> {
     }
 
     async fn has_rows(&mut self, table: &Arc<TableInfo>) -> SqlResult<bool> {
-        let mut scan = TableScan::new(self.txn.snapshot());
+        let mut scan = TableScan::new(self.txn.newest());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
             if !batch.is_empty() {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, AlterTableAction as Action, ObjectName};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -14,12 +14,6 @@ use crate::bind::Declared;
 use crate::catalog::{ColumnInfo, TableInfo};
 use crate::expr::Expr;
 use crate::kept;
-
-/// Whether indexes have the column's text in an order that is not its any more.
-fn is_ordered_anew(old: &TableInfo, new: &TableInfo, n: usize) -> bool {
-    old.columns[n].ty.text_order() != new.columns[n].ty.text_order()
-        && old.indexes.iter().any(|index| index.inputs.contains(&n))
-}
 
 /// What is said about a column's next type.
 #[derive(Clone, Copy)]
@@ -66,13 +60,8 @@ impl Ddl<'_> {
         for new in all {
             self.refuse_key_types(&changed, new.n)?;
         }
-        // The bytes are the same, and so are the keys.
-        let stays = |(n, value): &(usize, Expr)| {
-            matches!(value, Expr::Column(same) if same == n) && !is_ordered_anew(table, &changed, *n)
-        };
-        let changed = if values.iter().all(stays) {
-            self.binder()?.rules(&changed)?;
-            self.db.catalog.alter_table(self.txn, table, changed).await?
+        let changed = if values.iter().all(|(n, value)| self.is_stored_alike(*n, value)) {
+            self.retype(table, changed, &values).await?
         } else {
             self.rewrite(table, changed, &values).await?
         };
@@ -162,12 +151,12 @@ impl Ddl<'_> {
     /// Asks the rows of both ends of the column's foreign keys again.
     async fn ask_keys_of(&mut self, table: &Arc<TableInfo>, n: usize) -> SqlResult<()> {
         for key in table.foreign_keys.iter().filter(|key| key.valid && key.columns.contains(&n)) {
+            self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
             self.ask_keys(table, key).await?;
         }
         for (child, key) in self.view().referring(table.oid) {
             if key.valid && child.oid != table.oid && key.parent_columns.contains(&n) {
-                self.txn.lock_table(child.oid, TableLock::ShareRowExclusive, LockWait::Block).await?;
-                self.txn.begin_statement();
+                self.lock_oid(child.oid, TableLock::ShareRowExclusive).await?;
                 self.ask_keys(&child, &key).await?;
             }
         }

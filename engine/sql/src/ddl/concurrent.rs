@@ -28,6 +28,11 @@ pub(crate) async fn create_concurrently(
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut unused);
     let table = ddl.lock(&create.table.name, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
+    if table.partitioning.is_some() {
+        let message = format!("cannot create index on partitioned table \"{}\" concurrently", table.name);
+        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .hint("Create it ON ONLY the table, then concurrently on each partition, and attach these."));
+    }
 
     let mut txn = begin(db);
     let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };

@@ -40,6 +40,10 @@ impl Ddl<'_> {
         constraint: &TableConstraint,
         (index, primary): (&str, bool),
     ) -> SqlResult<()> {
+        if table.partitioning.is_some() {
+            let message = "ALTER TABLE / ADD CONSTRAINT USING INDEX is not supported on partitioned tables";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
         let Some(own) = table.indexes.iter().find(|known| known.name == index).cloned() else {
             let message = format!("index \"{index}\" does not exist");
             return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));

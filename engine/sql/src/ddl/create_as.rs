@@ -72,25 +72,28 @@ impl Ddl<'_> {
 
     pub(super) async fn source(&mut self, asked: Asked<'_>) -> SqlResult<Source> {
         loop {
-            let version = self.view().version;
-            let source = {
+            let (version, rewrites) = (self.view().version, self.ctx.paths().rewrites);
+            let (tables, source) = {
                 let mut binder = self.binder()?;
-                let (bound, meant) = match asked {
-                    Asked::Query(query) => (binder.query(query)?, Vec::new()),
-                    Asked::Kept(query) => binder.view_query(query)?,
-                    Asked::View(view) => (binder.rows_of_view(view)?, Vec::new()),
+                let bound = match asked {
+                    Asked::Query(query) => binder.query(query).map(|bound| (bound, Vec::new())),
+                    Asked::Kept(query) => binder.view_query(query),
+                    Asked::View(view) => binder.rows_of_view(view).map(|bound| (bound, Vec::new())),
                 };
-                binder.check_rights()?;
+                let bound = bound.and_then(|bound| binder.check_rights().map(|()| bound));
                 let of_user = binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
-                let tables = of_user.copied().collect();
-                let before = Before::new(binder.subqueries, binder.changes, self.ctx.paths().rewrites);
-                Source { rel: bound.rel, columns: bound.columns, before, tables, meant }
+                let tables: Vec<_> = of_user.copied().collect();
+                let source = bound.map(|(bound, meant)| {
+                    let before = Before::new(binder.subqueries, binder.changes, rewrites);
+                    Source { rel: bound.rel, columns: bound.columns, before, tables: tables.clone(), meant }
+                });
+                (tables, source)
             };
-            lock_tables(self.txn, &source.tables).await?;
+            lock_tables(self.txn, &tables).await?;
             self.txn.begin_statement();
-            // What was waited for may have changed what the query means.
+            // What was waited for may have changed what the query means, also if it was an error.
             if self.view().version == version {
-                return Ok(source);
+                return source;
             }
         }
     }

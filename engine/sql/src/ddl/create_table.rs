@@ -7,6 +7,7 @@ use sextant_parser::ast::{
     self, ColumnConstraintKind as Kind, CreateTable, Expr, IndexParameters, SequenceOption, TableConstraint,
     TableConstraintKind, TableElement, TypeName,
 };
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
@@ -71,7 +72,7 @@ impl Ddl<'_> {
         let mut pieces = Pieces { partition_by: create.partition_by.as_ref(), ..Pieces::default() };
         let parent = match &create.partition_of {
             Some((parent, bound)) => {
-                let parent = self.lock_partitioned(parent).await?;
+                let parent = self.lock_partitioned(parent, TableLock::AccessExclusive).await?;
                 self.add_parent(&parent.0, &name, &mut pieces)?;
                 Some((parent, bound))
             }

@@ -7,7 +7,7 @@ use sextant_parser::ast::{
     TableConstraintKind,
 };
 use sextant_tables::table::{RowBatch, TableScan};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_OF;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -186,8 +186,7 @@ impl Ddl<'_> {
             .collect();
         tables.sort_unstable();
         for oid in tables {
-            self.txn.lock_table(oid, TableLock::Share, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(oid, TableLock::Share).await?;
             // As it is now that the lock is had.
             let Some(table) = self.view().table(oid).cloned() else { continue };
             let columns: Vec<usize> = table
@@ -219,7 +218,7 @@ impl Ddl<'_> {
         columns: &[usize],
         condition: Option<&Expr>,
     ) -> SqlResult<()> {
-        let snapshot = self.txn.snapshot();
+        let snapshot = self.txn.newest();
         let mut scan = TableScan::new(snapshot.clone());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {

@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{At, Drop, ObjectKind, ObjectName, ObjectReference};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::cascade::{cascades, others_depend};
 use super::view::refuse_system_view;
 use super::{Ddl, refuse_pending, refuse_system};
 use crate::bind::find_relation;
-use crate::catalog::{CatalogView, Commented, IndexInfo, PG_CATALOG, Relation, SequenceInfo, TableInfo};
+use crate::catalog::{
+    CatalogView, Commented, IndexInfo, Object, PG_CATALOG, Relation, SequenceInfo, TableInfo,
+};
 use crate::{names, quoted};
 
 impl Ddl<'_> {
@@ -112,8 +114,7 @@ impl Ddl<'_> {
             };
             self.must_own_or_schema(Commented::Relation(index.oid, 0), index.namespace)?;
             let lock = TableLock::ShareUpdateExclusive;
-            self.txn.lock_table(index.table, lock, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(index.table, lock).await?;
             // As it is now that the lock is had.
             match self.find(name)? {
                 Some(Relation::Index(again)) if again.oid == index.oid => {
@@ -175,8 +176,8 @@ impl Ddl<'_> {
             };
             let own = Commented::Relation(found.oid(), 0);
             self.must_own_or_schema(own, found.name().0)?;
-            self.txn.lock_table(locked, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_parent_of(&found).await?;
+            self.lock_oid(locked, TableLock::AccessExclusive).await?;
             self.must_own_or_schema(own, found.name().0)?;
             // As it is now that the lock is had.
             match self.find(name)? {
@@ -211,6 +212,14 @@ impl Ddl<'_> {
         }
     }
 
+    /// Locks the table that is about to lose a partition, before the partition as queries do, and its default partition.
+    async fn lock_parent_of(&mut self, relation: &Relation) -> SqlResult<()> {
+        let Relation::Table(table) = relation else { return Ok(()) };
+        let Some(of) = &table.partition_of else { return Ok(()) };
+        self.lock_oid(of.parent, TableLock::AccessExclusive).await?;
+        self.lock_default_partition(of.parent).await.map(|_| ())
+    }
+
     /// Drops what is in a schema, and the foreign keys of others that refer to it.
     async fn drop_objects(&mut self, objects: Vec<(Relation, String)>) -> SqlResult<()> {
         let along: Vec<u32> = objects.iter().map(|(relation, _)| relation.oid()).collect();
@@ -220,8 +229,8 @@ impl Ddl<'_> {
             if self.view().relation(oid).is_none() {
                 continue;
             }
-            self.txn.lock_table(oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_parent_of(relation).await?;
+            self.lock_oid(oid, TableLock::AccessExclusive).await?;
             let before = self.notices.len();
             self.release_views(oid, None, shown, &along, true).await?;
             told.extend(self.notices.drain(before..).flat_map(cascades));
@@ -288,8 +297,7 @@ impl Ddl<'_> {
         }
         self.note_cascade(&shown);
         for (table, n) in drawing {
-            self.txn.lock_table(table.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(table.oid, TableLock::AccessExclusive).await?;
             // As it is now that the lock is had.
             if let Some(table) = self.view().table(table.oid).cloned() {
                 self.db.catalog.set_default(self.txn, &table, n, None).await?;
@@ -309,6 +317,8 @@ impl Ddl<'_> {
             let message = format!("cannot drop schema {name} because it is required by the database system");
             return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
         }
+        self.lock_to_remove(Object::Local(oid)).await?;
+        let view = self.view();
         let objects = objects_in(&view, oid, name);
         let mut types: Vec<_> = view.types().filter(|info| info.namespace == oid).cloned().collect();
         // Domains before what they are over.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::SqlResult;
 use sextant_volume::BoxFuture;
 
@@ -20,13 +20,15 @@ impl Ddl<'_> {
     ) -> BoxFuture<'s, SqlResult<()>> {
         Box::pin(async move {
             for part in self.view().parts_of(table) {
-                self.txn.lock_table(part.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-                self.txn.begin_statement();
+                self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                 let Some(part) = self.view().table(part.oid).cloned() else { continue };
                 refuse_pending("DROP TABLE", &part, self.txn)?;
                 let what = format!("table {}", part.name);
                 self.release_views(part.oid, None, &what, along, cascade).await?;
+                self.release_referrers(part.oid, None, along, (&what, &what), cascade).await?;
                 self.drop_parts(part.oid, along, cascade).await?;
+                // A foreign key of its own may be gone.
+                let part = self.view().table(part.oid).cloned().unwrap_or(part);
                 self.db.catalog.drop_table(self.txn, &part).await?;
             }
             Ok(())
@@ -43,8 +45,7 @@ impl Ddl<'_> {
         Box::pin(async move {
             self.db.catalog.drop_index(self.txn, table, index).await?;
             for part in self.view().parts_of(table.oid) {
-                self.txn.lock_table(part.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-                self.txn.begin_statement();
+                self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                 let view = self.view();
                 let Some(part) = view.table(part.oid) else { continue };
                 let like = part.indexes.iter().filter(|own| is_index_like((part, own), (table, index)));
@@ -100,8 +101,7 @@ impl Ddl<'_> {
         let along: Vec<u32> = along.iter().copied().chain(below.iter().map(|heir| heir.oid)).collect();
         // Heirs before those whose heirs they are.
         for heir in below.iter().rev() {
-            self.txn.lock_table(heir.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(heir.oid, TableLock::AccessExclusive).await?;
             let Some(heir) = self.view().table(heir.oid).cloned() else { continue };
             refuse_pending("DROP TABLE", &heir, self.txn)?;
             let what = format!("table {}", heir.name);

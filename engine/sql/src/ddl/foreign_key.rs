@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use sextant_parser::ast::{self, ForeignKeyAction, ForeignKeyMatch, References};
 use sextant_tables::table::{RowBatch, TableScan};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::cascade::others_depend;
 use super::check::name_of_constraint;
 use super::create_table::timing;
-use crate::bind::{Link, same_keys};
+use crate::bind::same_keys;
 use crate::catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, NewForeignKey, Relation, TableInfo, stored};
 use crate::exec::{Cx, is_there, key_to_ask, must_not_be_needed};
 use crate::expr::cast::{Context, context};
@@ -52,6 +52,7 @@ impl Ddl<'_> {
                 self.lock_if(&references.table, lock, |ddl, parent| ddl.may_refer_to_any(parent)).await?
             }
         };
+        self.lock_with_partitions(parent.oid, TableLock::ShareRowExclusive).await?;
         if parent.materialized.is_some() {
             let message = format!("referenced relation \"{}\" is not a table", parent.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
@@ -93,15 +94,16 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Checks the rows that are there against a foreign key. Its parent is locked: no row of it need be.
+    /// Checks the rows that are there against a foreign key. No row need be locked: both tables are read with one snapshot, and later
+    /// writers know the key.
     pub(super) async fn ask_keys(
         &mut self,
         table: &Arc<TableInfo>,
         key: &Arc<ForeignKeyInfo>,
     ) -> SqlResult<()> {
         let link = self.binder()?.link(table.clone(), key)?;
-        let newest = self.txn.newest();
-        let mut scan = TableScan::new(newest.clone());
+        let latest = self.txn.latest();
+        let mut scan = TableScan::new(latest.clone());
         let mut batch = RowBatch::new();
         // Rows that lie together often refer to the same.
         let mut last: Option<Vec<Datum>> = None;
@@ -111,7 +113,7 @@ impl Ddl<'_> {
                 let row = stored::decode(table, id, bytes, wanted).await?;
                 let Some(key) = key_to_ask(&link, &row)? else { continue };
                 if last.as_ref() != Some(&key) {
-                    self.ask_key(&link, &key).await?;
+                    is_there(&link, &key, &latest).await?;
                     last = Some(key);
                 }
             }
@@ -124,10 +126,11 @@ impl Ddl<'_> {
         let parts = self.view().partitions(table);
         let referential = self.binder()?.linked(table, parts.as_deref(), |_, _, _| true)?;
         let view = self.view();
-        for linked in referential.tables.values() {
+        let detached = view.with_descendants(table.oid);
+        for linked in referential.tables.values().filter(|linked| detached.contains(&linked.table.oid)) {
             // Keys that refer to the partition itself go on doing so.
             let keys = view.referring(linked.table.oid).into_iter();
-            let above = keys.filter(|(_, key)| ![table.oid, linked.table.oid].contains(&key.parent));
+            let above = keys.filter(|(_, key)| !detached.contains(&key.parent));
             let above: Vec<u32> = above.map(|(_, key)| key.oid).collect();
             if above.is_empty() {
                 continue;
@@ -147,12 +150,6 @@ impl Ddl<'_> {
             }
         }
         Ok(())
-    }
-
-    async fn ask_key(&mut self, link: &Link, key: &[Datum]) -> SqlResult<()> {
-        let snapshot = self.txn.snapshot();
-        let mut cx = Cx::plain(self.db, self.ctx, self.txn, &snapshot);
-        is_there(link, key, &mut cx).await
     }
 
     /// Takes away, with CASCADE, the foreign keys of other tables that refer to a table, or by an index of its; 2BP01
@@ -182,8 +179,7 @@ impl Ddl<'_> {
         }
         self.note_cascade(&depend);
         for (child, key) in others {
-            self.txn.lock_table(child.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
             // As it is now that the lock is had.
             let Some(child) = self.view().table(child.oid).cloned() else { continue };
             if child.foreign_keys.iter().any(|other| other.oid == key.oid) {
@@ -252,7 +248,7 @@ fn columns_of(table: &TableInfo, names: &[String]) -> SqlResult<Vec<usize>> {
 /// The index that a key refers to, and its columns in the order in which they were named.
 fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, Vec<usize>)> {
     if named.is_empty() {
-        let key = parent.primary_key().ok_or_else(|| {
+        let key = parent.primary_key().filter(|key| key.valid).ok_or_else(|| {
             let message = format!("there is no primary key for referenced table \"{}\"", parent.name);
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })?;

@@ -1,7 +1,7 @@
 //! GRANT and REVOKE of rights on what there is.
 
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
@@ -126,7 +126,7 @@ impl Ddl<'_> {
                     Commented::Database(_) => on.place().0,
                     _ => on.place().1,
                 };
-                self.txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
+                self.lock_oid(oid, TableLock::ShareUpdateExclusive).await?;
             }
             self.txn.begin_statement();
             let places = |targets: &[Commented]| targets.iter().map(|on| on.place()).collect::<Vec<_>>();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, ExprKind};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -397,6 +397,9 @@ impl Ddl<'_> {
     pub(super) async fn create_index(&mut self, create: &ast::CreateIndex) -> SqlResult<()> {
         // PostgreSQL takes SHARE, which two would have at a time: the later of two definitions would be without the other's index.
         let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
+        if !self.alone {
+            self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
+        }
         let Some(index) = self.index_to_make(&table, create)? else { return Ok(()) };
         self.make_index(&table, index).await?;
         Ok(())
@@ -414,17 +417,7 @@ impl Ddl<'_> {
         }
         let (memory, name) = (self.ctx.maintenance_memory(), index.name.clone());
         let table = self.db.catalog.create_index(self.txn, table, index, memory).await?;
-        let parts = if self.alone { Vec::new() } else { self.view().parts_of(table.oid) };
-        for part in parts {
-            // Whoever writes to a partition by its own name has locked that alone.
-            self.txn.lock_table(part.oid, TableLock::ShareRowExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
-            let now = self.view().table(part.oid).cloned();
-            if let (Some(part), Some(index)) = (now, table.indexes.iter().find(|index| index.name == name)) {
-                self.index_like(&table, index, part).await?;
-            }
-        }
-        Ok(table)
+        self.index_partitions(table, &name).await
     }
 
     /// The index that a statement wants; `None` when it is there and that is all right.

@@ -11,7 +11,7 @@ use super::create_as::{Asked, Source};
 use super::temporary::is_temporary;
 use super::view::refuse_locking;
 use crate::bind::undefined_table;
-use crate::catalog::{Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition};
+use crate::catalog::{Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition, system};
 use crate::exec::{Cx, Remembered, become_rows};
 use crate::plan;
 
@@ -64,8 +64,10 @@ impl Ddl<'_> {
         let owner = self.view().owner_of(Commented::Relation(table.oid, 0));
         ctx.change(|session| session.role = owner);
         let (db, source, params, alone) = (self.db, self.source, self.params, self.alone);
-        let (txn, notices) = (&mut *self.txn, &mut *self.notices);
-        Ddl { source, params, alone, ..Ddl::new(db, &ctx, txn, notices) }.refresh_table(refresh, table).await
+        let (txn, notices, attempt) = (&mut *self.txn, &mut *self.notices, self.attempt);
+        Ddl { source, params, alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }
+            .refresh_table(refresh, table)
+            .await
     }
 
     async fn refresh_table(
@@ -86,7 +88,10 @@ impl Ddl<'_> {
         let changed = self.db.catalog.empty_copy(self.txn, &table, changed).await?;
         if refresh.with_data {
             let source = self.source(Asked::View(&view)).await?;
-            self.fill(&changed, source).await?;
+            // As in PostgreSQL, older snapshots see the new rows.
+            let classes = self.view().table(system::PG_CLASS.oid).map(|classes| classes.store.clone());
+            let store = changed.store.frozen(classes.as_ref().unwrap_or(&table.store)).await?;
+            self.fill(&TableInfo { store, ..changed.clone() }, source).await?;
             self.txn.begin_statement();
             self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
         }

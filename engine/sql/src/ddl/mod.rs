@@ -3,12 +3,13 @@
 //! | module | statements |
 //! | --- | --- |
 //! | `create_table`, `like`, `create_as`, `index`, `view`, `sequence`, `schema` | CREATE of these |
-//! | `partition` | partitioned tables |
+//! | `partition`, `partition_index` | partitioned tables, and their indexes |
+//! | `locks` | locks, and starting again after other DDL has committed |
 //! | `inherit`, `alter_below`, `drop_below` | tables that inherit others; what becomes of the tables below one |
 //! | `materialized` | materialized views |
 //! | `temporary` | what lasts as long as its session |
 //! | `options`, `view_options`, `operator_class` | what is said about storage, views and indexes |
-//! | `alter`, `column`, `identity`, `column_type`, `drop_column`, `check`, `foreign_key`, `constraint`, `rename` | ALTER TABLE |
+//! | `alter`, `column`, `identity`, `column_type`, `retype`, `drop_column`, `check`, `foreign_key`, `constraint`, `rename` | ALTER TABLE |
 //! | `type_enum`, `type_label`, `composite`, `domain`, `type_drop` | types |
 //! | `routine`, `aggregate`, `operator`, `cast` | functions, procedures, aggregates, operators, conversions |
 //! | `trigger`, `rule` | triggers, rules |
@@ -61,6 +62,7 @@ mod index;
 mod inherit;
 mod large_object;
 mod like;
+mod locks;
 mod materialized;
 mod membership;
 mod missing;
@@ -71,11 +73,13 @@ mod options;
 mod owned;
 mod owner;
 mod partition;
+mod partition_index;
 mod partition_repair;
 mod policy;
 mod reindex;
 mod reindex_beside;
 mod rename;
+mod retype;
 mod rewrite;
 mod role;
 mod role_setting;
@@ -100,10 +104,11 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_parser::ast::{ObjectName, Statement};
-use sextant_tables::txn::{LockWait, TableLock, Transaction};
+use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
+use self::locks::{Attempt, run_attempts};
 use crate::bind::{Binder, find_relation, undefined_table};
 use crate::catalog::{CatalogView, Commented, Relation, TableInfo};
 use crate::deferred::Deferred;
@@ -133,6 +138,8 @@ struct Ddl<'a> {
     alone: bool,
     /// How the dates and times in `source` were read.
     spellings: Spellings,
+    /// `None` where the statement cannot start again.
+    attempt: Option<Attempt>,
 }
 
 impl<'a> Ddl<'a> {
@@ -152,6 +159,7 @@ impl<'a> Ddl<'a> {
             params: (&[], &[]),
             alone: false,
             spellings: Spellings::default(),
+            attempt: None,
         }
     }
 }
@@ -191,7 +199,7 @@ fn run_part<'a>(
     given: Given<'a>,
     notices: &'a mut Vec<Notice>,
 ) -> BoxFuture<'a, SqlResult<Cow<'static, str>>> {
-    Box::pin(run_one(db, ctx, txn, given, notices))
+    Box::pin(run_attempts(db, ctx, txn, given, notices))
 }
 
 async fn run_watched(
@@ -202,104 +210,110 @@ async fn run_watched(
     notices: &mut Vec<Notice>,
 ) -> SqlResult<Cow<'static, str>> {
     let watched = event_trigger::begin(db, ctx, txn, given.statement).await?;
-    let tag = run_one(db, ctx, txn, given, notices).await?;
+    let tag = run_attempts(db, ctx, txn, given, notices).await?;
     if let Some(watched) = watched {
         watched.end(db, ctx, txn).await?;
     }
     Ok(tag)
 }
 
-async fn run_one(
-    db: &Arc<Database>,
-    ctx: &SessionContext,
-    txn: &mut Transaction,
-    Given { statement, source, params }: Given<'_>,
-    notices: &mut Vec<Notice>,
-) -> SqlResult<Cow<'static, str>> {
-    let alone = match statement {
-        Statement::AlterTable(alter) => alter.table.only,
-        Statement::CreateIndex(create) => create.table.only,
-        _ => false,
-    };
-    db.catalog.make_as(txn, ctx.role());
-    let mut ddl = Ddl { source, params, alone, ..Ddl::new(db, ctx, txn, notices) };
-    let tag = match statement {
-        Statement::CreateTableAs(create) => return ddl.create_table_as(create).await,
-        Statement::CreateTable(create) => ddl.create_table(create).await.map(|()| "CREATE TABLE"),
-        Statement::CreateIndex(create) => ddl.create_index(create).await.map(|()| "CREATE INDEX"),
-        Statement::CreateSequence(create) => ddl.create_sequence(create).await.map(|()| "CREATE SEQUENCE"),
-        Statement::AlterSequence(alter) => ddl.alter_sequence(alter).await.map(|()| "ALTER SEQUENCE"),
-        Statement::CreateSchema(create) => ddl.create_schema(create).await.map(|()| "CREATE SCHEMA"),
-        Statement::CreateView(create) => ddl.create_view(create).await.map(|()| "CREATE VIEW"),
-        Statement::CreateFunction(create) => {
-            let tag = if create.procedure { "CREATE PROCEDURE" } else { "CREATE FUNCTION" };
-            ddl.create_function(create).await.map(|()| tag)
-        }
-        Statement::CreateAggregate(create) => ddl.create_aggregate(create).await.map(|()| "CREATE AGGREGATE"),
-        Statement::CreateOperator(create) => ddl.create_operator(create).await.map(|()| "CREATE OPERATOR"),
-        Statement::AlterOperator(alter) => ddl.alter_operator(alter).await.map(|()| "ALTER OPERATOR"),
-        Statement::CreateCast(create) => ddl.create_cast(create).await.map(|()| "CREATE CAST"),
-        Statement::AlterFunction(alter) => ddl.alter_function(alter).await,
-        Statement::CreateRule(create) => ddl.create_rule(create).await.map(|()| "CREATE RULE"),
-        Statement::CreateTrigger(create) => ddl.create_trigger(create).await.map(|()| "CREATE TRIGGER"),
-        Statement::CreateEventTrigger(create) => {
-            ddl.create_event_trigger(create).await.map(|()| "CREATE EVENT TRIGGER")
-        }
-        Statement::AlterEventTrigger(alter) => {
-            ddl.alter_event_trigger(alter).await.map(|()| "ALTER EVENT TRIGGER")
-        }
-        Statement::CreateType(create) => ddl.create_type(create).await.map(|()| "CREATE TYPE"),
-        Statement::AlterEnum(alter) => ddl.alter_enum(alter).await.map(|()| "ALTER TYPE"),
-        Statement::CreateDomain(create) => ddl.create_domain(create).await.map(|()| "CREATE DOMAIN"),
-        Statement::AlterDomain(alter) => ddl.alter_domain(alter).await.map(|()| "ALTER DOMAIN"),
-        Statement::AlterTable(alter) => ddl.alter_table(alter).await,
-        Statement::Rename(rename) => ddl.rename(rename).await,
-        Statement::SetSchema(set) => ddl.set_schema(set).await,
-        Statement::SetOwner(set) => ddl.set_owner(set).await,
-        Statement::RefreshMaterializedView(refresh) => {
-            ddl.refresh(refresh).await.map(|()| "REFRESH MATERIALIZED VIEW")
-        }
-        Statement::CreateExtension(create) => ddl.create_extension(create).await.map(|()| "CREATE EXTENSION"),
-        Statement::CreateStatistics(create) => {
-            ddl.create_statistics(create).await.map(|()| "CREATE STATISTICS")
-        }
-        Statement::AlterStatistics(alter) => {
-            ddl.alter_statistics(&alter.name, alter.if_exists).map(|()| "ALTER STATISTICS")
-        }
-        Statement::CreateCollation(create) => ddl.create_collation(create).await.map(|()| "CREATE COLLATION"),
-        Statement::RefreshCollationVersion(name) => {
-            ddl.refresh_collation(name).await.map(|()| "ALTER COLLATION")
-        }
-        Statement::AlterExtension(alter) => ddl.alter_extension(alter).map(|()| "ALTER EXTENSION"),
-        Statement::CreatePolicy(create) => ddl.create_policy(create).await.map(|()| "CREATE POLICY"),
-        Statement::AlterPolicy(alter) => ddl.alter_policy(alter).await.map(|()| "ALTER POLICY"),
-        Statement::CreateRole(create) => ddl.create_role(create).await.map(|()| "CREATE ROLE"),
-        Statement::AlterRole(alter) => ddl.alter_role(alter).await.map(|()| "ALTER ROLE"),
-        Statement::AlterRoleSet(alter) => ddl.alter_role_set(alter).await.map(|()| "ALTER ROLE"),
-        Statement::DropRole(drop) => ddl.drop_role(drop).await.map(|()| "DROP ROLE"),
-        Statement::GrantRole(grant) => {
-            let tag = if grant.grant { "GRANT ROLE" } else { "REVOKE ROLE" };
-            ddl.grant_role(grant).await.map(|()| tag)
-        }
-        Statement::AlterDatabase(alter) => ddl.alter_database(alter).await.map(|()| "ALTER DATABASE"),
-        Statement::Cluster(cluster) => ddl.cluster(cluster).await.map(|()| "CLUSTER"),
-        Statement::Truncate(truncate) => ddl.truncate(truncate).await.map(|()| "TRUNCATE TABLE"),
-        Statement::Drop(drop) => ddl.drop(drop).await,
-        Statement::Comment(comment) => ddl.comment(comment).await.map(|()| "COMMENT"),
-        Statement::AlterCompositeType(alter) => ddl.alter_composite(alter).await.map(|()| "ALTER TYPE"),
-        Statement::Grant(grant) => ddl.grant(grant).await,
-        Statement::AlterDefaultPrivileges(alter) => {
-            ddl.grant_later(alter).await.map(|()| "ALTER DEFAULT PRIVILEGES")
-        }
-        Statement::ReassignOwned(reassign) => ddl.reassign_owned(reassign).await.map(|()| "REASSIGN OWNED"),
-        Statement::DropOwned(drop) => ddl.drop_owned(drop).await.map(|()| "DROP OWNED"),
-        Statement::Discard(_) => ddl.drop_temporary().await.map(|()| "DISCARD TEMP"),
-        _ => Err(SqlError::unsupported("this statement")),
-    };
-    tag.map(Cow::Borrowed)
-}
-
 impl Ddl<'_> {
+    /// Runs a statement; its command tag.
+    async fn run(&mut self, statement: &Statement) -> SqlResult<Cow<'static, str>> {
+        self.alone = match statement {
+            Statement::AlterTable(alter) => alter.table.only,
+            Statement::CreateIndex(create) => create.table.only,
+            _ => false,
+        };
+        self.db.catalog.make_as(self.txn, self.ctx.role());
+        let tag = match statement {
+            Statement::CreateTableAs(create) => return self.create_table_as(create).await,
+            Statement::CreateTable(create) => self.create_table(create).await.map(|()| "CREATE TABLE"),
+            Statement::CreateIndex(create) => self.create_index(create).await.map(|()| "CREATE INDEX"),
+            Statement::CreateSequence(create) => {
+                self.create_sequence(create).await.map(|()| "CREATE SEQUENCE")
+            }
+            Statement::AlterSequence(alter) => self.alter_sequence(alter).await.map(|()| "ALTER SEQUENCE"),
+            Statement::CreateSchema(create) => self.create_schema(create).await.map(|()| "CREATE SCHEMA"),
+            Statement::CreateView(create) => self.create_view(create).await.map(|()| "CREATE VIEW"),
+            Statement::CreateFunction(create) => {
+                let tag = if create.procedure { "CREATE PROCEDURE" } else { "CREATE FUNCTION" };
+                self.create_function(create).await.map(|()| tag)
+            }
+            Statement::CreateAggregate(create) => {
+                self.create_aggregate(create).await.map(|()| "CREATE AGGREGATE")
+            }
+            Statement::CreateOperator(create) => {
+                self.create_operator(create).await.map(|()| "CREATE OPERATOR")
+            }
+            Statement::AlterOperator(alter) => self.alter_operator(alter).await.map(|()| "ALTER OPERATOR"),
+            Statement::CreateCast(create) => self.create_cast(create).await.map(|()| "CREATE CAST"),
+            Statement::AlterFunction(alter) => self.alter_function(alter).await,
+            Statement::CreateRule(create) => self.create_rule(create).await.map(|()| "CREATE RULE"),
+            Statement::CreateTrigger(create) => self.create_trigger(create).await.map(|()| "CREATE TRIGGER"),
+            Statement::CreateEventTrigger(create) => {
+                self.create_event_trigger(create).await.map(|()| "CREATE EVENT TRIGGER")
+            }
+            Statement::AlterEventTrigger(alter) => {
+                self.alter_event_trigger(alter).await.map(|()| "ALTER EVENT TRIGGER")
+            }
+            Statement::CreateType(create) => self.create_type(create).await.map(|()| "CREATE TYPE"),
+            Statement::AlterEnum(alter) => self.alter_enum(alter).await.map(|()| "ALTER TYPE"),
+            Statement::CreateDomain(create) => self.create_domain(create).await.map(|()| "CREATE DOMAIN"),
+            Statement::AlterDomain(alter) => self.alter_domain(alter).await.map(|()| "ALTER DOMAIN"),
+            Statement::AlterTable(alter) => self.alter_table(alter).await,
+            Statement::Rename(rename) => self.rename(rename).await,
+            Statement::SetSchema(set) => self.set_schema(set).await,
+            Statement::SetOwner(set) => self.set_owner(set).await,
+            Statement::RefreshMaterializedView(refresh) => {
+                self.refresh(refresh).await.map(|()| "REFRESH MATERIALIZED VIEW")
+            }
+            Statement::CreateExtension(create) => {
+                self.create_extension(create).await.map(|()| "CREATE EXTENSION")
+            }
+            Statement::CreateStatistics(create) => {
+                self.create_statistics(create).await.map(|()| "CREATE STATISTICS")
+            }
+            Statement::AlterStatistics(alter) => {
+                self.alter_statistics(&alter.name, alter.if_exists).map(|()| "ALTER STATISTICS")
+            }
+            Statement::CreateCollation(create) => {
+                self.create_collation(create).await.map(|()| "CREATE COLLATION")
+            }
+            Statement::RefreshCollationVersion(name) => {
+                self.refresh_collation(name).await.map(|()| "ALTER COLLATION")
+            }
+            Statement::AlterExtension(alter) => self.alter_extension(alter).map(|()| "ALTER EXTENSION"),
+            Statement::CreatePolicy(create) => self.create_policy(create).await.map(|()| "CREATE POLICY"),
+            Statement::AlterPolicy(alter) => self.alter_policy(alter).await.map(|()| "ALTER POLICY"),
+            Statement::CreateRole(create) => self.create_role(create).await.map(|()| "CREATE ROLE"),
+            Statement::AlterRole(alter) => self.alter_role(alter).await.map(|()| "ALTER ROLE"),
+            Statement::AlterRoleSet(alter) => self.alter_role_set(alter).await.map(|()| "ALTER ROLE"),
+            Statement::DropRole(drop) => self.drop_role(drop).await.map(|()| "DROP ROLE"),
+            Statement::GrantRole(grant) => {
+                let tag = if grant.grant { "GRANT ROLE" } else { "REVOKE ROLE" };
+                self.grant_role(grant).await.map(|()| tag)
+            }
+            Statement::AlterDatabase(alter) => self.alter_database(alter).await.map(|()| "ALTER DATABASE"),
+            Statement::Cluster(cluster) => self.cluster(cluster).await.map(|()| "CLUSTER"),
+            Statement::Truncate(truncate) => self.truncate(truncate).await.map(|()| "TRUNCATE TABLE"),
+            Statement::Drop(drop) => self.drop(drop).await,
+            Statement::Comment(comment) => self.comment(comment).await.map(|()| "COMMENT"),
+            Statement::AlterCompositeType(alter) => self.alter_composite(alter).await.map(|()| "ALTER TYPE"),
+            Statement::Grant(grant) => self.grant(grant).await,
+            Statement::AlterDefaultPrivileges(alter) => {
+                self.grant_later(alter).await.map(|()| "ALTER DEFAULT PRIVILEGES")
+            }
+            Statement::ReassignOwned(reassign) => {
+                self.reassign_owned(reassign).await.map(|()| "REASSIGN OWNED")
+            }
+            Statement::DropOwned(drop) => self.drop_owned(drop).await.map(|()| "DROP OWNED"),
+            Statement::Discard(_) => self.drop_temporary().await.map(|()| "DISCARD TEMP"),
+            _ => Err(SqlError::unsupported("this statement")),
+        };
+        tag.map(Cow::Borrowed)
+    }
+
     fn view(&mut self) -> Arc<CatalogView> {
         self.db.catalog.view(Some(self.txn))
     }
@@ -378,11 +392,10 @@ impl Ddl<'_> {
             };
             refuse_system(&table)?;
             ask(self, &table)?;
-            self.txn.lock_table(table.oid, lock, LockWait::Block).await?;
+            self.lock_oid(table.oid, lock).await?;
             // The name may stand for another table now, or for none.
             match self.find(name)? {
                 Some(Relation::Table(again)) if again.oid == table.oid => {
-                    self.txn.begin_statement();
                     ask(self, &again)?;
                     return Ok(again);
                 }

@@ -1,7 +1,7 @@
 //! ALTER ... OWNER TO.
 
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::object::{name_of, tag};
@@ -108,8 +108,7 @@ impl Ddl<'_> {
             Relation::View(view) => refuse_system_view(view)?,
         }
         let oid = relation.oid();
-        self.txn.lock_table(oid, TableLock::AccessExclusive, LockWait::Block).await?;
-        self.txn.begin_statement();
+        self.lock_oid(oid, TableLock::AccessExclusive).await?;
         // The name may stand for another one now, or for none.
         self.find(name)?.filter(|now| now.oid() == oid).ok_or_else(|| undefined_table(name))?;
         self.give(Commented::Relation(oid, 0), owner, Some(relation.name().0)).await?;

@@ -7,15 +7,15 @@ use sextant_parser::ast::{self, At, ExprKind, ObjectName};
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
-use sextant_volume::BoxFuture;
 
 use super::Ddl;
-use super::index::{KeyColumn, KeySpec};
+use super::check::name_of_constraint;
+use super::index::KeyColumn;
 use super::inherit::refuse_unlike_columns;
 use super::partition_repair::has_lost_bound;
 use crate::catalog::{
-    AccessMethod, ForeignKeyInfo, IndexColumn, IndexInfo, KeySource, Limit, NewForeignKey, PartitionBound,
-    PartitionOf, Partitioning, Relation, Strategy, TableInfo, compare_limits, is_index_like, stored,
+    AccessMethod, ForeignKeyInfo, IndexColumn, KeySource, Limit, NewForeignKey, PartitionBound, PartitionOf,
+    Partitioning, Strategy, TableInfo, compare_limits, stored,
 };
 use crate::kept::{self, Renaming, rename};
 
@@ -42,6 +42,12 @@ fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
             return wrong(format!(
                 "child table \"{of}\" has different definition for check constraint \"{name}\""
             ));
+        }
+        if check.valid && !own.valid {
+            let of = &table.name;
+            return Err(invalid(format!(
+                "constraint \"{name}\" conflicts with NOT VALID constraint on child table \"{of}\""
+            )));
         }
         if own.alone {
             let message = format!(
@@ -108,12 +114,14 @@ impl Ddl<'_> {
         Ok(Partitioning { strategy, keys })
     }
 
-    /// A partitioned table, locked.
+    /// Locks a table that is about to get or lose a partition, and its default partition.
     pub(super) async fn lock_partitioned(
         &mut self,
         name: &ObjectName,
+        lock: TableLock,
     ) -> SqlResult<(Arc<TableInfo>, Arc<Partitioning>)> {
-        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        let table = self.lock(name, lock).await?;
+        self.lock_default_partition(table.oid).await?;
         match table.partitioning.clone() {
             Some(partitioning) => Ok((table, partitioning)),
             None => {
@@ -265,7 +273,7 @@ impl Ddl<'_> {
         let of = PartitionOf { parent: parent.oid, types, bound };
         let changed = TableInfo { partition_of: Some(Arc::new(of)), ..(*table).clone() };
         let mut table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
-        for index in parent.indexes.iter().filter(|index| index.valid) {
+        for index in &parent.indexes {
             table = self.index_like(parent, index, table).await?;
         }
         for key in &parent.foreign_keys {
@@ -281,11 +289,8 @@ impl Ddl<'_> {
         by: &Partitioning,
         bound: &PartitionBound,
     ) -> SqlResult<()> {
-        let is_default = |part: &Arc<TableInfo>| {
-            part.partition_of.as_ref().is_some_and(|of| of.bound == PartitionBound::Default)
-        };
-        let Some(part) = self.view().parts_of(parent.oid).into_iter().find(is_default) else { return Ok(()) };
-        if self.rows_with(parent, &part, &|key| bound.has(key, by), by).await? {
+        let Some(part) = self.lock_default_partition(parent.oid).await? else { return Ok(()) };
+        if let Some(part) = self.leaf_with(parent, &part, &|row| Ok(bound.has(&by.key(row)?, by))).await? {
             let message = format!(
                 "updated partition constraint for default partition \"{}\" would be violated by some row",
                 part.name
@@ -295,14 +300,13 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Whether a table, or one of its partitions, has a row whose keys pass a test.
-    pub(super) async fn rows_with(
+    /// The first partition of `table`, or `table` itself, with a row that passes a test. The test gets rows with the columns of `parent`.
+    pub(super) async fn leaf_with(
         &mut self,
         parent: &TableInfo,
         table: &Arc<TableInfo>,
-        test: &(dyn Fn(&[Datum]) -> bool + Sync),
-        by: &Partitioning,
-    ) -> SqlResult<bool> {
+        test: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
+    ) -> SqlResult<Option<Arc<TableInfo>>> {
         let leaves = match self.view().partitions(table) {
             Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
             None => vec![table.clone()],
@@ -317,50 +321,66 @@ impl Ddl<'_> {
                     let row = stored::decode(&leaf, id, bytes, |_| true).await?;
                     let row: Vec<Datum> =
                         places.iter().map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect();
-                    if test(&by.key(&row)?) {
-                        return Ok(true);
+                    if test(&row)? {
+                        return Ok(Some(leaf));
                     }
                 }
             }
         }
-        Ok(false)
+        Ok(None)
     }
 
-    /// Gives a partition an index like one of its table, unless it has one.
-    pub(super) fn index_like<'s>(
-        &'s mut self,
-        parent: &'s TableInfo,
-        index: &'s IndexInfo,
-        table: Arc<TableInfo>,
-    ) -> BoxFuture<'s, SqlResult<Arc<TableInfo>>> {
-        Box::pin(async move {
-            if table.indexes.iter().any(|own| is_index_like((&table, own), (parent, index))) {
-                return Ok(table);
-            }
-            let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: &table.name });
-            let key = KeySpec::like(index, parent, &renamed)?;
-            if key.primary {
-                let names: Vec<String> = key.columns.iter().map(|column| column.name.clone()).collect();
-                let table = self.forbid_nulls(table.clone(), names.iter().map(String::as_str)).await?;
-                return self.add_index(&table, key).await;
-            }
-            self.add_index(&table, key).await
-        })
-    }
-
+    /// Gives a partition, and those below it, a foreign key of its table. One that it has already is validated if need be.
     async fn foreign_key_like(
         &mut self,
         parent: &TableInfo,
         key: &ForeignKeyInfo,
         table: Arc<TableInfo>,
     ) -> SqlResult<Arc<TableInfo>> {
-        if table.has_constraint(&key.name) {
-            return Ok(table);
+        self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
+        let is_same = |own: &&Arc<ForeignKeyInfo>| (own.timing, own.full) == (key.timing, key.full);
+        let (table, own, is_checked) = match table.key_from(parent, key).filter(is_same).cloned() {
+            Some(own) if own.valid || !key.valid => (table, own, true),
+            Some(own) => {
+                let own = Arc::new(ForeignKeyInfo { valid: true, ..(*own).clone() });
+                let mut changed = (*table).clone();
+                changed
+                    .foreign_keys
+                    .iter_mut()
+                    .filter(|old| old.oid == own.oid)
+                    .for_each(|old| *old = own.clone());
+                (self.db.catalog.alter_table(self.txn, &table, changed).await?, own, false)
+            }
+            None => {
+                let table = self.copy_foreign_key(parent, key, &table).await?;
+                let own = table.foreign_keys.last().cloned();
+                (table, own.ok_or_else(|| SqlError::internal("a new foreign key is missing"))?, !key.valid)
+            }
+        };
+        if !is_checked {
+            self.ask_keys(&table, &own).await?;
         }
+        for part in self.view().parts_of(table.oid) {
+            Box::pin(self.foreign_key_like(&table, &own, part)).await?;
+        }
+        Ok(table)
+    }
+
+    async fn copy_foreign_key(
+        &mut self,
+        parent: &TableInfo,
+        key: &ForeignKeyInfo,
+        table: &Arc<TableInfo>,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let name =
+            name_of_constraint(table, (!table.has_constraint(&key.name)).then(|| key.name.clone()), || {
+                let names: Vec<&str> = key.columns.iter().map(|n| parent.columns[*n].name.as_str()).collect();
+                (names.join("_"), "fkey")
+            })?;
         let place = |n: &usize| table.column(&parent.columns[*n].name);
         let columns = key.columns.iter().map(place).collect::<Option<Vec<usize>>>();
         let new = NewForeignKey {
-            name: key.name.clone(),
+            name,
             columns: columns.ok_or_else(|| SqlError::internal("a partition without a key's column"))?,
             parent: key.parent,
             parent_columns: key.parent_columns.clone(),
@@ -372,11 +392,7 @@ impl Ddl<'_> {
             timing: key.timing,
             valid: key.valid,
         };
-        let table = self.db.catalog.add_foreign_key(self.txn, &table, new).await?;
-        if let Some(key) = table.foreign_keys.last().filter(|key| key.valid).cloned() {
-            self.ask_keys(&table, &key).await?;
-        }
-        Ok(table)
+        self.db.catalog.add_foreign_key(self.txn, table, new).await
     }
 
     /// ATTACH PARTITION.
@@ -386,8 +402,9 @@ impl Ddl<'_> {
         part: &ObjectName,
         bound: Option<&ast::PartitionBound>,
     ) -> SqlResult<()> {
-        let (parent, by) = self.lock_partitioned(name).await?;
+        let (parent, by) = self.lock_partitioned(name, TableLock::ShareUpdateExclusive).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
+        self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
         let Some(bound) = bound else { return Err(SqlError::unsupported("ATTACH PARTITION of an index")) };
         if has_lost_bound(&parent, &table) {
             return self.replace_lost_bound((&parent, &by), &table, bound).await;
@@ -419,30 +436,17 @@ impl Ddl<'_> {
             (PartitionBound::Default, Some(others)) => others.part_of(key).is_none(),
             (bound, _) => bound.has(key, &by),
         };
-        if self.rows_with(&parent, &table, &|key| !fits(key), &by).await? {
+        // The rows must also be within the bounds of the tables further up.
+        let above = self.binder()?.membership(&parent);
+        let is_outside = |row: &[Datum]| {
+            Ok(!fits(&by.key(row)?) || !above.as_ref().map_or(Ok(true), |above| above.admits(row))?)
+        };
+        if let Some(table) = self.leaf_with(&parent, &table, &is_outside).await? {
             let message =
                 format!("partition constraint of relation \"{}\" is violated by some row", table.name);
             return Err(SqlError::new(sqlstate::CHECK_VIOLATION, message));
         }
         self.join_partition((&parent, &by), table, bound).await.map(|_| ())
-    }
-
-    /// ALTER INDEX ... ATTACH PARTITION, as dumps have it: an index of a partition counts for its table's as soon as it is there.
-    pub(super) fn attach_index(&mut self, index: &IndexInfo, part: &ObjectName) -> SqlResult<()> {
-        let Some(Relation::Index(own)) = self.find(part)? else {
-            let message = format!("index \"{}\" does not exist", part.name());
-            return Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message));
-        };
-        let view = self.view();
-        let of = view.table(own.table).and_then(|table| table.partition_of.clone());
-        if of.is_some_and(|of| of.parent == index.table) {
-            return Ok(());
-        }
-        let (own, index) = (&own.name, &index.name);
-        let message = format!("cannot attach index \"{own}\" as a partition of index \"{index}\"");
-        let detail =
-            format!("Index \"{own}\" is not an index on any partition of the table of index \"{index}\".");
-        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message).detail(detail))
     }
 
     /// A table cannot be a partition of its own partitions.
@@ -460,8 +464,9 @@ impl Ddl<'_> {
 
     /// DETACH PARTITION: the table stays, with its rows and indexes.
     pub(super) async fn detach_partition(&mut self, name: &ObjectName, part: &ObjectName) -> SqlResult<()> {
-        let (parent, _) = self.lock_partitioned(name).await?;
+        let (parent, _) = self.lock_partitioned(name, TableLock::AccessExclusive).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
+        self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
         if table.partition_of.as_ref().is_none_or(|of| of.parent != parent.oid) {
             let message =
                 format!("relation \"{}\" is not a partition of relation \"{}\"", table.name, parent.name);

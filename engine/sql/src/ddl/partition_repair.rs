@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast;
-use sextant_values::SqlResult;
+use sextant_values::{Datum, SqlResult};
 
 use super::Ddl;
 use crate::Notice;
@@ -32,8 +32,8 @@ impl Ddl<'_> {
         let mut is_misplaced = false;
         for part in self.view().parts_of(parent.oid) {
             let is_own = part.oid == table.oid;
-            is_misplaced = is_misplaced
-                || self.rows_with(parent, &part, &|key| bound.has(key, by) != is_own, by).await?;
+            let is_wrong = |row: &[Datum]| Ok(bound.has(&by.key(row)?, by) != is_own);
+            is_misplaced = is_misplaced || self.leaf_with(parent, &part, &is_wrong).await?.is_some();
         }
         if is_misplaced {
             let mut warning =

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{AlterPolicy, CreatePolicy, Drop, Expr, ObjectName, ObjectReference, RoleName};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -183,8 +183,7 @@ impl Ddl<'_> {
         }
         self.note_cascade(&shown);
         for policy in found {
-            self.txn.lock_table(policy.table, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(policy.table, TableLock::AccessExclusive).await?;
             // It may be gone now that the lock is had.
             if self.view().policies_on(policy.table).iter().any(|other| other.oid == policy.oid) {
                 self.db.catalog.drop_policy(self.txn, policy.oid).await?;

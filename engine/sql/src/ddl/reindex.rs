@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_tables::txn::{LockWait, TableLock, Transaction};
+use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -32,12 +32,13 @@ async fn run(
     let mut notices = Vec::new();
     txn.begin_statement();
     let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
-    let (table, indexes) = ddl.what_to_reindex(spec, TableLock::AccessExclusive).await?;
-    if indexes.is_empty() {
-        let message = format!("table \"{}\" has no indexes to reindex", table.name);
-        notices.push(Notice::note(message));
-    } else {
-        db.catalog.rebuild_indexes(txn, &table, &indexes, ctx.maintenance_memory()).await?;
+    for (table, indexes) in ddl.what_to_reindex(spec, TableLock::AccessExclusive).await? {
+        if indexes.is_empty() {
+            let message = format!("table \"{}\" has no indexes to reindex", table.name);
+            notices.push(Notice::note(message));
+        } else {
+            db.catalog.rebuild_indexes(txn, &table, &indexes, ctx.maintenance_memory()).await?;
+        }
     }
     Ok(notices)
 }
@@ -111,19 +112,20 @@ fn tables_of(
         _ => None,
     });
     let is_meant = |table: &&Arc<TableInfo>| {
-        schema.is_none_or(|schema| schema == table.namespace)
+        table.partitioning.is_none()
+            && schema.is_none_or(|schema| schema == table.namespace)
             && view.owns(ctx.role(), Commented::Relation(table.oid, 0))
     };
     Ok(tables.filter(is_meant).map(|table| (Some(table.schema.clone()), table.name.clone())).collect())
 }
 
 impl Ddl<'_> {
-    /// The table, locked, and which of its indexes are to be built.
+    /// The tables, locked, and which of their indexes are to be built. A partitioned table stands for its partitions.
     pub(super) async fn what_to_reindex(
         &mut self,
         spec: &ReindexSpec,
         lock: TableLock,
-    ) -> SqlResult<(Arc<TableInfo>, Vec<u32>)> {
+    ) -> SqlResult<Vec<(Arc<TableInfo>, Vec<u32>)>> {
         let (schema, name) = &spec.name;
         loop {
             let found = find_relation(&self.view(), self.ctx, schema.as_deref(), name)?;
@@ -138,8 +140,7 @@ impl Ddl<'_> {
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
             };
-            self.txn.lock_table(oid, lock, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_with_partitions(oid, lock).await?;
             // As it is now that the lock is had.
             let view = self.view();
             let again = find_relation(&view, self.ctx, schema.as_deref(), name)?;
@@ -147,11 +148,19 @@ impl Ddl<'_> {
             let (true, Some(table)) = (same, view.table(oid)) else { continue };
             refuse_system(table)?;
             self.must_own(Commented::Relation(found.as_ref().map_or(oid, Relation::oid), 0))?;
-            let indexes = match again {
-                Some(Relation::Index(index)) => vec![index.oid],
-                _ => table.indexes.iter().map(|index| index.oid).collect(),
+            let leaves = match view.partitions(table) {
+                Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
+                None => vec![table.clone()],
             };
-            return Ok((table.clone(), indexes));
+            let is_meant = |own: &u32| match &again {
+                Some(Relation::Index(index)) => *own == index.oid || view.line_of(*own).contains(&index.oid),
+                _ => true,
+            };
+            let with_indexes = |leaf: Arc<TableInfo>| {
+                let indexes: Vec<u32> = leaf.indexes.iter().map(|index| index.oid).filter(is_meant).collect();
+                (leaf.oid == oid || !indexes.is_empty()).then_some((leaf, indexes))
+            };
+            return Ok(leaves.into_iter().filter_map(with_indexes).collect());
         }
     }
 }

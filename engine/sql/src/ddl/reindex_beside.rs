@@ -34,31 +34,34 @@ async fn run(
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
-    let (table, indexes) = ddl.what_to_reindex(spec, TableLock::ShareUpdateExclusive).await?;
+    let tables = ddl.what_to_reindex(spec, TableLock::ShareUpdateExclusive).await?;
     guard.end_statement();
-    if indexes.is_empty() {
-        let message = format!("table \"{}\" has no indexes that can be reindexed concurrently", table.name);
-        notices.push(Notice::note(message));
-    }
-    for old in indexes {
-        let Some((table, index)) = current(db, table.oid, old) else { continue };
-        let mut txn = begin(db);
-        let beside = db.catalog.declare_index(&mut txn, &table, like(&index)).await?;
-        txn.commit().await?;
-        // Whoever has the table locked since before may write rows without knowing of the index.
-        guard.wait_for_table(table.oid, TableLock::Share).await?;
-        complete(db, table.oid, beside, lock_timeout).await?;
-        let (Some((table, index)), Some((_, new))) =
-            (current(db, table.oid, old), current(db, table.oid, beside))
-        else {
-            continue;
-        };
-        let mut txn = begin(db);
-        db.catalog.exchange_entries(&mut txn, &table, &index, &new).await?;
-        txn.commit().await?;
-        guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
-        if let Some((table, gone)) = current(db, table.oid, beside) {
-            drop_beside(db, &mut guard, &table, &gone).await?;
+    for (table, indexes) in tables {
+        if indexes.is_empty() {
+            let message =
+                format!("table \"{}\" has no indexes that can be reindexed concurrently", table.name);
+            notices.push(Notice::note(message));
+        }
+        for old in indexes {
+            let Some((table, index)) = current(db, table.oid, old) else { continue };
+            let mut txn = begin(db);
+            let beside = db.catalog.declare_index(&mut txn, &table, like(&index)).await?;
+            txn.commit().await?;
+            // Whoever has the table locked since before may write rows without knowing of the index.
+            guard.wait_for_table(table.oid, TableLock::Share).await?;
+            complete(db, table.oid, beside, lock_timeout).await?;
+            let (Some((table, index)), Some((_, new))) =
+                (current(db, table.oid, old), current(db, table.oid, beside))
+            else {
+                continue;
+            };
+            let mut txn = begin(db);
+            db.catalog.exchange_entries(&mut txn, &table, &index, &new).await?;
+            txn.commit().await?;
+            guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+            if let Some((table, gone)) = current(db, table.oid, beside) {
+                drop_beside(db, &mut guard, &table, &gone).await?;
+            }
         }
     }
     Ok(notices)

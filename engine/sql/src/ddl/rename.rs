@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::ObjectName;
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
@@ -37,8 +37,7 @@ impl Ddl<'_> {
                 if tables.iter().any(|known| known.oid == follower.oid) {
                     continue;
                 }
-                self.txn.lock_table(follower.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-                self.txn.begin_statement();
+                self.lock_oid(follower.oid, TableLock::AccessExclusive).await?;
                 // As it is now that the lock is had.
                 tables.extend(self.view().table(follower.oid).cloned());
             }
@@ -86,8 +85,7 @@ impl Ddl<'_> {
     pub(super) async fn rename_index(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {
         loop {
             let Some(Relation::Index(index)) = self.find(name)? else { return Err(undefined_table(name)) };
-            self.txn.lock_table(index.table, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
             // As it is now that the lock is had.
             let Some(table) = self.view().table(index.table).cloned() else { continue };
             super::refuse_system(&table)?;

@@ -10,7 +10,7 @@ use super::Ddl;
 use super::alter::contains_nulls;
 use super::check::broken;
 use crate::bind::Rules;
-use crate::catalog::{TableInfo, relation, stored};
+use crate::catalog::{TableInfo, must_exclude_all, relation, stored};
 use crate::exec::{Cx, check_row};
 use crate::expr::Expr;
 
@@ -49,6 +49,9 @@ impl Ddl<'_> {
         }
         self.txn.begin_statement();
         self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
+        for index in changed.indexes.iter().filter(|index| index.exclusion.is_some()) {
+            must_exclude_all(self.txn, &changed, index).await?;
+        }
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 

@@ -9,6 +9,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, decode_text, sqlstate}
 use super::Ddl;
 use super::owned::refuse_role_in_use;
 use crate::Notice;
+use crate::catalog::Object;
 use crate::catalog::{Commented, RoleInfo};
 
 const RESERVED_NAME: &str = "42939";
@@ -258,6 +259,7 @@ impl Ddl<'_> {
                     format!("cannot drop role {name} because it is required by the database system");
                 return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
             }
+            self.lock_to_remove(Object::Role(role.oid)).await?;
             refuse_role_in_use(self.db, self.ctx, &view, role.oid).await?;
             self.db.catalog.drop_role(self.txn, role.oid).await?;
         }

@@ -6,6 +6,7 @@ use sextant_parser::ast::{
     self, AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
     FunctionSignature, ObjectKind, ParameterMode, SetValue, Statement, TypeName,
 };
+use sextant_tables::txn::TableLock;
 use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::is_determined;
 use sextant_values::types::ROW_OF;
@@ -626,6 +627,7 @@ impl Ddl<'_> {
     }
 
     async fn drop_one_routine(&mut self, routine: &RoutineInfo, cascade: bool) -> SqlResult<()> {
+        self.lock_oid(routine.oid, TableLock::AccessExclusive).await?;
         let view = self.view();
         let what = self.routine_shown(routine)?;
         let asks = |condition: &str| crate::kept::names_routine(condition, routine.oid);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{AlterSequence, CreateSequence, ObjectName, SequenceOption};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
@@ -237,8 +237,7 @@ impl Ddl<'_> {
                 }
             };
             self.must_own(Commented::Relation(found.oid, 0))?;
-            self.txn.lock_table(found.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(found.oid, TableLock::AccessExclusive).await?;
             match self.find(name)? {
                 Some(Relation::Sequence(again)) if again.oid == found.oid => {
                     self.must_own(Commented::Relation(found.oid, 0))?;

@@ -6,7 +6,7 @@ use sextant_parser::ast::{
     CreateTrigger, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
 };
 use sextant_parser::{Node, walk_expression};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -35,8 +35,7 @@ impl Ddl<'_> {
                 true => self.must_have(Commented::Relation(found.oid(), 0), Rights::TRIGGER)?,
                 false => self.must_own(Commented::Relation(found.oid(), 1))?,
             }
-            self.txn.lock_table(found.oid(), TableLock::ShareRowExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_with_partitions(found.oid(), TableLock::ShareRowExclusive).await?;
             // As it is now that the lock is had.
             match self.find(name)? {
                 Some(again) if again.oid() == found.oid() => return Ok(again),

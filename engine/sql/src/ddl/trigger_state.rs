@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -44,8 +44,7 @@ impl Ddl<'_> {
         let (mut all, mut next) = (vec![table], 0);
         while let Some(above) = all.get(next).copied() {
             for part in self.view().parts_of(above) {
-                self.txn.lock_table(part.oid, TableLock::ShareRowExclusive, LockWait::Block).await?;
-                self.txn.begin_statement();
+                self.lock_oid(part.oid, TableLock::ShareRowExclusive).await?;
                 all.push(part.oid);
             }
             next += 1;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::Truncate;
-use sextant_tables::txn::{LockWait, TableLock};
-use sextant_values::SqlResult;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, refuse_materialized, refuse_pending};
 use crate::Notice;
@@ -22,6 +22,13 @@ impl Ddl<'_> {
             let lock = TableLock::AccessExclusive;
             let table = self.lock_if(&target.name, lock, |ddl, table| ddl.may_empty(table)).await?;
             refuse_materialized(&table)?;
+            if target.only && table.partitioning.is_some() {
+                let error =
+                    SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot truncate only a partitioned table");
+                return Err(error.hint(
+                    "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.",
+                ));
+            }
             refuse_pending("TRUNCATE", &table, self.txn)?;
             if !tables.iter().any(|other| other.oid == table.oid) {
                 alone.extend(target.only.then_some(table.oid));
@@ -36,8 +43,7 @@ impl Ddl<'_> {
             };
             for part in followers {
                 if !tables.iter().any(|other| other.oid == part.oid) {
-                    self.txn.lock_table(part.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-                    self.txn.begin_statement();
+                    self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                     tables.extend(self.view().table(part.oid).cloned());
                 }
             }
@@ -78,8 +84,7 @@ impl Ddl<'_> {
                     continue;
                 }
                 self.notices.push(Notice::note(format!("truncate cascades to table \"{}\"", child.name)));
-                self.txn.lock_table(child.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-                self.txn.begin_statement();
+                self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
                 // As it is now that the lock is had.
                 if let Some(child) = self.view().table(child.oid).cloned() {
                     refuse_pending("TRUNCATE", &child, self.txn)?;
@@ -97,6 +102,7 @@ impl Ddl<'_> {
             if let Relation::Sequence(sequence) = relation
                 && sequence.owner.is_some_and(|(owner, _)| owner == table)
             {
+                self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
                 self.db.catalog.restart_sequence(self.txn, sequence).await?;
             }
         }

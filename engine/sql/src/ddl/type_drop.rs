@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{At, Drop, ObjectKind, ObjectName, ObjectReference};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use super::Ddl;
@@ -76,8 +76,7 @@ impl Ddl<'_> {
             self.release_need(table.oid, &need).await?;
         }
         for domain in over {
-            self.txn.lock_table(domain.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(domain.oid, TableLock::AccessExclusive).await?;
             if let Some(domain) = self.view().type_info(domain.oid).cloned() {
                 self.db.catalog.drop_type(self.txn, &domain).await?;
             }
@@ -86,8 +85,7 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn release_need(&mut self, table: u32, need: &Need) -> SqlResult<()> {
-        self.txn.lock_table(table, TableLock::AccessExclusive, LockWait::Block).await?;
-        self.txn.begin_statement();
+        self.lock_oid(table, TableLock::AccessExclusive).await?;
         // As it is now that the lock is had.
         let Some(table) = self.view().table(table).cloned() else { return Ok(()) };
         let catalog = &self.db.catalog;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{AlterEnum, CreateType, EnumChange, ObjectName, TypeDefinition};
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_OF;
 use sextant_values::{EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};
 
@@ -58,8 +58,7 @@ impl Ddl<'_> {
             let Some(found) = find_type(&self.view(), self.ctx, schema, name)? else {
                 return Ok(None);
             };
-            self.txn.lock_table(found.oid, lock, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(found.oid, lock).await?;
             // The name may stand for another type now, or for none.
             let again = find_type(&self.view(), self.ctx, schema, name)?;
             if let Some(again) = again.filter(|again| again.oid == found.oid) {
@@ -84,14 +83,12 @@ impl Ddl<'_> {
         let Some(declared) = declared else { return Ok(()) };
         if let Some(relation) = declared.oid.checked_sub(ROW_OF) {
             // The rows of a relation: nobody may change its columns meanwhile.
-            self.txn.lock_table(relation, TableLock::AccessShare, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(relation, TableLock::AccessShare).await?;
             let is_there = self.view().relation(relation).is_some();
             return if is_there { Ok(()) } else { Err(undefined_type(None, &declared.name)) };
         }
         self.may_use_type(Some(declared))?;
-        self.txn.lock_table(declared.oid, TableLock::AccessShare, LockWait::Block).await?;
-        self.txn.begin_statement();
+        self.lock_oid(declared.oid, TableLock::AccessShare).await?;
         match self.view().type_info(declared.oid) {
             Some(_) => Ok(()),
             None => Err(undefined_type(None, &declared.name)),

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::{EnumLabel, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
@@ -45,8 +45,7 @@ impl Ddl<'_> {
         let tables: Vec<Arc<TableInfo>> = tables_naming(&before, info.oid, from);
         self.db.catalog.alter_type(self.txn, info, changed).await?;
         for table in tables {
-            self.txn.lock_table(table.oid, TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(table.oid, TableLock::AccessExclusive).await?;
             // As it is now that the lock is had.
             let Some(table) = self.view().table(table.oid).cloned() else { continue };
             let changed = self.with_label_in(&table, (&before, &after), (from, to))?;
@@ -57,8 +56,7 @@ impl Ddl<'_> {
         let triggers: Vec<_> =
             before.triggers().filter(names_it).map(|one| (one.relation, one.oid)).collect();
         for (table, oid) in triggers {
-            self.txn.lock_table(table, TableLock::ShareRowExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(table, TableLock::ShareRowExclusive).await?;
             let view = self.view();
             let old = view.triggers_on(table).iter().find(|one| one.oid == oid);
             let (Some(old), Some(table)) = (old, before.table(table)) else { continue };

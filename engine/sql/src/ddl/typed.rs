@@ -172,9 +172,11 @@ impl Ddl<'_> {
     }
 
     /// Tells the tables that have rows of a table in them that these have another column.
-    pub(super) fn know_rows(&mut self, name: &ObjectName) -> SqlResult<()> {
+    pub(super) async fn know_rows(&mut self, name: &ObjectName) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
         for (other, _) in self.columns_of_rows(&table) {
+            // Its description is replaced, so no other DDL may change it meanwhile.
+            self.lock_oid(other.oid, TableLock::ShareUpdateExclusive).await?;
             self.db.catalog.know_rows(self.txn, &other);
         }
         Ok(())

@@ -8,7 +8,7 @@ use sextant_parser::ast::{
     CommonTable, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName, Select,
     Statement, Target, With,
 };
-use sextant_tables::txn::{LockWait, TableLock};
+use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_OF;
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 
@@ -37,21 +37,22 @@ impl Ddl<'_> {
             let version = view.version;
             let mut binder = self.binder()?;
             binder.is_described = true;
-            let (bound, meant) = binder.view_query(&query)?;
+            let bound = binder.view_query(&query);
             let tables: Vec<(u32, TableLock)> =
                 binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
-            let columns = columns(&bound.columns, &create.columns)?;
             let old = view.find(namespace, &name).cloned();
             lock_tables(self.txn, &tables).await?;
             if let Some(old) = old.as_ref().filter(|_| create.or_replace) {
                 self.must_own_relation(old)?;
-                self.txn.lock_table(old.oid(), TableLock::AccessExclusive, LockWait::Block).await?;
+                self.lock_oid(old.oid(), TableLock::AccessExclusive).await?;
             }
             self.txn.begin_statement();
             // What was waited for may have changed what the query means.
             if self.view().version != version {
                 continue;
             }
+            let (bound, meant) = bound?;
+            let columns = columns(&bound.columns, &create.columns)?;
             let definition = ViewDefinition::new(&self.spellings.respelled(&query), meant)?;
             if check_option(&options).is_some() {
                 self.refuse_unchecked(&columns, &definition)?;
@@ -88,7 +89,7 @@ impl Ddl<'_> {
         while let Some(Relation::View(view)) = self.find(name)? {
             refuse_system_view(&view)?;
             self.must_own(Commented::Relation(view.oid, 0))?;
-            self.txn.lock_table(view.oid, TableLock::AccessExclusive, LockWait::Block).await?;
+            self.lock_oid(view.oid, TableLock::AccessExclusive).await?;
             if let Some(Relation::View(again)) = self.find(name)?
                 && again.oid == view.oid
             {
@@ -161,8 +162,7 @@ impl Ddl<'_> {
         let shown: Vec<String> = found.iter().map(|(view, _)| called(view)).collect();
         self.note_cascade(&shown);
         for (view, _) in found.iter().rev() {
-            self.txn.lock_table(view.oid(), TableLock::AccessExclusive, LockWait::Block).await?;
-            self.txn.begin_statement();
+            self.lock_oid(view.oid(), TableLock::AccessExclusive).await?;
             // It may be gone now that the lock is had.
             match self.view().relation(view.oid()) {
                 Some(Relation::Table(table)) => self.db.catalog.drop_table(self.txn, table).await?,

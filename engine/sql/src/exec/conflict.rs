@@ -12,8 +12,10 @@ use super::Cx;
 use super::dml::{Change, Conflict, Progress, Sets};
 use super::node::Node;
 use super::policies::{Asked, ask_policies};
+use super::target::decode_newest;
 use crate::RowBatch;
-use crate::catalog::{Events, TableInfo, relation, stored};
+use crate::bind::{deferrable_arbiter, no_arbiter};
+use crate::catalog::{Events, TableInfo, relation};
 use crate::expr::Expr;
 
 impl Change {
@@ -67,7 +69,8 @@ impl Change {
         cx: &mut Cx<'_>,
         changed: &mut Progress,
     ) -> SqlResult<()> {
-        let (table, arbiters) = (&self.leaves.get(leaf).table, &conflict.arbiters[leaf]);
+        let (table, arbiters) =
+            (&self.leaves.get(leaf).table, conflict.arbiters[leaf].as_ref().map_err(Clone::clone)?);
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
                 let mut one = RowBatch::new(row.len());
@@ -97,9 +100,16 @@ impl Change {
         sets: &Sets,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
-        let lock = if sets.keys.is_empty() { RowLock::NoKeyUpdate } else { RowLock::Update };
         let (mut bytes, leaf) = (Vec::new(), self.leaves.get(leaf));
-        match leaf.table.store.lock_row(cx.txn, other, lock, LockWait::Block, &mut bytes).await? {
+        let sets_key = !sets.keys.is_empty() || sets.set().any(|column| leaf.keys.contains(&column));
+        let lock = if sets_key { RowLock::Update } else { RowLock::NoKeyUpdate };
+        let outcome = match leaf.table.store.lock_row(cx.txn, other, lock, LockWait::Block, &mut bytes).await
+        {
+            // The new row belongs to this partition, where the key is free now.
+            Err(TxnError::RowMoved) => LockOutcome::Gone,
+            outcome => outcome?,
+        };
+        match outcome {
             LockOutcome::Locked | LockOutcome::Updated => {}
             LockOutcome::Gone => return Ok(None),
             LockOutcome::SelfModified => {
@@ -109,7 +119,7 @@ impl Change {
                 ));
             }
         }
-        let there = stored::decode(&leaf.table, other, &bytes, |_| true).await?;
+        let there = decode_newest(&leaf.table, other, &bytes, cx).await?;
         if !relation::share_key(&leaf.table, arbiters, &there, row)? {
             return Ok(None);
         }
@@ -137,6 +147,10 @@ impl Change {
             None => Some(self.new_row(other, sets, &there, cx).await?),
         };
         let Some(new) = new else { return Ok(()) };
+        if new.0 != other.0 {
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "invalid ON UPDATE specification")
+                .detail("The result tuple would appear in a different partition than the original tuple."));
+        }
         self.replace(other, &there, new, cx, changed).await
     }
 }
@@ -152,4 +166,29 @@ async fn refuse_unseen(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlR
         }
     }
     Ok(())
+}
+
+/// The indexes of `leaf`, a partition of `table` or that table itself, that decide a conflict: those for the indexes of `table` that the
+/// statement names, or all that can.
+pub(super) fn arbiters_of(
+    leaf: &TableInfo,
+    table: &TableInfo,
+    named: Option<&Vec<u32>>,
+) -> SqlResult<Vec<u32>> {
+    let arbiters: Vec<_> = match named {
+        Some(named) if leaf.oid == table.oid => return Ok(named.clone()),
+        Some(named) => {
+            let named = table.indexes.iter().filter(|index| named.contains(&index.oid));
+            named
+                .map(|index| leaf.index_for(table, index).ok_or_else(no_arbiter))
+                .collect::<SqlResult<_>>()?
+        }
+        None => {
+            leaf.indexes.iter().filter(|own| own.valid && (own.unique || own.exclusion.is_some())).collect()
+        }
+    };
+    if arbiters.iter().any(|index| index.timing.is_deferrable()) {
+        return Err(deferrable_arbiter());
+    }
+    Ok(arbiters.iter().map(|index| index.oid).collect())
 }

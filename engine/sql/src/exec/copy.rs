@@ -12,6 +12,7 @@ use super::Cx;
 use super::foreign::Changes;
 use super::leaves::{Leaf, Leaves};
 use super::loading;
+use super::moving::moves_away;
 use super::rules::check_not_null;
 use super::statement::end_statement;
 use crate::bind::{Binder, Referential, Rules, Scope, columns_named};
@@ -351,6 +352,9 @@ impl CopyIn {
             let own = self.leaves.get(at).own(&row).into_owned();
             let seen = triggers.before_row(Events::INSERT, None, Some(own), None, &mut cx).await?;
             let Some(seen) = seen else { return Ok(None) };
+            if !self.leaves.stays(at, &seen)? {
+                return Err(moves_away(triggers, &self.leaves.get(at).table, &seen));
+            }
             (at, row) = self.leaves.finish(self.leaves.get(at).shared(seen), None, &[], &mut cx).await?;
             return Ok(Some((at, row)));
         }

@@ -11,6 +11,7 @@ use sextant_tables::turn;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlResult};
 
+use super::conflict::arbiters_of;
 use super::foreign::Changes;
 use super::leaves::{Leaf, Leaves};
 use super::merge::Merge;
@@ -25,7 +26,7 @@ use crate::bind::{
     BoundChange, BoundDelete, BoundInsert, BoundMerge, BoundUpdate, Check, Guards, OnConflict, Referential,
     Source, Triggers,
 };
-use crate::catalog::{Events, Firing, IndexInfo, TableInfo, relation};
+use crate::catalog::{Events, Firing, TableInfo, relation};
 use crate::expr::{Expr, functions};
 use crate::paths::Rewrites;
 use crate::plan::{self, Plan, Shown, Watch};
@@ -71,8 +72,8 @@ pub(crate) struct Sets {
 /// ON CONFLICT.
 #[derive(Debug)]
 pub(crate) struct Conflict {
-    /// The unique indexes whose keys count, of each table that rows lie in.
-    pub(super) arbiters: Vec<Vec<u32>>,
+    /// The unique indexes whose keys count, of each table that rows lie in; or the error for a row that is routed there.
+    pub(super) arbiters: Vec<SqlResult<Vec<u32>>>,
     /// DO UPDATE, over the row that is there and the one that was to be inserted: the new values, and WHERE.
     pub(super) update: Option<(Sets, Option<Expr>)>,
 }
@@ -129,11 +130,11 @@ impl Change {
             Source::Query(rel) => plan::plan(rel, rewrites),
         };
         let leaves = Leaves::new(bound.leaves);
-        let conflict = bound.conflict.map(|OnConflict { arbiters, update }| Conflict {
+        let conflict = bound.conflict.map(|OnConflict { arbiters, has_target, update }| Conflict {
             arbiters: leaves
                 .all()
                 .iter()
-                .map(|leaf| same_indexes(&bound.table, &arbiters, &leaf.table))
+                .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
                 .collect(),
             update: update.map(|(sets, filter)| (Sets::new(&bound.table, sets), filter)),
         });
@@ -282,11 +283,10 @@ impl Change {
             let leaf = self.leaves.get(at);
             let own = leaf.own(&row).into_owned();
             if let Some(row) = triggers.before_row(Events::INSERT, None, Some(own), None, cx).await? {
-                let row = leaf.shared(row);
-                if self.leaves.of(&row)? != at {
-                    return Err(moves_away());
+                if !self.leaves.stays(at, &row)? {
+                    return Err(moves_away(triggers, &leaf.table, &row));
                 }
-                left.push(row);
+                left.push(leaf.shared(row));
             }
         }
         Ok(left)
@@ -418,7 +418,7 @@ impl Change {
         let new = leaf.whole(from.1, &new, cx).await?.into_owned();
         let row = triggers.before_row(Events::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
         let finished = match row {
-            Some(row) if leaf.has_more() => {
+            Some(row) if self.leaves.is_inherited() => {
                 self.leaves.finish_own(from.0, row, &self.guards.updated, cx).await
             }
             Some(row) => self.leaves.finish(leaf.shared(row), Some(from), &self.guards.updated, cx).await,
@@ -450,7 +450,9 @@ impl Change {
         } else {
             let there = self.leaves.get(to);
             let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
-            let moved = Box::pin(move_row(&self.referential, gone, come, cx, &mut changed.keys)).await?;
+            let stays = |row: &[Datum]| self.leaves.stays(to, row);
+            let moved =
+                Box::pin(move_row(&self.referential, gone, come, &stays, cx, &mut changed.keys)).await?;
             let Some((id, moved)) = moved else { return Ok(()) };
             new = moved;
             place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);
@@ -605,7 +607,7 @@ impl Change {
         let to = self.leaves.get(*to);
         match () {
             () if !std::ptr::eq(from, to) => RowLock::Update,
-            () if self.leaves.is_divided() => lock_for(&sets.keys, old, &to.shared(new.clone())),
+            () if self.leaves.is_divided() => lock_for(&from.keys, old, &to.shared(new.clone())),
             () => lock_for(&sets.keys, old, new),
         }
     }
@@ -719,18 +721,4 @@ fn of_constraints(table: &TableInfo, referential: &Referential) -> Vec<usize> {
         columns.extend(linked.refers.iter().flat_map(|link| &link.key.columns));
     }
     columns
-}
-
-/// The indexes of a partition that are like some of its table's.
-fn same_indexes(table: &TableInfo, which: &[u32], leaf: &TableInfo) -> Vec<u32> {
-    if table.oid == leaf.oid {
-        return which.to_vec();
-    }
-    let shown = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
-        index.columns.iter().map(|part| part.shown(&of.columns)).collect()
-    };
-    let wanted = table.indexes.iter().filter(|index| which.contains(&index.oid));
-    let wanted: Vec<Vec<String>> = wanted.map(|index| shown(table, index)).collect();
-    let own = leaf.indexes.iter().filter(|own| own.unique && wanted.contains(&shown(leaf, own)));
-    own.map(|own| own.oid).collect()
 }

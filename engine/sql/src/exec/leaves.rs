@@ -4,12 +4,12 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_tables::table::RowId;
-use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Cx;
 use super::policies::{Asked, ask_policies};
 use crate::RowBatch;
-use crate::bind::{self, PolicyCheck, Rules};
+use crate::bind::{self, Membership, PolicyCheck, Rules};
 use crate::catalog::{Partitions, TableInfo, same_columns, stored};
 use crate::expr::Expr;
 
@@ -23,21 +23,20 @@ pub(crate) struct Leaf {
     columns: Option<Arc<[Option<usize>]>>,
     /// Whether it has columns that the statement's table lacks.
     has_more: bool,
+    /// The columns of the statement's table that are in its own unique keys.
+    pub(super) keys: Vec<usize>,
 }
 
 /// All of them.
 #[derive(Debug)]
 pub(crate) struct Leaves {
     partitions: Option<Arc<Partitions>>,
+    /// The bounds of a partitioned table that is itself a partition.
+    above: Option<Membership>,
     all: Vec<Leaf>,
 }
 
 impl Leaf {
-    /// Whether it has columns that the statement's table lacks.
-    pub(super) fn has_more(&self) -> bool {
-        self.has_more
-    }
-
     /// A row of the statement's table as this one has it.
     pub(super) fn own<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
         let Some(columns) = &self.columns else { return Cow::Borrowed(row) };
@@ -93,13 +92,22 @@ impl Leaf {
 
 impl Leaves {
     pub(super) fn new(bound: bind::Leaves) -> Leaves {
+        let is_in_key =
+            |table: &TableInfo, n| table.indexes.iter().any(|index| index.is_key() && index.has_column(n));
         let leaf = |(table, rules, columns): (Arc<TableInfo>, Rules, Arc<[Option<usize>]>)| Leaf {
             has_more: (0..table.columns.len()).any(|n| !columns.contains(&Some(n))),
+            keys: (0..columns.len())
+                .filter(|n| columns[*n].is_some_and(|own| is_in_key(&table, own)))
+                .collect(),
             columns: (!same_columns(&columns, table.columns.len())).then_some(columns),
             table,
             rules,
         };
-        Leaves { partitions: bound.partitions, all: bound.tables.into_iter().map(leaf).collect() }
+        Leaves {
+            partitions: bound.partitions,
+            above: bound.above,
+            all: bound.tables.into_iter().map(leaf).collect(),
+        }
     }
 
     pub(super) fn all(&self) -> &[Leaf] {
@@ -132,7 +140,26 @@ impl Leaves {
             None => Ok(0),
             // The first is the table itself.
             Some(partitions) if partitions.inherited => Ok(0),
-            Some(partitions) => self.place(i64::from(partitions.leaf(row)?.oid)),
+            Some(partitions) => {
+                self.above.iter().try_for_each(|above| above.check(&partitions.table, row))?;
+                self.place(i64::from(partitions.leaf(row)?.oid))
+            }
+        }
+    }
+
+    /// Whether they are a table and its heirs, whose rows stay where they are.
+    pub(super) fn is_inherited(&self) -> bool {
+        self.partitions.as_ref().is_some_and(|partitions| partitions.inherited)
+    }
+
+    /// Whether a row of the partition at `at`, which a trigger has changed, still belongs to it.
+    pub(super) fn stays(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
+        if !self.is_divided() {
+            return self.all[at].rules.has_place(own);
+        }
+        match self.of(&self.all[at].shared(own.to_vec())) {
+            Err(error) if error.sqlstate == sqlstate::CHECK_VIOLATION => Ok(false),
+            place => Ok(place? == at),
         }
     }
 
@@ -145,9 +172,10 @@ impl Leaves {
         policies: &[PolicyCheck],
         cx: &mut Cx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
-        let stays = self.partitions.as_ref().is_some_and(|partitions| partitions.inherited);
         let (at, own) = match from {
-            Some((from, id)) if stays => (from, self.all[from].whole(id, &row, cx).await?.into_owned()),
+            Some((from, id)) if self.is_inherited() => {
+                (from, self.all[from].whole(id, &row, cx).await?.into_owned())
+            }
             _ => {
                 let at = self.of(&row)?;
                 let own = match &self.all[at].columns {

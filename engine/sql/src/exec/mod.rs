@@ -84,7 +84,7 @@ pub use columns::allow_processors;
 pub use copy::{CopyIn, CopyPlace};
 pub use deferred::{set_constraints, settle};
 pub(crate) use dml::Change;
-pub(crate) use foreign::{is_there, is_there_in, key_to_ask, must_not_be_needed};
+pub(crate) use foreign::{is_there, key_to_ask, must_not_be_needed};
 pub(crate) use instead::InsteadOf;
 pub use kept_rows::{Keeping, KeptRows};
 pub(crate) use node::Node;

@@ -5,15 +5,17 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Cx;
 use super::foreign::Changes;
-use crate::bind::{Referential, Rules};
-use crate::catalog::{Events, TableInfo, relation};
+use super::rules::outside_bound;
+use crate::bind::{Referential, Rules, Triggers};
+use crate::catalog::{Events, Firing, TableInfo, relation};
 
 /// Moves a row that is locked; its new place, and itself. Triggers see it deleted here and inserted there, as in PostgreSQL. `None` when
-/// one leaves it out.
+/// one leaves it out. `stays` says whether a new row that a trigger has changed still belongs to its partition.
 pub(super) async fn move_row(
     referential: &Referential,
     (from, id, old): (&TableInfo, RowId, &[Datum]),
     (to, rules, mut new): (&TableInfo, &Rules, Vec<Datum>),
+    stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
     cx: &mut Cx<'_>,
     made: &mut Changes,
 ) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
@@ -25,14 +27,14 @@ pub(super) async fn move_row(
     {
         return Ok(None);
     }
-    from.store.delete(cx.txn, id).await?;
+    from.store.move_out(cx.txn, id).await?;
     if let Some(triggers) = before(to, Events::INSERT) {
         let seen = triggers.before_row(Events::INSERT, None, Some(new), None, cx).await?;
         let Some(seen) = seen else { return Ok(None) };
         new = seen;
         rules.complete(&mut new, cx).await?;
-        if !rules.has_place(&new)? {
-            return Err(moves_away());
+        if !stays(&new)? {
+            return Err(moves_away(triggers, to, &new));
         }
         rules.ask(to, &new, cx).await?;
     }
@@ -41,7 +43,11 @@ pub(super) async fn move_row(
     Ok(Some((id, new)))
 }
 
-pub(super) fn moves_away() -> SqlError {
+/// The error for a new row that BEFORE triggers have taken out of its partition: 0A000 if the partition has one of these from its table.
+pub(super) fn moves_away(triggers: &Triggers, table: &TableInfo, row: &[Datum]) -> SqlError {
+    if triggers.firing(Firing::Before, true, Events::INSERT, None).all(|one| one.info.relation == table.oid) {
+        return outside_bound(table, row);
+    }
     let message = "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported";
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
 }

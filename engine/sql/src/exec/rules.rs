@@ -58,8 +58,8 @@ impl Rules {
         if let Some(error) = &self.broken {
             return Err(error.clone());
         }
-        if let Some(Membership(levels)) = &self.partition {
-            check_partition(table, levels, row)?;
+        if let Some(membership) = &self.partition {
+            membership.check(table, row)?;
         }
         check_not_null(table, row)?;
         check_row(table, &self.checks, row, cx).await
@@ -67,10 +67,7 @@ impl Rules {
 
     /// Whether a row belongs to the partition that these rules are of.
     pub(crate) fn has_place(&self, row: &[Datum]) -> SqlResult<bool> {
-        match &self.partition {
-            Some(Membership(levels)) => belongs(levels, row),
-            None => Ok(true),
-        }
+        self.partition.as_ref().map_or(Ok(true), |membership| membership.admits(row))
     }
 
     /// The topmost table above for which `counts` holds.
@@ -104,26 +101,30 @@ fn above(places: &[Option<usize>], row: &[Datum]) -> Vec<Datum> {
     places.iter().map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect()
 }
 
-fn belongs(levels: &[Above], row: &[Datum]) -> SqlResult<bool> {
-    for (partitions, own, places) in levels {
-        let (part, _) = partitions.route(&above(places, row))?;
-        if part.is_none_or(|part| part.table.oid != *own) {
-            return Ok(false);
+impl Membership {
+    /// Whether a row is within the bounds at every level.
+    pub(crate) fn admits(&self, row: &[Datum]) -> SqlResult<bool> {
+        for (partitions, own, places) in &self.0 {
+            let (part, _) = partitions.route(&above(places, row))?;
+            if part.is_none_or(|part| part.table.oid != *own) {
+                return Ok(false);
+            }
         }
+        Ok(true)
     }
-    Ok(true)
+
+    /// `23514` for a row that belongs to another partition.
+    pub(super) fn check(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
+        if self.admits(row)? { Ok(()) } else { Err(outside_bound(table, row)) }
+    }
 }
 
-/// `23514` for a row that belongs to another partition.
-fn check_partition(table: &TableInfo, levels: &[Above], row: &[Datum]) -> SqlResult<()> {
-    if belongs(levels, row)? {
-        return Ok(());
-    }
+pub(super) fn outside_bound(table: &TableInfo, row: &[Datum]) -> SqlError {
     let message = format!("new row for relation \"{}\" violates partition constraint", table.name);
-    Err(SqlError::new(sqlstate::CHECK_VIOLATION, message)
+    SqlError::new(sqlstate::CHECK_VIOLATION, message)
         .detail(failing(table, row))
         .schema(table.schema.clone())
-        .table(table.name.clone()))
+        .table(table.name.clone())
 }
 
 pub(crate) fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {

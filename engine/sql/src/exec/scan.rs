@@ -414,7 +414,7 @@ impl Scan {
             return Ok(None);
         }
         let mut out = RowBatch::new(self.width());
-        Ok(self.decode(*id, bytes, cx, &mut out).await?.then_some(out))
+        Ok(self.decode_newest(*id, bytes, cx, &mut out).await?.then_some(out))
     }
 
     /// Decodes rows at hand that were not taken yet, as long as not too much was fetched and the turn lasts.
@@ -500,7 +500,8 @@ impl Scan {
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
         match lock_row(cx, &self.table, locking, id, bytes).await? {
-            Some(_) => self.decode(id, bytes, cx, out).await,
+            Some(true) => Box::pin(self.decode_newest(id, bytes, cx, out)).await,
+            Some(false) => self.decode(id, bytes, cx, out).await,
             None => Ok(false),
         }
     }
@@ -583,11 +584,6 @@ impl IndexState {
                     continue;
                 }
                 ids.push(id);
-                if access.is_point() {
-                    // The key's only row; there may be other keys.
-                    self.current = None;
-                    self.at = self.entries.len();
-                }
                 if out.len() >= self.rows || fetched >= FETCH_MAX {
                     self.rows = (self.rows * 2).min(ROWS_MAX);
                     return Ok(true);

@@ -104,12 +104,12 @@ impl Rows {
         let condition = match self {
             Rows::Scan(scan) | Rows::Current(scan, _) => {
                 let mut newest = RowBatch::new(seen.len());
-                let is_meant = scan.decode(id, bytes, cx, &mut newest).await?;
+                let is_meant = scan.decode_newest(id, bytes, cx, &mut newest).await?;
                 return Ok(is_meant.then(|| newest.row(0).to_vec()));
             }
             Rows::Joined(_, condition, _) => condition,
         };
-        let mut row = leaf.shared(stored::decode(&leaf.table, id, bytes, |_| true).await?);
+        let mut row = leaf.shared(decode_newest(&leaf.table, id, bytes, cx).await?);
         row.extend_from_slice(&seen[row.len()..]);
         let is_meant = match condition {
             Some(condition) => cx.compute(&mut |eval| condition.is_true(&row, eval)).await?,
@@ -206,6 +206,41 @@ pub(super) enum Version {
     Gone,
     /// None: this very statement has changed it.
     Changed,
+}
+
+/// Decodes a row version that may be newer than the statement, and so than the types that it knows.
+pub(super) async fn decode_newest(
+    table: &TableInfo,
+    id: RowId,
+    bytes: &[u8],
+    cx: &Cx<'_>,
+) -> SqlResult<Vec<Datum>> {
+    let newer = cx.db.catalog.with_newest_types(cx.txn, table);
+    stored::decode(newer.as_deref().unwrap_or(table), id, bytes, |_| true).await
+}
+
+impl Scan {
+    /// Like [`Scan::decode`], for such a version.
+    pub(super) async fn decode_newest(
+        &self,
+        id: RowId,
+        bytes: &[u8],
+        cx: &Cx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool> {
+        let Some(table) = cx.db.catalog.with_newest_types(cx.txn, &self.table) else {
+            return self.decode(id, bytes, cx, out).await;
+        };
+        let mut row = stored::decode(&table, id, bytes, |_| true).await?;
+        row.extend(self.with_id.then_some(Datum::Int8(id.0.cast_signed())));
+        if let Some(filter) = &self.filter
+            && !filter.is_true(&row, &cx.eval())?
+        {
+            return Ok(false);
+        }
+        out.push(row);
+        Ok(true)
+    }
 }
 
 /// What a change of a row locks it with.

@@ -119,7 +119,8 @@ pub(crate) struct IndexAccess {
 }
 
 impl IndexAccess {
-    /// True when every column of a unique index is fixed: a key leads to one row at most.
+    /// True when every column of a unique index is fixed: a key leads to one row, as a rule. A snapshot that is older than the
+    /// index, or than the deletion of a key that its own transaction has inserted again, may see more.
     pub(crate) fn is_point(&self) -> bool {
         self.index.is_always_unique() && self.fixed.len() == self.index.columns.len()
     }

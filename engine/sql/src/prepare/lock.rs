@@ -6,6 +6,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::bind::{Binder, undefined_table};
 use crate::catalog::{CatalogView, Commented, Relation, Rights, ViewInfo};
+use crate::{Database, StatementKind};
 
 /// What LOCK TABLE locks.
 pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlResult<Vec<(u32, TableLock)>> {
@@ -34,9 +35,8 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
         }
     };
     let one = |target: &ast::RelationName| match binder.find(&target.name)? {
-        Some(Relation::Table(table)) if table.materialized.is_none() => {
-            may(table.oid).map(|()| vec![table.oid])
-        }
+        Some(Relation::Table(table)) if table.materialized.is_none() => may(table.oid)
+            .map(|()| if target.only { vec![table.oid] } else { binder.view.with_descendants(table.oid) }),
         Some(Relation::View(view)) => {
             may(view.oid)?;
             let mut found = vec![view.oid];
@@ -60,7 +60,9 @@ fn read_by(catalog: &CatalogView, view: &ViewInfo, found: &mut Vec<u32>) {
             continue;
         }
         match catalog.relation(meant.oid) {
-            Some(Relation::Table(table)) if table.materialized.is_none() => found.push(table.oid),
+            Some(Relation::Table(table)) if table.materialized.is_none() => {
+                found.extend(catalog.with_descendants(table.oid))
+            }
             Some(Relation::View(inner)) => {
                 found.push(inner.oid);
                 read_by(catalog, inner, found);
@@ -76,4 +78,25 @@ pub(crate) async fn lock_tables(txn: &mut Transaction, tables: &[(u32, TableLock
         txn.lock_table(*oid, *lock, LockWait::Block).await?;
     }
     Ok(())
+}
+
+/// Locks the tables of a statement that was bound in catalog `version`. False if the catalog has changed since.
+pub(super) async fn lock_for_planning(
+    db: &Database,
+    txn: &mut Transaction,
+    kind: &StatementKind,
+    tables: &[(u32, TableLock)],
+    version: u64,
+) -> SqlResult<bool> {
+    // LOCK TABLE locks when it runs. On a replica no DDL holds locks.
+    if tables.is_empty() || matches!(kind, StatementKind::Lock) || db.is_replica() {
+        return Ok(true);
+    }
+    // As in PostgreSQL, a snapshot that lasts for the transaction is older than the wait.
+    if txn.isolation().keeps_snapshot() {
+        db.txns.ensure_newest().await?;
+        txn.keep_snapshot().await?;
+    }
+    lock_tables(txn, tables).await?;
+    Ok(db.catalog.version(Some(txn)) == version)
 }

@@ -34,6 +34,7 @@ use crate::{Column, Database, ParsedStatement, RowPlace, SessionContext, Session
 
 pub use apart::{change_databases, create_database, index_concurrently, rename_database};
 pub use execution::{Execution, execute};
+use lock::lock_for_planning;
 pub(crate) use lock::lock_tables;
 use task::Task;
 pub(crate) use task::{may_use_language, undefined_language};
@@ -170,6 +171,14 @@ impl Prepared {
         !matches!(self.task, Task::Ddl) && db.catalog.version(txn) != self.view.version
     }
 
+    /// Takes the locks that [`prepare`] takes, for a plan that was cached. False if the catalog has changed, so that it is stale.
+    ///
+    /// # Errors
+    /// A lock timeout or a deadlock.
+    pub async fn lock(&self, db: &Database, txn: &mut Transaction) -> SqlResult<bool> {
+        lock_for_planning(db, txn, &self.kind, &self.tables, self.view.version).await
+    }
+
     /// True when the session had other settings when it was made: its names may mean other tables now, and its constants other times.
     #[must_use]
     pub fn is_of_other_settings(&self, ctx: &SessionContext) -> bool {
@@ -228,7 +237,8 @@ impl Prepared {
 /// to infer; it may be shorter than the parameters. `txn` is the session's transaction if there is one: what it changed
 /// in the catalog is seen.
 ///
-/// It is quick and waits for nothing; async, because that may change (statistics).
+/// With a transaction, the statement's tables are locked, and it is bound again if the catalog changed before the locks were granted. So
+/// a statement that waits for DDL sees that DDL's result, also where it would be an error without it.
 pub async fn prepare(
     db: &Arc<Database>,
     ctx: &SessionContext,
@@ -236,7 +246,26 @@ pub async fn prepare(
     statement: &ParsedStatement,
     declared: &[u32],
 ) -> SqlResult<Arc<Prepared>> {
-    let view = db.catalog.view(txn.as_deref_mut());
+    loop {
+        let view = db.catalog.view(txn.as_deref_mut());
+        let (version, mut named) = (view.version, Vec::new());
+        let bound = bind(db, ctx, (txn.as_deref_mut(), view), (statement, declared), &mut named).await;
+        let Some(txn) = txn.as_deref_mut() else { return bound };
+        let tables = bound.as_ref().map_or(&named, |prepared| &prepared.tables);
+        if lock_for_planning(db, txn, &statement.kind, tables, version).await? {
+            return bound;
+        }
+    }
+}
+
+/// Binds and plans a statement in one state of the catalog. If that fails, `named` gets the tables that were resolved before.
+async fn bind(
+    db: &Arc<Database>,
+    ctx: &SessionContext,
+    (txn, view): (Option<&mut Transaction>, Arc<CatalogView>),
+    (statement, declared): (&ParsedStatement, &[u32]),
+    named: &mut Vec<(u32, TableLock)>,
+) -> SqlResult<Arc<Prepared>> {
     // A statement of a routine knows what its parameters are.
     let has_own = statement.variables.as_ref().is_some_and(|variables| !variables.types.is_empty());
     let declared = if has_own { &[][..] } else { declared };
@@ -256,22 +285,20 @@ pub async fn prepare(
     copied::check_copied(statement, tree)?;
     let given = copied::given_columns(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
-    let (task, mut columns) = match tree {
-        ast::Statement::Query(query) if statement.with_places => {
-            let bound = binder.query_with_places(query)?;
-            (Task::Query(plan::plan(bound.rel, ctx.paths().rewrites)), bound.columns)
-        }
-        tree => task::task(&mut binder, tree)?,
+    let bound = match tree {
+        ast::Statement::Query(query) if statement.with_places => binder
+            .query_with_places(query)
+            .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.paths().rewrites)), bound.columns)),
+        tree => task::task(&mut binder, tree),
     };
+    named.extend(binder.tables.iter().filter(|(oid, _)| *oid >= crate::catalog::FIRST_USER_OID));
+    let (task, mut columns) = bound?;
     let (tables, wait) = match tree {
         ast::Statement::LockTable(lock) => {
             let wait = if lock.wait == ast::LockWait::Error { LockWait::NoWait } else { LockWait::Block };
             (lock::lock_targets(&binder, lock)?, wait)
         }
-        _ => {
-            let of_users = binder.tables.iter().filter(|(oid, _)| *oid >= crate::catalog::FIRST_USER_OID);
-            (of_users.copied().collect(), LockWait::Block)
-        }
+        _ => (named.clone(), LockWait::Block),
     };
     let parameters = binder.finish_params()?;
     let denied = binder.check_rights().err();

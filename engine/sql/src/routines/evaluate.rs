@@ -68,7 +68,7 @@ impl Runner<'_> {
     }
 
     /// What is kept of a piece, if it still is as it was.
-    pub(super) fn kept(&mut self, id: u32) -> Option<Arc<Planned>> {
+    fn kept(&mut self, id: u32) -> Option<Arc<Planned>> {
         // Rows that are given as tables are part of the plan.
         let has_tables = !self.frame.tables.is_empty();
         let planned = if has_tables { None } else { self.ctx.plans().get((self.code.number, id)) }?;
@@ -76,6 +76,16 @@ impl Runner<'_> {
             && is_same(&planned.session, self.ctx.shared_session())
             && self.frame.are(&planned.used, &planned.types);
         is_current.then_some(planned)
+    }
+
+    /// A cached plan that is still current once its tables are locked.
+    pub(super) async fn kept_and_locked(&mut self, id: u32) -> SqlResult<Option<Arc<Planned>>> {
+        let Some(planned) = self.kept(id) else { return Ok(None) };
+        let is_current = match &planned.what {
+            What::Query(prepared) => prepared.lock(self.db, self.txn).await?,
+            What::Value(..) | What::Declared(_) => true,
+        };
+        Ok(is_current.then_some(planned))
     }
 
     pub(super) fn keep(&mut self, id: u32, version: u64, used: Vec<Use>, what: What) -> Arc<Planned> {
@@ -98,7 +108,7 @@ impl Runner<'_> {
 
     /// An expression that is ready to run; `finish` gives it the form that is wanted.
     async fn planned(&mut self, fragment: &Fragment, finish: &Finish<'_>) -> SqlResult<Arc<Planned>> {
-        if let Some(kept) = self.kept(fragment.id) {
+        if let Some(kept) = self.kept_and_locked(fragment.id).await? {
             return Ok(kept);
         }
         let text = format!("SELECT {}", fragment.text);

@@ -85,7 +85,7 @@ impl Runner<'_> {
         fragment: &Fragment,
         with_places: bool,
     ) -> SqlResult<Result<Arc<Planned>, ParsedStatement>> {
-        if let Some(kept) = self.kept(fragment.id) {
+        if let Some(kept) = self.kept_and_locked(fragment.id).await? {
             return Ok(Ok(kept));
         }
         let mut statement = as_query(parse(&fragment.text)?.remove(0))?;
@@ -209,7 +209,7 @@ impl Runner<'_> {
     /// PERFORM.
     pub(super) async fn perform(&mut self, fragment: &Fragment) -> SqlResult<()> {
         let text = format!("SELECT {}", fragment.text.trim());
-        let planned = match self.kept(fragment.id) {
+        let planned = match self.kept_and_locked(fragment.id).await? {
             Some(kept) => kept,
             None => {
                 let query = Fragment { text: text.clone(), id: fragment.id };

@@ -62,7 +62,7 @@ impl Runner<'_> {
             _ if self.seen.is_some() => return refused("a non-volatile function"),
             _ => return self.steer(statement).await,
         }
-        let planned = match self.kept(n) {
+        let planned = match self.kept_and_locked(n).await? {
             Some(kept) => kept,
             None => {
                 let mut statement = statement.clone();

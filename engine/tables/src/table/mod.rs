@@ -16,6 +16,7 @@ mod ahead;
 mod batch;
 mod build;
 mod cleaner;
+mod copy;
 mod garbage;
 mod index;
 mod index_scan;
@@ -58,8 +59,8 @@ pub use sextant_redo::excerpt;
 pub use vacuum::VacuumReport;
 pub use values::MAX_KEY_SOURCE;
 
-use crate::txn::TransactionSystem;
 use crate::txn::version::HEADER;
+use crate::txn::{TransactionSystem, TxId};
 
 /// Longest row, in bytes: two fit a page. What is longer has to give its largest values away
 /// ([`Table::put_value`]).
@@ -90,6 +91,8 @@ pub struct Table {
     /// The transactions that work on it.
     pub(crate) system: Arc<TransactionSystem>,
     pub(crate) shared: Arc<Shared>,
+    /// The writer that rows inserted through this handle name, see [`Table::frozen`].
+    pub(crate) frozen_as: Option<TxId>,
 }
 
 impl fmt::Debug for Table {

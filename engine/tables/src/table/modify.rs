@@ -33,7 +33,7 @@ enum Head {
     None,
     Busy(TxId),
     Own { command: u32, deleted: bool },
-    Committed { lsn: Lsn, deleted: bool },
+    Committed { by: TxId, lsn: Lsn, deleted: bool },
 }
 
 /// What became of a change.
@@ -44,18 +44,19 @@ enum Changed {
     Gone,
 }
 
-struct Change<'a> {
-    row: RowId,
+/// A new version of a row.
+pub(super) struct Change<'a> {
+    pub(super) row: RowId,
     /// `None` deletes.
-    new: Option<RowBytes<'a>>,
-    by: TxId,
-    own: Own,
-    command: u32,
+    pub(super) new: Option<RowBytes<'a>>,
+    pub(super) by: TxId,
+    pub(super) own: Own,
+    pub(super) command: u32,
 }
 
 impl Table {
     /// Locks a row until the end of the transaction, and hands out its newest version in `out`. A row that is gone is not
-    /// locked.
+    /// locked; one that was moved to another partition is [`TxnError::RowMoved`].
     pub async fn lock_row(
         &self,
         txn: &mut Transaction,
@@ -135,11 +136,15 @@ impl Table {
                 Head::Own { command, .. } if command >= txn.statement() => LockOutcome::SelfModified,
                 Head::Own { deleted: true, .. } => LockOutcome::Gone,
                 Head::Own { .. } => LockOutcome::Locked,
-                Head::Committed { lsn, deleted } => {
+                Head::Committed { by, lsn, deleted } => {
                     txn.observe(lsn);
                     match (lsn > seen, deleted) {
                         (true, _) if txn.isolation().keeps_snapshot() => {
                             return Err(TxnError::Serialization);
+                        }
+                        (_, true) if self.system.moves.contains(by, self.oid, row.0) => {
+                            txn.unlock_to(mark);
+                            return Err(TxnError::RowMoved);
                         }
                         (_, true) => LockOutcome::Gone,
                         (true, false) => LockOutcome::Updated,
@@ -174,6 +179,23 @@ impl Table {
             Break(Head::of(header, outcome, own))
         });
         Ok(head.await?.unwrap_or(Head::None))
+    }
+
+    /// Waits for another transaction that has changed or deleted a row and has not ended; true if there was one. Before it waits, the
+    /// transaction gives back the locks that it has gained since it had `mark` locks.
+    pub async fn wait_for_writer(
+        &self,
+        txn: &mut Transaction,
+        row: RowId,
+        mark: usize,
+    ) -> Result<bool, TxnError> {
+        let own = txn.own();
+        let head =
+            self.newest_version(row, |header, outcome, _| Break(Head::of(header, outcome, own))).await?;
+        let Some(Head::Busy(writer)) = head else { return Ok(false) };
+        txn.unlock_to(mark);
+        txn.wait_for(writer, LockWait::Block).await?;
+        Ok(true)
     }
 
     /// Asks `f` about the versions of a row, newest first, until it breaks with an answer. It is asked from the start again
@@ -218,6 +240,13 @@ impl Table {
         self.change(txn, row, None).await
     }
 
+    /// Deletes a locked row that is about to be inserted into another partition.
+    pub async fn move_out(&self, txn: &mut Transaction, row: RowId) -> Result<(), TxnError> {
+        let by = txn.write_id().await?;
+        self.system.moves.add(by, self.oid, row.0);
+        self.change(txn, row, None).await
+    }
+
     async fn change(
         &self,
         txn: &mut Transaction,
@@ -226,6 +255,12 @@ impl Table {
     ) -> Result<(), TxnError> {
         let by = txn.write_id().await?;
         let change = Change { row, new, by, own: txn.own().clone(), command: txn.command() };
+        self.apply(txn, change).await
+    }
+
+    /// Writes a new version of a row.
+    pub(super) async fn apply(&self, txn: &mut Transaction, change: Change<'_>) -> Result<(), TxnError> {
+        let Change { row, new, .. } = change;
         txn.changed(&self.tree, row.0);
         turn::give_way_often().await;
         let mut undo = Vec::new();
@@ -307,7 +342,7 @@ impl Head {
     fn of(header: &Header, outcome: Outcome, own: &Own) -> Head {
         let Header { deleted, command, txid, .. } = *header;
         match outcome {
-            Outcome::Committed(lsn) => Head::Committed { lsn, deleted },
+            Outcome::Committed(lsn) => Head::Committed { by: txid, lsn, deleted },
             _ if own.contains(txid) => Head::Own { command, deleted },
             _ => Head::Busy(txid),
         }

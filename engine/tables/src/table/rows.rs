@@ -46,15 +46,15 @@ impl Table {
         RowId(id): RowId,
         row: RowBytes<'_>,
     ) -> Result<(), TxnError> {
-        let header = Table::first_version(txn, row).await?;
+        let header = self.first_version(txn, row).await?;
         self.put_new(id, &header.join(row.bytes)).await?;
         txn.wrote(self.oid, || KeyRange::numbers(id..id + 1))?;
         txn.inserted(&self.tree, id..id + 1);
         Ok(())
     }
 
-    async fn first_version(txn: &mut Transaction, row: RowBytes<'_>) -> Result<Header, TxnError> {
-        let txid = txn.write_id().await?;
+    async fn first_version(&self, txn: &mut Transaction, row: RowBytes<'_>) -> Result<Header, TxnError> {
+        let txid = self.frozen_as.unwrap_or(txn.write_id().await?);
         Ok(Header { deleted: false, large: row.large, command: txn.command(), txid, undo: None })
     }
 
@@ -68,7 +68,7 @@ impl Table {
         let count = rows.len() as u64;
         let keys: Vec<[u8; 8]> = (first..first + count).map(row_key).collect();
         let Some(one) = rows.first() else { return Ok(()) };
-        let header = Table::first_version(txn, *one).await?;
+        let header = self.first_version(txn, *one).await?;
         // All values in one piece of memory.
         let mut values = Vec::with_capacity(rows.iter().map(|row| HEADER + row.bytes.len()).sum());
         for row in rows {

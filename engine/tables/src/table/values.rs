@@ -14,6 +14,7 @@
 //!   harms nobody, so neither a rollback nor a crash has anything to undo.
 
 use std::borrow::Cow;
+use std::collections::HashSet;
 use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Resume, RunEntry, Tree};
@@ -156,6 +157,11 @@ impl Table {
         let by = txn.write_id().await?;
         let at = LargeRef { writer: by.0, number: txn.next_value(), len: value.len() as u32 };
         self.shared.garbage.add(Candidate { by, row, what: What::Values });
+        self.put_chunks(row, at, value).await?;
+        Ok(at)
+    }
+
+    async fn put_chunks(&self, row: RowId, at: LargeRef, value: &[u8]) -> Result<(), TxnError> {
         // A bounded number of keys at a time.
         for (n, part) in value.chunks(CHUNK * 256).enumerate() {
             let keys: Vec<[u8; KEY]> = (0..part.len().div_ceil(CHUNK))
@@ -165,7 +171,27 @@ impl Table {
                 keys.iter().zip(part.chunks(CHUNK)).map(|(key, chunk)| (&key[..], chunk)).collect();
             put_run(self.system.pool(), &self.tree, &run).await?;
         }
-        Ok(at)
+        Ok(())
+    }
+
+    /// Copies the large values of some versions of a row in another tree, under the names that the versions have for them.
+    pub(super) async fn copy_values(
+        &self,
+        row: RowId,
+        (source, from): (&Table, RowId),
+        versions: &[&[u8]],
+    ) -> Result<(), TxnError> {
+        let mut copied = HashSet::new();
+        for bytes in versions {
+            for (_, at) in Filling::new(bytes).ok_or_else(|| damaged_list(&source.tree))?.missing() {
+                if copied.insert((at.writer, at.number)) {
+                    let mut value = Vec::new();
+                    source.read_value(from, at, &mut value).await?;
+                    self.put_chunks(row, at, &value).await?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// A row with the values of the wanted columns behind it, as far as it has large ones.

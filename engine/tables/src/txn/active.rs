@@ -58,18 +58,6 @@ impl Active {
     }
 }
 
-/// Whether a transaction's commit record is in the log.
-pub struct CommitSign(pub(super) Option<Arc<Active>>);
-
-impl CommitSign {
-    /// True from then on: whether it holds is for storage to say. What is not in the log when the commit was given up is rolled
-    /// back.
-    #[must_use]
-    pub fn is_logged(&self) -> bool {
-        self.0.as_ref().is_some_and(|active| active.commit_lsn().is_some())
-    }
-}
-
 /// All of them.
 #[derive(Debug, Default)]
 pub(crate) struct ActiveSet {

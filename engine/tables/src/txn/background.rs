@@ -89,6 +89,7 @@ impl TransactionSystem {
         // before the last pass have been answered by now, or are repeated with a newer point.
         store.set_read_floor(self.followers().read_floor(*before));
         *before = store.vdl();
+        self.forget_moves().await?;
         self.reclaim_undo().await
     }
 }

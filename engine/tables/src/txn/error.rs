@@ -16,6 +16,9 @@ pub enum TxnError {
     /// The row was changed by a transaction that this one's snapshot does not see.
     #[error("could not serialize access due to concurrent update")]
     Serialization,
+    /// The row was moved to another partition by a transaction that the statement's snapshot does not see.
+    #[error("tuple to be locked was already moved to another partition due to concurrent update")]
+    RowMoved,
     /// SERIALIZABLE: committing it could leave something that no serial order gives.
     #[error("could not serialize access due to read/write dependencies among transactions")]
     Dependencies,
@@ -78,7 +81,7 @@ impl TxnError {
             TxnError::Storage(StorageError::Corrupt { .. }) => "XX001",
             TxnError::Storage(StorageError::Volume(VolumeError::ReadOnly)) => "25006",
             TxnError::Storage(_) => "58030",
-            TxnError::Serialization | TxnError::Dependencies => "40001",
+            TxnError::Serialization | TxnError::RowMoved | TxnError::Dependencies => "40001",
             TxnError::Deadlock => "40P01",
             TxnError::UniqueViolation { .. } => "23505",
             TxnError::LockTimeout | TxnError::LockNotAvailable => "55P03",
@@ -93,6 +96,7 @@ impl TxnError {
         matches!(
             self,
             TxnError::Serialization
+                | TxnError::RowMoved
                 | TxnError::Dependencies
                 | TxnError::Deadlock
                 | TxnError::LockTimeout

@@ -16,6 +16,8 @@
 //! | `visibility` | which version a reader sees |
 //! | `ssi` | SERIALIZABLE: who read what, who missed whose write, who must give way |
 //! | `lock` | row and table locks that wait; deadlocks |
+//! | `moves` | rows that were deleted by a move to another partition |
+//! | `in_flight` | whether a statement is waiting for its commit to become durable |
 //! | `advisory` | locks of sessions on numbers |
 //! | `savepoint`, `own` | subtransactions: what is taken back alone, and what belongs to the transaction |
 //! | `transaction`, `system` | a transaction's life; all of it together |
@@ -42,9 +44,11 @@ mod exported;
 mod followers;
 mod held;
 mod id;
+mod in_flight;
 mod lock;
 mod lookaside;
 mod metrics;
+mod moves;
 mod own;
 mod running;
 pub(crate) mod runs;
@@ -59,13 +63,13 @@ pub(crate) mod undo;
 pub mod version;
 pub(crate) mod visibility;
 
-pub use active::CommitSign;
 pub use advisory::{Advisory, Scope, SessionLocks};
 pub use attached::Attached;
 pub use error::TxnError;
 pub use followers::{Followers, Joined};
 pub use held::{LockEntry, Locked};
 pub use id::{FIRST_USER_OID, Isolation, Owner, TxId};
+pub use in_flight::poll_noting_commit;
 pub(crate) use lock::{DatabaseNumber, LockKey};
 pub use lock::{LockWait, RowLock, TableLock};
 pub(crate) use metrics::METRICS;

@@ -42,6 +42,14 @@ impl Transaction {
         self.savepoints.truncate(number);
     }
 
+    /// Like [`Transaction::rollback_to_savepoint`], but keeps the table and row locks: for a statement that starts again.
+    pub fn retry_from_savepoint(&mut self, number: usize) {
+        if let Some(to) = self.savepoints.get_mut(number) {
+            to.locks = self.locks.len();
+        }
+        self.rollback_to_savepoint(number);
+    }
+
     /// Takes back everything done since a savepoint; it stays, those inside it go. Also the way on after an error, or a
     /// cancelled step, of work that began behind it.
     pub fn rollback_to_savepoint(&mut self, number: usize) {
@@ -60,6 +68,7 @@ impl Transaction {
             attached.rollback_to(*mark);
         }
         self.fresh = None;
+        self.last_table = None;
         let locks = self.locks.split_off(to.locks);
         self.system.locks.retract(self.owner, &locks);
         if let Some(session) = &self.session {

@@ -17,6 +17,7 @@ use super::commit_table::CommitTable;
 use super::drops::PendingDrops;
 use super::exported::Exports;
 use super::lock::LockManager;
+use super::moves::Moves;
 use super::running::Ended;
 use super::runs::Runs;
 use super::snapshot::{Pin, Snapshots};
@@ -54,6 +55,7 @@ pub struct Common {
     pub(super) ended: Mutex<Ended>,
     unique_gates: Vec<tokio::sync::Mutex<()>>,
     pub(crate) runs: Runs,
+    pub(crate) moves: Moves,
     hasher: RandomState,
     tables: Mutex<HashMap<PageId, Arc<Shared>>>,
     next_owner: AtomicU64,
@@ -128,6 +130,7 @@ impl TransactionSystem {
             ended,
             unique_gates: (0..UNIQUE_GATES).map(|_| tokio::sync::Mutex::new(())).collect(),
             runs: Runs::default(),
+            moves: Moves::default(),
             hasher: RandomState::new(),
             tables: Mutex::default(),
             next_owner: AtomicU64::new(1),
@@ -202,7 +205,7 @@ impl TransactionSystem {
     #[must_use]
     pub fn table(self: &Arc<Self>, oid: u32, tree: Tree) -> Table {
         let shared = self.tables.lock().entry(tree.root).or_default().clone();
-        Table { oid, tree, system: self.clone(), shared }
+        Table { oid, tree, system: self.clone(), shared, frozen_as: None }
     }
 
     /// Forgets what the handles of a tree share: before its root is freed, for whoever has that page next has other row

@@ -9,7 +9,8 @@ use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
 use sextant_volume::OpenTransaction;
 
-use super::active::{Active, CommitSign};
+use super::active::Active;
+use super::in_flight;
 use super::lock::{Mode, Taken};
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
@@ -51,6 +52,8 @@ pub struct Transaction {
     tracked: Option<Arc<Tracked>>,
     /// Modes gained, in that order.
     pub(super) locks: Vec<Taken>,
+    /// The table lock that was taken last, while it is held. Planning and execution ask for the same one in turn.
+    pub(super) last_table: Option<(u32, TableLock)>,
     undo: Option<Slot>,
     /// Newest commit that this transaction built on or showed; it may not be durable yet.
     observed: Lsn,
@@ -96,6 +99,7 @@ impl Transaction {
             deferrable: false,
             tracked: None,
             locks: Vec::new(),
+            last_table: None,
             undo: None,
             observed: Lsn::ZERO,
             lock_timeout: None,
@@ -213,6 +217,13 @@ impl Transaction {
     pub fn newest(&mut self) -> Snapshot {
         let snapshot = self.snapshot();
         Snapshot { lsn: Lsn(u64::MAX), tracked: None, ..snapshot }
+    }
+
+    /// Like [`Transaction::newest`], but later commits stay invisible: for validating a constraint while others write.
+    pub fn latest(&mut self) -> Snapshot {
+        let snapshot = self.snapshot();
+        let lsn = self.system.unlocked().max(self.system.pool().store().vdl());
+        Snapshot { lsn, tracked: None, ..snapshot }
     }
 
     /// Takes the snapshot of a level that keeps one for the whole transaction: before anything is waited for, so that what
@@ -387,9 +398,13 @@ impl Transaction {
 
     /// Locks a table until the end of the transaction.
     pub async fn lock_table(&mut self, oid: u32, lock: TableLock, wait: LockWait) -> Result<(), TxnError> {
+        if self.last_table == Some((oid, lock)) {
+            return Ok(());
+        }
         let unlocked = self.system.unlocked();
         self.lock(LockKey::table(self.system.number, oid), lock.into(), wait).await?;
         self.has_locked |= lock != TableLock::AccessShare || self.system.unlocked() != unlocked;
+        self.last_table = Some((oid, lock));
         Ok(())
     }
 
@@ -437,6 +452,7 @@ impl Transaction {
 
     /// Gives back what it has gained since it had `mark` locks.
     pub fn unlock_to(&mut self, mark: usize) {
+        self.last_table = None;
         let since = self.locks.split_off(mark);
         self.system.locks.retract(self.owner, &since);
     }
@@ -489,12 +505,6 @@ impl Transaction {
         })
     }
 
-    /// Tells later whether the commit got as far as the log, for a caller that gives up waiting for [`Transaction::commit`].
-    #[must_use]
-    pub fn commit_sign(&self) -> CommitSign {
-        CommitSign(self.active.clone())
-    }
-
     /// Commits. Returns when the commit is durable, with the LSN of its record; `Lsn::ZERO` when nothing was written.
     /// Whoever begins a statement after that, in any session, sees it.
     pub async fn commit(mut self) -> Result<Lsn, TxnError> {
@@ -517,14 +527,15 @@ impl Transaction {
             return Ok(Lsn::ZERO);
         };
         let changes_catalog = self.attached.iter().any(|attached| attached.changes_catalog());
-        let appended = system.commits.commit(system.pool(), &active, &self.subs, changes_catalog).await;
+        let append = system.commits.commit(system.pool(), &active, &self.subs, changes_catalog);
+        let appended = in_flight::noted(append, || active.commit_lsn()).await;
         self.finish();
         let lsn = match (appended, active.commit_lsn()) {
             (Ok(lsn), _) => lsn,
             (Err(error), Some(_)) => return Err(TxnError::CommitUnknown(error)),
             (Err(error), None) => return Err(TxnError::Storage(error)),
         };
-        let durable = store.durable(lsn).await;
+        let durable = in_flight::noted(store.durable(lsn), || Some(lsn)).await;
         durable.map_err(|e| TxnError::CommitUnknown(e.into()))?;
         Ok(lsn)
     }

@@ -10,6 +10,7 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 use super::rows::{self, Row};
 use super::{Catalog, name_taken, relations};
 use crate::catalog::broken::Definition;
+use crate::catalog::exclusion::must_exclude_all;
 use crate::catalog::index::IndexInfo;
 use crate::catalog::model::{Change, Relation, TableInfo};
 use crate::catalog::system::SystemTable;
@@ -128,8 +129,13 @@ impl Catalog {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.entries_of(index.method, &index.columns).await?;
             let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.over(tree.root, &table.columns);
-            let fresh = IndexInfo { valid: true, ready: true, ..IndexInfo::clone(&fresh) };
+            // That of a partitioned table depends on the partitions' indexes.
+            let valid = index.valid || table.partitioning.is_none();
+            let fresh = IndexInfo { valid, ready: true, ..IndexInfo::clone(&fresh) };
             self.build_index(txn, table, &fresh, memory).await?;
+            if fresh.exclusion.is_some() {
+                must_exclude_all(txn, table, &fresh).await?;
+            }
             *index = Arc::new(fresh);
         }
         self.alter_table(txn, table, changed).await?;

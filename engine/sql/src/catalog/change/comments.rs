@@ -28,7 +28,7 @@ impl Catalog {
                 ("objsubid", Datum::Int4(part)),
                 ("description", Datum::text(text)),
             ]);
-            self.add(txn, vec![(table, row)]).await?;
+            self.add_again(txn, (table, row)).await?;
         }
         self.change(txn, Change::Comment(on.place(), text.map(Arc::from)));
         txn.begin_statement();

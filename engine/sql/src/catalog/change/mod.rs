@@ -28,6 +28,7 @@ use super::collation;
 use super::exclusion::{self, Exclusion};
 use super::index::{self, IndexColumn, IndexInfo};
 use super::model::{Change, ColumnInfo, ConstraintTiming, Relation, SequenceInfo, TableInfo};
+use super::races::{concurrent_ddl, lock_unchanged};
 use super::system::{self, SystemTable};
 use super::{AccessMethod, Catalog, Commented, Materialized, RowSecurity, TypeInfo, relation, stored};
 use crate::Formula;
@@ -139,6 +140,14 @@ impl Catalog {
         Ok(())
     }
 
+    /// Adds a row whose predecessor, if any, was just deleted. A duplicate can only be that of a concurrent transaction.
+    async fn add_again(&self, txn: &mut Transaction, row: Row) -> SqlResult<()> {
+        self.add(txn, vec![row]).await.map_err(|error| match error.sqlstate {
+            sqlstate::UNIQUE_VIOLATION => concurrent_ddl(),
+            _ => error,
+        })
+    }
+
     /// Deletes the rows of a system table whose leading index columns are `key`.
     async fn delete(
         &self,
@@ -148,12 +157,10 @@ impl Catalog {
         key: &[Datum],
     ) -> SqlResult<()> {
         let table = self.system_table(def, txn)?;
-        let snapshot = txn.snapshot();
         let index = system_index(&table, def, index)?;
-        for (id, _) in relation::find(&snapshot, &table, index, key).await? {
-            if relation::lock(txn, &table, id).await? {
-                table.store.delete(txn, id).await?;
-            }
+        for (id, row) in relation::find(&txn.newest(), &table, index, key).await? {
+            lock_unchanged(txn, &table, id, &row).await?;
+            table.store.delete(txn, id).await?;
         }
         Ok(())
     }
@@ -165,14 +172,10 @@ impl Catalog {
             self.allow_languages().await?;
         }
         let table = self.system_table(def, txn)?;
-        let snapshot = txn.snapshot();
         let index = system_index(&table, def, index)?;
-        let found = relation::find(&snapshot, &table, index, key).await?;
-        let (id, old) = found
-            .into_iter()
-            .next()
-            .ok_or_else(|| SqlError::corrupt(format!("{} misses a row", def.name)))?;
-        relation::lock(txn, &table, id).await?;
+        let found = relation::find(&txn.newest(), &table, index, key).await?;
+        let (id, old) = found.into_iter().next().ok_or_else(concurrent_ddl)?;
+        lock_unchanged(txn, &table, id, &old).await?;
         relation::update(txn, &table, id, &old, &new).await
     }
 
@@ -369,7 +372,7 @@ impl Catalog {
             .schema(table.schema.clone())
             .table(table.name.clone())
             .constraint(index.name.clone());
-        let snapshot = txn.snapshot();
+        let snapshot = txn.newest();
         let mut bytes = Vec::new();
         let id = sextant_tables::table::RowId(row);
         let found = table.store.get(&snapshot, id, &mut bytes).await;

@@ -101,7 +101,7 @@ impl Catalog {
                 ("owner", Datum::Oid(owner)),
                 ("acl", acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.stored()))),
             ]);
-            self.add(txn, vec![(&system::PG_SHDEPEND, row)]).await?;
+            self.add_again(txn, (&system::PG_SHDEPEND, row)).await?;
         }
         self.change(txn, Change::Ownership(OwnershipChange::Object(place, owner, acl.map(Arc::new))));
         txn.begin_statement();
@@ -143,7 +143,7 @@ impl Catalog {
                 ("defaclobjtype", Datum::text(kind.letter())),
                 ("defaclacl", Datum::text(acl.stored())),
             ]);
-            self.add(txn, vec![(&system::PG_DEFAULT_ACL, row)]).await?;
+            self.add_again(txn, (&system::PG_DEFAULT_ACL, row)).await?;
         }
         self.change(txn, Change::Ownership(OwnershipChange::Default(place, acl.map(Arc::new))));
         txn.begin_statement();

@@ -12,7 +12,7 @@ use crate::bind::{Link, Linked, Referential, same_keys};
 use crate::catalog::{Events, ForeignAction, ForeignKeyInfo, TableInfo, relation, stored};
 use crate::exec::Cx;
 use crate::exec::moving::move_row;
-use crate::exec::target::lock_for;
+use crate::exec::target::{decode_newest, lock_for};
 use crate::expr::cast::cast;
 
 /// Changes the rows that refer to a key that went or became another.
@@ -57,7 +57,8 @@ pub(super) async fn act(
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
                 to.rules.ask(&to.table, &new, cx).await?;
                 let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
-                Box::pin(move_row(referential, gone, come, cx, made)).await?;
+                let stays = |row: &[Datum]| to.rules.has_place(row);
+                Box::pin(move_row(referential, gone, come, &stays, cx, made)).await?;
             }
             continue;
         }
@@ -87,7 +88,7 @@ impl Following<'_> {
         if matches!(locked, LockOutcome::Gone | LockOutcome::SelfModified) {
             return Ok(None);
         }
-        Ok(Some(stored::decode(child, id, &bytes, |_| true).await?))
+        decode_newest(child, id, &bytes, cx).await.map(Some)
     }
 
     /// Locks a row that still has the parent's old key, and makes the new one: both. As UPDATE does it, which see: the lock is

@@ -20,13 +20,8 @@ pub(crate) fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Dat
     Ok((nulls == 0).then_some(key))
 }
 
-/// `23503` if there is no row for a key, for a caller behind whose lock no key of the parent's goes.
-pub(crate) async fn is_there(link: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
-    is_there_in(link, key, &cx.txn.newest()).await
-}
-
-/// `23503` if the snapshot sees no row for a key.
-pub(crate) async fn is_there_in(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
+/// `23503` if a snapshot sees no row for a key. Nothing is locked.
+pub(crate) async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
     match link.holder(key) {
         Some(holder) if !parent_rows(holder, key, snapshot).await?.is_empty() => Ok(()),
         _ => Err(not_there(link, key)),

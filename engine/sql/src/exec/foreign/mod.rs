@@ -38,7 +38,7 @@ use act::act;
 use check::must_be_there;
 pub(super) use check::must_be_there_if_needed;
 pub(crate) use check::must_not_be_needed;
-pub(crate) use check::{is_there, is_there_in, key_to_ask};
+pub(crate) use check::{is_there, key_to_ask};
 use followers::Followers;
 use rows::{encoded, same_key};
 use waiting::Waiting;

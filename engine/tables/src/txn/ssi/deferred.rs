@@ -1,7 +1,6 @@
 //! Waiting for a safe snapshot.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use sextant_redo::Lsn;
 
@@ -20,22 +19,6 @@ impl Drop for Judging {
     }
 }
 
-/// Counts as waiting until dropped.
-struct Waiting<'a>(&'a Serializable);
-
-impl<'a> Waiting<'a> {
-    fn new(all: &'a Serializable) -> Waiting<'a> {
-        all.waiting.fetch_add(1, Ordering::Relaxed);
-        Waiting(all)
-    }
-}
-
-impl Drop for Waiting<'_> {
-    fn drop(&mut self) {
-        self.0.waiting.fetch_sub(1, Ordering::Relaxed);
-    }
-}
-
 impl Serializable {
     /// The snapshot that `take` gives, once it is known to be safe. The error: it is not, and the next one is taken when
     /// this LSN is durable.
@@ -46,22 +29,24 @@ impl Serializable {
             (Judging { all: self.clone(), id: core.defer(snapshot) }, pin)
         };
         loop {
-            // Made before the look, so that an end right behind it is not missed.
-            let ended = self.ended.notified();
-            let safety = self.core.lock().safety(judging.id);
+            // Under the core's mutex, so that an end right after the look is not missed.
+            let (ended, round, safety) = {
+                let core = self.core.lock();
+                (self.ended.notified(), Arc::downgrade(&self.round.lock()), core.safety(judging.id))
+            };
             match safety {
                 Safety::Safe => return Ok(pin),
                 Safety::Unsafe { until } => return Err(until),
                 Safety::Open => {
-                    let _waiting = Waiting::new(self);
+                    let _waiting = round.upgrade();
                     ended.await;
                 }
             }
         }
     }
 
-    /// How many wait for a safe snapshot now.
+    /// How many wait for a safe snapshot now. One that was woken does not count, even before it runs.
     pub(crate) fn waiting(&self) -> usize {
-        self.waiting.load(Ordering::Relaxed)
+        Arc::strong_count(&self.round.lock()) - 1
     }
 }

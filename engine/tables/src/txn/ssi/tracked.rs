@@ -1,7 +1,6 @@
 //! The mutex around the core, and a transaction's hold on it.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
@@ -16,8 +15,8 @@ pub(crate) struct Serializable {
     pub(super) core: Mutex<Ssi>,
     /// Told when one ends while a snapshot is judged.
     pub(super) ended: Notify,
-    /// Who waits for a safe snapshot.
-    pub(super) waiting: AtomicUsize,
+    /// Everybody who waits for a safe snapshot holds a clone. It is replaced when they are woken.
+    pub(super) round: Mutex<Arc<()>>,
 }
 
 /// One of them, known to the transaction and to its snapshots.
@@ -32,7 +31,7 @@ impl Serializable {
         Arc::new(Serializable {
             core: Mutex::new(Ssi::new(Limits::default())),
             ended: Notify::new(),
-            waiting: AtomicUsize::new(0),
+            round: Mutex::default(),
         })
     }
 
@@ -107,6 +106,7 @@ impl Tracked {
         let mut core = self.all.core.lock();
         f(&mut core, self.id);
         if core.is_judging() {
+            *self.all.round.lock() = Arc::default();
             self.all.ended.notify_waiters();
         }
     }

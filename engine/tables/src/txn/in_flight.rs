@@ -1,0 +1,39 @@
+//! Tells the caller of a future whether that future is waiting for a commit to become durable.
+//!
+//! A statement is cancelled by dropping its future. Commits happen deep inside some statements (procedures, CREATE DATABASE), and one
+//! whose record is already in the log must not be reported as failed.
+
+use std::cell::Cell;
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll};
+
+use sextant_redo::Lsn;
+
+thread_local! {
+    /// Set by a commit that returns `Pending`, and taken when the outermost poll returns.
+    static AWAITED: Cell<Option<Lsn>> = const { Cell::new(None) };
+}
+
+/// Polls `work`. If it is pending in a commit whose record is in the log, also returns the LSN of that record.
+pub fn poll_noting_commit<F: Future>(
+    work: Pin<&mut F>,
+    context: &mut Context<'_>,
+) -> (Poll<F::Output>, Option<Lsn>) {
+    AWAITED.set(None);
+    let poll = work.poll(context);
+    (poll, AWAITED.take())
+}
+
+/// Runs a commit. `logged` returns the LSN of its record once there is one.
+pub(super) async fn noted<F: Future>(commit: F, logged: impl Fn() -> Option<Lsn>) -> F::Output {
+    let mut commit = pin!(commit);
+    poll_fn(move |context| {
+        let poll = commit.as_mut().poll(context);
+        if poll.is_pending() {
+            AWAITED.set(logged());
+        }
+        poll
+    })
+    .await
+}

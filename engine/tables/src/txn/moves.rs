@@ -1,0 +1,40 @@
+//! Rows that were deleted because an UPDATE moved them to another partition.
+//!
+//! A stored deletion does not say why it happened. Only a statement that began before the mover committed needs to know, and such a
+//! statement runs in this process. So moves are kept in memory until every snapshot sees the mover's commit.
+
+use foldhash::{HashMap, HashSet};
+use parking_lot::Mutex;
+use sextant_pages::buffer::StorageError;
+
+use super::{Outcome, TransactionSystem, TxId};
+
+/// The rows that each transaction has moved, as table OID and row id.
+#[derive(Default)]
+pub(crate) struct Moves(Mutex<HashMap<TxId, HashSet<(u32, u64)>>>);
+
+impl Moves {
+    pub(crate) fn add(&self, by: TxId, table: u32, row: u64) {
+        self.0.lock().entry(by).or_default().insert((table, row));
+    }
+
+    pub(crate) fn contains(&self, by: TxId, table: u32, row: u64) -> bool {
+        self.0.lock().get(&by).is_some_and(|rows| rows.contains(&(table, row)))
+    }
+}
+
+impl TransactionSystem {
+    /// Forgets the moves of transactions that rolled back, or that every snapshot sees.
+    pub(super) async fn forget_moves(&self) -> Result<(), StorageError> {
+        let movers: Vec<TxId> = self.moves.0.lock().keys().copied().collect();
+        let horizon = self.horizon();
+        for id in movers {
+            match self.pool().run(|| self.outcome(id)).await? {
+                Outcome::InProgress => {}
+                Outcome::Committed(lsn) if lsn > horizon => {}
+                Outcome::Committed(_) | Outcome::Aborted => _ = self.moves.0.lock().remove(&id),
+            }
+        }
+        Ok(())
+    }
+}

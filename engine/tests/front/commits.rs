@@ -1,0 +1,104 @@
+//! A commit is reported as done, as not done or as unknown (08007), and the report is true, whatever stops the session.
+
+use std::time::Duration;
+
+use tokio_postgres::Client;
+
+use crate::harness::{Front, in_time};
+use crate::raw::{Message, Raw, bind, execute, parse, query, sync};
+
+/// Long enough for a session to act on what it was sent.
+const MOMENT: Duration = Duration::from_millis(100);
+
+/// A server with an empty table, a session to watch it from, and a session to be stopped, with its process id.
+async fn stage() -> (Front, Client, Raw, i32) {
+    let front = Front::start().await;
+    let boss = front.connect().await;
+    boss.batch_execute("create table t (n int)").await.unwrap();
+    let (victim, pid) = session(&front).await;
+    (front, boss, victim, pid)
+}
+
+async fn session(front: &Front) -> (Raw, i32) {
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let (_, said) = raw.ask(&query("select pg_backend_pid()")).await;
+    let pid = String::from_utf8_lossy(&said[1].body[6..]).parse().unwrap();
+    (raw, pid)
+}
+
+async fn signal(boss: &Client, how: &str, pid: i32) {
+    in_time(boss.batch_execute(&format!("select pg_{how}_backend({pid})"))).await.unwrap();
+}
+
+async fn rows(boss: &Client) -> i64 {
+    boss.query_one("select count(*) from t", &[]).await.unwrap().get(0)
+}
+
+/// The tags of messages, with the SQLSTATE in the place of an error's.
+fn told(said: &[Message]) -> String {
+    let one = |message: &Message| match message.tag {
+        'E' => message.field('C').unwrap_or_default(),
+        tag => tag.to_string(),
+    };
+    said.iter().map(one).collect::<Vec<_>>().join(" ")
+}
+
+/// Returns once a commit has released the lock that its transaction held on the table, and so is in the log.
+async fn logged(boss: &Client) {
+    tokio::time::sleep(MOMENT).await;
+    let held = "select count(*) from pg_locks where relation = 't'::regclass";
+    while in_time(boss.query_one(held, &[])).await.unwrap().get::<_, i64>(0) > 0 {
+        tokio::time::sleep(MOMENT / 10).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_terminated_session_commits_nothing_more() {
+    let (front, boss, mut victim, _) = stage().await;
+    victim.send(&query("insert into t select 1 where pg_terminate_backend(pg_backend_pid())")).await;
+    assert_eq!(told(&victim.until_closed().await), "57P01");
+    for _ in 0..20 {
+        let (mut victim, pid) = session(&front).await;
+        victim.ask(&query("begin; insert into t values (1)")).await;
+        signal(&boss, "terminate", pid).await;
+        victim.send(&query("commit")).await;
+        assert!(!told(&victim.until_closed().await).contains('C'));
+    }
+    assert_eq!(rows(&boss).await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_logged_commit_that_becomes_durable_is_reported_as_done() {
+    let extended = [parse("", "commit"), bind("", "", &[]), execute("", 0), sync()].concat();
+    for how in ["terminate", "cancel"] {
+        for (commit, answer) in [(query("commit"), "C Z"), (extended.clone(), "1 2 C Z")] {
+            let (front, boss, mut victim, pid) = stage().await;
+            victim.ask(&query("begin; insert into t values (1)")).await;
+            front.store.hold_vdl(true);
+            victim.send(&commit).await;
+            logged(&boss).await;
+            signal(&boss, how, pid).await;
+            tokio::time::sleep(MOMENT).await;
+            front.store.hold_vdl(false);
+            assert_eq!(told(&victim.until_ready().await), answer, "{how}");
+            assert_eq!(rows(&boss).await, 1);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_commit_that_stays_in_flight_is_answered_as_unknown_before_the_session_ends() {
+    let in_procedure = "do $$ begin insert into t values (1); commit; end $$";
+    for sql in ["insert into t values (1)", in_procedure] {
+        let (front, boss, mut victim, pid) = stage().await;
+        // A first commit prepares what the next one would wait for before it is logged.
+        boss.batch_execute("insert into t values (0)").await.unwrap();
+        front.store.hold_vdl(true);
+        victim.send(&query(sql)).await;
+        logged(&boss).await;
+        signal(&boss, "terminate", pid).await;
+        assert_eq!(told(&victim.until_closed().await), "08007 Z 57P01", "{sql}");
+        front.store.hold_vdl(false);
+        assert_eq!(rows(&boss).await, 2);
+    }
+}

@@ -1,0 +1,39 @@
+//! Statements of the extended protocol that wait for DDL. Those of the simple protocol are in the isolation scripts.
+
+use std::time::Duration;
+
+use crate::harness::{Front, in_time};
+use crate::raw::{Raw, bind, describe, execute, parse, sync};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_statement_is_described_after_the_ddl_that_it_waited_for() {
+    let front = Front::start().await;
+    let migration = front.connect().await;
+    migration.batch_execute("create table t (id int); insert into t values (1)").await.unwrap();
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let select =
+        [parse("", "select * from t"), bind("", "", &[]), describe('P', ""), execute("", 0), sync()].concat();
+    // The second time the session has a plan for the text.
+    for columns in [2, 3] {
+        migration.batch_execute(&format!("begin; alter table t add c{columns} int")).await.unwrap();
+        raw.send(&select).await;
+        let waiting = "select count(*) from pg_locks where not granted";
+        while in_time(migration.query_one(waiting, &[])).await.unwrap().get::<_, i64>(0) == 0 {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        migration.batch_execute("commit").await.unwrap();
+        let said = raw.until_ready().await;
+        assert_eq!(said.iter().map(|message| message.tag).collect::<String>(), "12TDCZ");
+        assert_eq!((said[2].body[1], said[3].body[1]), (columns, columns));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_locks_of_parse_do_not_hold_up_a_statement_with_its_own_transactions() {
+    let front = Front::start().await;
+    front.connect().await.batch_execute("create table t (id int)").await.unwrap();
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let index = parse("", "create index concurrently on t (id)");
+    let all = [parse("s", "insert into t values (1)"), index, bind("", "", &[]), execute("", 0), sync()];
+    assert_eq!(in_time(raw.ask(&all.concat())).await.0, "112CZ");
+}
