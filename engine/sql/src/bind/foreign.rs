@@ -37,6 +37,8 @@ pub(crate) struct Linked {
 pub(crate) struct Link {
     pub(crate) key: Arc<ForeignKeyInfo>,
     pub(crate) child: Arc<TableInfo>,
+    /// The table that the key was declared on: `child`, or a partitioned table above it.
+    pub(crate) owner: Arc<TableInfo>,
     pub(crate) parent: Arc<TableInfo>,
     /// The parent's index over the key.
     pub(crate) index: Arc<IndexInfo>,
@@ -202,7 +204,7 @@ impl Binder<'_> {
         let mut types = pairs.map(|(own, other)| (child.columns[*own].ty, parent.columns[*other].ty));
         let comparable = types.all(|(own, other)| same_keys(own, other));
         let child_index = comparable.then(|| index_over(&child, &key.columns)).flatten();
-        Ok(Arc::new(Link { key: key.clone(), child, parent, index, child_index, defaults, below }))
+        Ok(Arc::new(Link { key: key.clone(), child, owner, parent, index, child_index, defaults, below }))
     }
 
     /// The table that a key was made for: its partitions have it from there, and SET DEFAULT means that one's defaults.

@@ -598,7 +598,8 @@ impl Change {
         match target.lock_version(lock, bytes, cx).await? {
             Version::Seen => Ok(Some((target.seen.to_vec(), new))),
             Version::Newest(old) => Box::pin(self.update_newest(target, sets, (old, lock), bytes, cx)).await,
-            Version::Gone | Version::Changed => Ok(None),
+            Version::Changed => target.may_skip_changed(cx).map(|()| None),
+            Version::Gone => Ok(None),
         }
     }
 

@@ -268,15 +268,17 @@ impl Target<'_> {
         Ok(match self.lock_version(lock, bytes, cx).await? {
             Version::Seen => Some(self.seen.to_vec()),
             Version::Newest(row) => Some(row),
-            Version::Changed if self.is_changed_by_routine(cx) => return Err(triggered_change(self.verb)),
-            Version::Gone | Version::Changed => None,
+            Version::Changed => self.may_skip_changed(cx).map(|()| None)?,
+            Version::Gone => None,
         })
     }
 
-    /// Whether a row that this statement has changed cannot be one that it meets for the second time. To leave it out would lose a change.
-    fn is_changed_by_routine(&self, cx: &mut Cx<'_>) -> bool {
+    /// A row that this statement has changed is skipped if the statement may meet it twice. Otherwise a function has changed it, and
+    /// skipping it would lose a change: 27000.
+    pub(super) fn may_skip_changed(&self, cx: &mut Cx<'_>) -> SqlResult<()> {
         let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
-        has_run_others && !cx.changes_in_with && !self.rows.may_repeat()
+        let is_changed_by_routine = has_run_others && !cx.changes_in_with && !self.rows.may_repeat();
+        if is_changed_by_routine { Err(triggered_change(self.verb)) } else { Ok(()) }
     }
 
     /// The row's bytes by now, this statement's triggers included; `None` when it is gone.

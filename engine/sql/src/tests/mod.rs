@@ -4,6 +4,7 @@ mod alter;
 mod analyze;
 mod blocks;
 mod branches;
+mod check;
 mod checks;
 mod collations;
 mod columns;

@@ -41,18 +41,17 @@ impl Followers {
         referential: &Referential,
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Arc<Moved>>> {
-        let (table, event) = (link.child.oid, if deletes { Events::DELETE } else { Events::UPDATE });
-        let Some(triggers) = referential.triggers.get(&table).filter(|_| link.child.partition_of.is_none())
-        else {
-            return Ok(None);
-        };
+        let (table, event) = (link.owner.oid, if deletes { Events::DELETE } else { Events::UPDATE });
+        let Some(triggers) = referential.triggers.get(&table) else { return Ok(None) };
         if self.own.is_some_and(|(own, events)| own == table && events.contains(&event)) {
             return Ok(self.moved.clone());
         }
         if let Some(begun) = self.find(table, event) {
             return Ok(Some(begun.moved.clone()));
         }
-        let (set, moved) = (link.key.columns.clone(), Arc::<Moved>::default());
+        let of_owner = |n: &usize| link.owner.column(&link.child.columns[*n].name);
+        let (set, moved) =
+            (link.key.columns.iter().filter_map(of_owner).collect::<Vec<_>>(), Arc::<Moved>::default());
         triggers.statement(Firing::Before, event, Some(&set), None, cx).await?;
         self.begun.push(Follower { table, event, triggers: triggers.clone(), set, moved: moved.clone() });
         Ok(Some(moved))

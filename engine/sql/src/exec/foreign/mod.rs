@@ -32,7 +32,7 @@ use super::Cx;
 use super::leaves::Leaves;
 use super::triggers::{ChangedRow, Moved};
 use crate::bind::{Link, Linked, Referential, Triggers};
-use crate::catalog::{Events, ForeignAction};
+use crate::catalog::{Events, ForeignAction, TableInfo};
 use crate::deferred::{Check, Deferred};
 use act::act;
 use check::must_be_there;
@@ -70,6 +70,8 @@ pub(crate) struct Changes {
     pub(crate) moved: Option<Arc<Moved>>,
     /// Its rows lie in several tables: [`Changes::note_shared`] gets them, too.
     pub(crate) is_divided: bool,
+    /// For an action on a partition: the partitioned table whose triggers get the rows as transition tables.
+    owner: Option<Arc<TableInfo>>,
     /// The statement's table and events, where that has triggers.
     pub(crate) statement: Option<(u32, &'static [Events])>,
     /// What does not fit into memory.
@@ -93,6 +95,7 @@ impl Changes {
                 self.note_new(linked, old, new)?;
             }
         }
+        self.note_for_owner(referential, old.map(|row| (table, row)), new.map(|row| (table, row)));
         if let Some(triggers) = referential.triggers.get(&table) {
             if triggers.want_tables() && !self.is_divided {
                 triggers.note_moved(self.moved.get_or_insert_default(), old, new);
@@ -118,6 +121,26 @@ impl Changes {
         triggers.note_moved(moved, shared(old).as_deref(), shared(new).as_deref());
     }
 
+    /// Adds a partition's row to the transition tables of [`Changes::owner`].
+    fn note_for_owner(
+        &mut self,
+        referential: &Referential,
+        old: Option<(u32, &[Datum])>,
+        new: Option<(u32, &[Datum])>,
+    ) {
+        let Some(owner) = &self.owner else { return };
+        let Some(triggers) = referential.triggers.get(&owner.oid).filter(|all| all.want_tables()) else {
+            return;
+        };
+        let of_owner = |(table, row): (u32, &[Datum])| -> Option<Vec<Datum>> {
+            let partition = &referential.tables.get(&table)?.table;
+            let places = owner.columns.iter().map(|column| partition.column(&column.name));
+            Some(places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect())
+        };
+        let (old, new) = (old.and_then(of_owner), new.and_then(of_owner));
+        triggers.note_moved(self.moved.get_or_insert_default(), old.as_deref(), new.as_deref());
+    }
+
     /// A row was moved from one partition to another.
     pub(crate) fn note_moved(
         &mut self,
@@ -125,6 +148,7 @@ impl Changes {
         (from, old): (u32, &[Datum]),
         (to, new): (u32, &[Datum]),
     ) -> SqlResult<()> {
+        self.note_for_owner(referential, Some((from, old)), Some((to, new)));
         let there = referential.tables.get(&to);
         if let Some(linked) = referential.tables.get(&from) {
             let same = |link: &Link| there?.referred.iter().find(|other| other.key.oid == link.key.oid);
@@ -200,8 +224,9 @@ impl Changes {
                 Todo::Gone { link, old, new, action } if action.changes() => {
                     let deletes = action == ForeignAction::Cascade && new.is_none();
                     let moved = followers.begin(&link, deletes, referential, cx).await?;
-                    let mut made =
-                        Changes { moved, set: Some(link.key.columns[..].into()), ..Changes::default() };
+                    let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
+                    let (set, is_divided) = (Some(link.key.columns[..].into()), owner.is_some());
+                    let mut made = Changes { moved, set, is_divided, owner, ..Changes::default() };
                     act(&link, &old, new.as_deref(), action, referential, &mut made, cx).await?;
                     if action == ForeignAction::SetDefault {
                         made.todo.push(Todo::StillNeeded(link, old));

@@ -1,0 +1,164 @@
+//! The functions behind `sextant check` find damage that is made here below the level of SQL, and their repairs remove it.
+
+use serde_json::Value;
+
+use super::*;
+use crate::catalog::{TableInfo, relation};
+
+impl Client {
+    fn table(&self, name: &str) -> Arc<TableInfo> {
+        let view = self.db.catalog.view(None);
+        view.table(view.find(catalog::PUBLIC, name).unwrap().oid()).unwrap().clone()
+    }
+
+    /// Stores a row without asking any constraint, with entries in the table's indexes or without.
+    async fn smuggle(&mut self, table: &str, values: &str, is_indexed: bool) {
+        let prepared = self.prepare(&format!("values ({values})"), &[]).await.unwrap();
+        let row = self.execute(&prepared, Vec::new()).await.unwrap().0.remove(0);
+        let mut table = TableInfo::clone(&self.table(table));
+        table.indexes.retain(|_| is_indexed);
+        let mut txn = self.db.txns.begin(Isolation::ReadCommitted);
+        txn.begin_statement();
+        relation::insert(&mut txn, &table, &row).await.unwrap();
+        txn.commit().await.unwrap();
+    }
+
+    async fn findings(&mut self, call: &str) -> Vec<Value> {
+        serde_json::from_str(&self.sql(&format!("select findings from {call}")).await).unwrap()
+    }
+
+    /// Expects findings of these kinds, runs their repairs, and expects none afterwards.
+    async fn repair(&mut self, call: &str, kinds: &[&str]) {
+        let findings = self.findings(call).await;
+        assert_eq!(findings.iter().map(|one| &one["kind"]).collect::<Vec<_>>(), kinds, "{findings:#?}");
+        for finding in findings {
+            self.sql(finding["repair"].as_str().unwrap()).await;
+        }
+        assert_eq!(self.findings(call).await, Vec::<Value>::new());
+    }
+}
+
+#[tokio::test]
+async fn each_kind_of_bad_row_is_found_and_repaired() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create domain small as int check (value < 10)",
+        "create table owners (id int primary key)",
+        "insert into owners values (1)",
+        "create table t (id int primary key, owner int references owners, name text not null check (name <> ''), n small,
+            twice int generated always as (id * 2) stored, span int4range, exclude using gist (span with &&))",
+        "insert into t (id, owner, name, n, span) values (1, 1, 'one', 1, '[1,5)')",
+    ])
+    .await;
+    let call = "sextant_check_rows('t', 0, 100)";
+    c.repair(call, &[]).await;
+    for (values, is_indexed, kinds) in [
+        ("1, 1, 'again', 1, 2, null::int4range", false, &["duplicate_key", "missing_index_entry"][..]),
+        ("2, 7, 'two', 1, 4, null", true, &["foreign_key_violation"]),
+        ("3, 1, null, 1, 6, null", true, &["not_null_violation"]),
+        ("4, 1, '', 1, 8, null", true, &["check_violation"]),
+        ("5, 1, 'five', 50, 10, null", true, &["domain_violation"]),
+        ("6, 1, 'six', 1, 12, '[4,9)'::int4range", true, &["exclusion_violation"]),
+        ("7, 1, 'seven', 1, 0, null", true, &["wrong_generated_value"]),
+        ("8, 1, 'eight', 1, 16, null", false, &["missing_index_entry", "missing_index_entry"]),
+    ] {
+        c.smuggle("t", values, is_indexed).await;
+        c.repair(call, kinds).await;
+    }
+    c.check(&[
+        ("select id, twice from t order by id", "1|2\n7|14\n8|16"),
+        ("select name from t where id = 8", "eight"),
+    ])
+    .await;
+}
+
+#[tokio::test]
+async fn a_row_that_an_inverted_index_lacks_is_found() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (tags int[])",
+        "create index on t using gin (tags)",
+        "insert into t values ('{1,2}')",
+    ])
+    .await;
+    c.smuggle("t", "array[2, 3]", false).await;
+    c.repair("sextant_check_rows('t', 0, 100)", &["missing_index_entry"]).await;
+}
+
+#[tokio::test]
+async fn a_misplaced_row_is_moved_without_losing_the_rows_that_refer_to_it() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int primary key) partition by range (id)",
+        "create table low partition of t for values from (0) to (10)",
+        "create table high partition of t for values from (10) to (20)",
+        "create table child (id int references t on delete cascade)",
+    ])
+    .await;
+    c.smuggle("low", "15", true).await;
+    c.smuggle("low", "25", true).await;
+    c.smuggle("child", "15", true).await;
+    c.repair("sextant_check_rows('low', 0, 100)", &["wrong_partition", "wrong_partition"]).await;
+    c.check(&[("select tableoid::regclass, id from t", "high|15"), ("select id from child", "15")]).await;
+}
+
+#[tokio::test]
+async fn rows_are_checked_in_batches_by_superusers_and_not_against_unvalidated_constraints() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t as select generate_series(1, 5) as n",
+        "alter table t add check (n < 0) not valid",
+        "create role clerk",
+    ])
+    .await;
+    let batches = "select one.checked, two.checked, two.next_row, two.findings
+        from sextant_check_rows('t', 0, 3) one, sextant_check_rows('t', one.next_row, 3) two";
+    c.check(&[(batches, "3|2|-|[]")]).await;
+    c.sql("set role clerk").await;
+    assert_eq!(c.err("select * from sextant_check_rows('t', 0, 3)").await.sqlstate, "42501");
+    assert_eq!(c.err("select * from sextant_check_definitions()").await.sqlstate, "42501");
+}
+
+#[tokio::test]
+async fn definitions_that_lost_their_function_or_type_fail_alone_and_can_be_dropped() {
+    let store = MemoryStore::new();
+    let mut c = open(&store).await;
+    c.run(&[
+        "create function f(int) returns int language sql immutable as 'select $1'",
+        "create type mood as enum ('calm')",
+        "create domain feeling as mood",
+        "create table t (n int check (f(n) > 0), twice int generated always as (f(n) * 2) stored)",
+        "create unique index by_f on t (f(n))",
+        "create table moods (m mood, n int)",
+        "create view v as select f(n) from t",
+        "create domain positive as int check (f(value) > 0)",
+        "create schema gone",
+        "create table gone.orphan (n int)",
+        "insert into t values (1)",
+        "insert into moods values ('calm', 7)",
+    ])
+    .await;
+    let (view, catalog) = (c.db.catalog.view(None), &c.db.catalog);
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    catalog.drop_routine(&mut txn, view.routines_named("f")[0].oid).await.unwrap();
+    catalog.drop_type(&mut txn, view.find_type(catalog::PUBLIC, "mood").unwrap()).await.unwrap();
+    catalog.drop_namespace(&mut txn, "gone").await.unwrap();
+    txn.commit().await.unwrap();
+    c.db.reload_catalog().await.unwrap();
+
+    let broken: Vec<String> =
+        c.db.broken_definitions().into_iter().map(|(_, broken)| broken.object).collect();
+    assert!(broken[0].starts_with("schema dropped_schema_"), "{broken:?}");
+    assert_eq!(broken[1..], ["type public.feeling", "column m of table public.moods", "index public.by_f"]);
+    c.check(&[("select n from t where n = 1", "1"), ("select count(*) > 0 from pg_attribute", "t")]).await;
+    assert!(c.err("select n from moods").await.message.contains("column m of table public.moods"));
+    assert_eq!(c.err("alter table moods rename m to other").await.sqlstate, "55000");
+    assert_eq!(c.err("reindex index by_f").await.sqlstate, "55000");
+    c.repair("sextant_check_definitions()", &["broken_definition"; 8]).await;
+
+    assert_eq!(c.db.broken_definitions(), []);
+    c.db.reload_catalog().await.unwrap();
+    c.check(&[("insert into t values (2, 4)", "INSERT 0 1"), ("select * from moods", "7")]).await;
+    assert_eq!(c.db.broken_definitions(), []);
+}
