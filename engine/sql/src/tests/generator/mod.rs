@@ -66,6 +66,7 @@ impl Generator {
             0..=2 => self.change(),
             3 => Statement::Fallible(self.fallible_query()),
             4..=7 => Statement::Query(self.report()),
+            8 | 9 => Statement::Query(self.nested_outer_join()),
             _ => Statement::Query(self.top_query()),
         }
     }

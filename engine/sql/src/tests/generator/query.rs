@@ -49,6 +49,32 @@ impl Generator {
         )
     }
 
+    /// An outer join whose nullable side is a join with computed columns, all of which are shown.
+    pub(super) fn nested_outer_join(&mut self) -> String {
+        let ((kept, around), (other, mut inner)) = (self.relation(false), self.relation(false));
+        let (computed, columns) = self.computed(&[]);
+        let nullable = format!("({other} join {computed} on {})", self.equality(&inner, &columns));
+        inner.extend(columns.clone());
+        let joined = match self.dice.below(3) {
+            0 => format!("{kept} left join {nullable}"),
+            1 => format!("{nullable} right join {kept}"),
+            _ => format!("{nullable} full join {kept}"),
+        };
+        let (on, shown) = (self.equality(&around, &inner), [&around[..1], &columns].concat());
+        format!("select {} from {joined} on {on}{}", canonical(&shown), self.filter(&shown, 0))
+    }
+
+    /// A derived table that the planner merges into the join around it.
+    fn computed(&mut self, outer: &[Column]) -> (String, Vec<Column>) {
+        let (families, alias, (from, own)) = (self.families(), self.alias(), self.relation(false));
+        let values: Vec<String> = families.iter().map(|family| self.value(*family, &own, 1)).collect();
+        let filter = self.filter(&[outer, &own].concat(), 0);
+        (
+            format!("(select {} from {from}{filter}) {alias}", named(&values)),
+            qualified(&alias, &outputs(&families)),
+        )
+    }
+
     /// An aggregation over one table or a join of tables, as the vectorized executor takes it.
     pub(super) fn report(&mut self) -> String {
         let (mut from, mut own) = self.relation(true);
@@ -217,15 +243,8 @@ impl Generator {
                 Query { sql: format!("select {}", named(&values)), columns: outputs(&families) }
             }
             1 | 2 => {
-                // The planner merges such a query into the join around it.
-                let (from, own) = self.relation(false);
-                let values: Vec<String> =
-                    families.iter().map(|family| self.value(*family, &own, 1)).collect();
-                let filter = self.filter(&[outer, &own].concat(), 0);
-                Query {
-                    sql: format!("select {} from {from}{filter}", named(&values)),
-                    columns: outputs(&families),
-                }
+                let (sql, columns) = self.computed(outer);
+                return (format!("{lateral}{sql}"), columns);
             }
             _ => self.query(&families, outer, depth - 1),
         };
