@@ -45,6 +45,8 @@ pub struct Exclusion {
 struct Found {
     /// The row itself.
     has_own: bool,
+    /// The row that was taken for it: of rows with equal values, the first.
+    own: Option<RowId>,
     /// Another one that it excludes, with its values.
     other: Option<(RowId, Vec<Datum>)>,
 }
@@ -133,7 +135,7 @@ impl Search<'_> {
         if !self.found.has_own
             && parts.all(|(part, (a, b))| a == b || compare(a, b, part.ty).is_some_and(Ordering::is_eq))
         {
-            self.found.has_own = true;
+            (self.found.has_own, self.found.own) = (true, Some(id));
         } else if excludes && self.found.other.is_none() {
             self.found.other = Some((id, other));
         }
@@ -203,10 +205,17 @@ async fn look(
     loop {
         let mark = txn.locks_taken();
         let looked = look_once(txn, (table, index), row, is_there, is_alone).await?;
-        let found = looked.as_ref().map(|looked| &looked.found).filter(|found| found.has_own);
-        match found.and_then(|found| found.other.as_ref()) {
-            Some((other, _)) if table.store.wait_for_writer(txn, *other, mark).await? => {}
-            _ => return Ok(looked),
+        let Some(Found { has_own: true, own, other: Some((other, _)) }) =
+            looked.as_ref().map(|looked| &looked.found)
+        else {
+            return Ok(looked);
+        };
+        let mut has_waited = false;
+        for row in own.iter().chain([other]) {
+            has_waited = has_waited || table.store.wait_for_writer(txn, *row, mark).await?;
+        }
+        if !has_waited {
+            return Ok(looked);
         }
     }
 }
@@ -252,7 +261,7 @@ async fn search(
 ) -> SqlResult<Option<Looked>> {
     let (prefix, equal) = (of.prefix(index, &values), of.equal());
     let excludes_itself = of.excludes(&values, &values);
-    let found = Found { has_own: !is_there, other: None };
+    let found = Found { has_own: !is_there, own: None, other: None };
     let mut search = Search { table, index, of, values: &values, newest, found };
     let among = |prefix: &Vec<u8>| match prefix.is_empty() {
         true => Bound::Unbounded,
