@@ -1,11 +1,14 @@
 //! The processors that the kernel gives this process, by its control group, where it may say so: the group is its own, and writable. So it
-//! is for a service of systemd with `Delegate=yes`, and in most containers. Both versions of control groups are known.
+//! is in most containers. A service of systemd with `Delegate=` may not change its own group's limit, but may make a group below it and limit
+//! that. Both versions of control groups are known.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Where the system shows its control groups.
 const ROOT: &str = "/sys/fs/cgroup";
+/// The name of the group that is made below a delegated one.
+const CHILD: &str = "engine";
 /// Length of the time over which the kernel counts, in microseconds: its default.
 const PERIOD_US: u64 = 100_000;
 
@@ -17,6 +20,35 @@ pub(super) struct Cgroup {
     has_period: bool,
     /// What was there, which is put back.
     before: String,
+    /// The group that this process has made below its own, and has moved to. It goes after the limit is put back.
+    _child: Option<Child>,
+}
+
+/// A group below a delegated one, which holds this process until it is dropped.
+#[derive(Debug)]
+struct Child {
+    parent: PathBuf,
+    pid: u32,
+}
+
+impl Child {
+    fn enter(parent: &Path, pid: u32) -> std::io::Result<Child> {
+        fs::create_dir_all(parent.join(CHILD))?;
+        let child = Child { parent: parent.to_owned(), pid };
+        // A group hands a controller down only while it has no process itself.
+        fs::write(parent.join(CHILD).join("cgroup.procs"), pid.to_string())?;
+        fs::write(parent.join("cgroup.subtree_control"), "+cpu")?;
+        Ok(child)
+    }
+}
+
+impl Drop for Child {
+    fn drop(&mut self) {
+        // What stays behind goes with the service.
+        let _ = fs::write(self.parent.join("cgroup.subtree_control"), "-cpu");
+        let _ = fs::write(self.parent.join("cgroup.procs"), self.pid.to_string());
+        let _ = fs::remove_dir(self.parent.join(CHILD));
+    }
 }
 
 impl Cgroup {
@@ -33,11 +65,18 @@ impl Cgroup {
         if members.split_whitespace().ne([pid.to_string().as_str()]) {
             return None;
         }
+        Cgroup::writable(&folder, has_period, None).or_else(|| {
+            let child = has_period.then(|| Child::enter(&folder, pid).ok()).flatten()?;
+            Cgroup::writable(&folder.join(CHILD), has_period, Some(child))
+        })
+    }
+
+    fn writable(folder: &Path, has_period: bool, child: Option<Child>) -> Option<Cgroup> {
         let file = folder.join(if has_period { "cpu.max" } else { "cpu.cfs_quota_us" });
         let before = fs::read_to_string(&file).ok()?.trim().to_owned();
         // Whether it may be written: with what is there.
         fs::write(&file, &before).ok()?;
-        Some(Cgroup { file, has_period, before })
+        Some(Cgroup { file, has_period, before, _child: child })
     }
 
     /// Lets the process use so many processors, but never more than it could before.
@@ -75,6 +114,26 @@ fn candidates(groups: &str, root: &Path) -> Vec<(PathBuf, bool)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_delegated_group_is_limited_by_a_child() {
+        let service = tempfile::tempdir().unwrap();
+        let (own, child) = (service.path(), service.path().join(CHILD));
+        fs::write(own.join("cgroup.procs"), "7\n").unwrap();
+        // The service's own limit cannot be written. The kernel makes the child's files.
+        fs::create_dir(own.join("cpu.max")).unwrap();
+        fs::create_dir(&child).unwrap();
+        fs::write(child.join("cpu.max"), "max 100000\n").unwrap();
+        let read = |path: PathBuf| fs::read_to_string(path).unwrap();
+        let group = Cgroup::open((own.to_owned(), true), 7).unwrap();
+        group.allow(1.5).unwrap();
+        let state = || {
+            [child.join("cgroup.procs"), own.join("cgroup.subtree_control"), child.join("cpu.max")].map(read)
+        };
+        assert_eq!(state(), ["7", "+cpu", "150000 100000"]);
+        drop(group);
+        assert_eq!(state(), ["7", "-cpu", "max 100000"]);
+    }
 
     #[test]
     fn groups_of_both_versions_are_found() {
