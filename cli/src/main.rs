@@ -14,6 +14,7 @@
 //! | [`health`] | `sextant health`: what is wrong, and what to do |
 //! | [`top`] | `sextant top`: what a cluster does now |
 //! | [`events`] | `sextant events`: what happened |
+//! | [`caretaker`] | repairs and archives volumes that no engine has open |
 //! | [`history`] | `sextant history`: what the archive has |
 //! | [`branch`] | `sextant clone`, `restore` and `rewind`: volumes that begin as one was |
 //! | [`region`] | `sextant region`: a volume follows one of another cluster |
@@ -47,6 +48,7 @@ mod archive_key;
 mod audit;
 mod az;
 mod branch;
+mod caretaker;
 mod certs;
 mod change_key;
 mod check;

@@ -123,6 +123,27 @@ groups:
           summary: The archive lacks log of volume {{ $labels.volume }} for {{ $value | humanizeDuration }}
           runbook: docs/operations.md#the-archive-is-behind
 
+      - alert: SextantArchiveAway
+        expr: sextant_segment_archive_away_seconds > 60
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not been able to use the archive for {{ $value | humanizeDuration }}"
+          runbook: docs/operations.md#the-archive-is-away
+
+      - alert: SextantArchiveDamaged
+        expr: sextant_segment_archive_damaged_groups > 0 or increase(sextant_segment_archive_lost_runs_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found objects of the archive missing or damaged"
+          runbook: docs/operations.md#the-archive-is-damaged
+
+      - alert: SextantFailoversRepeat
+        expr: max by (volume) (sextant_meta_recent_failovers) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: Volume {{ $labels.volume }} has had {{ $value }} failovers in ten minutes
+          runbook: docs/operations.md#failovers-repeat
+
       - alert: SextantIdleTransaction
         expr: sextant_sql_idle_in_transaction_seconds > 300
         labels: {severity: warning}

@@ -222,3 +222,35 @@ tests:
       - {series: 'sextant_meta_volume_epoch{volume="main.before-rewind-2026-12-20T22:46:09Z", instance="meta-1"}', values: 2x30}
     alert_rule_test:
       - {alertname: SextantNoSql, eval_time: 2m, exp_alerts: []}
+
+  - name: the archive is away or damaged, and failovers repeat
+    interval: 30s
+    input_series:
+      - {series: 'sextant_segment_archive_away_seconds{instance="segment-1"}', values: 0+30x10}
+      - {series: 'sextant_segment_archive_lost_runs_total{instance="segment-2"}', values: 0x4 1x6}
+      - {series: 'sextant_meta_recent_failovers{volume="main", instance="meta-1"}', values: 2x4 3x6}
+    alert_rule_test:
+      - {alertname: SextantArchiveAway, eval_time: 1m, exp_alerts: []}
+      - {alertname: SextantArchiveDamaged, eval_time: 1m, exp_alerts: []}
+      - {alertname: SextantFailoversRepeat, eval_time: 1m, exp_alerts: []}
+      - alertname: SextantArchiveAway
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {instance: segment-1, severity: warning}
+            exp_annotations:
+              summary: segment-1 has not been able to use the archive for 4m 0s
+              runbook: docs/operations.md#the-archive-is-away
+      - alertname: SextantArchiveDamaged
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {instance: segment-2, severity: warning}
+            exp_annotations:
+              summary: segment-2 found objects of the archive missing or damaged
+              runbook: docs/operations.md#the-archive-is-damaged
+      - alertname: SextantFailoversRepeat
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {volume: main, severity: warning}
+            exp_annotations:
+              summary: Volume main has had 3 failovers in ten minutes
+              runbook: docs/operations.md#failovers-repeat

@@ -81,6 +81,9 @@ pub struct EngineConfig {
     /// three tails). Chosen when the volume is made; another choice for one that exists is refused.
     #[serde(default)]
     pub segments: Option<Segments>,
+    /// Refuse to start if there is no volume of that name, instead of creating an empty one.
+    #[serde(default)]
+    pub must_exist: bool,
     /// The volume's copies lie on storage nodes alone that encrypt their disks. One that exists and is not so is refused.
     #[serde(default)]
     pub encrypted: bool,
@@ -201,6 +204,7 @@ impl EngineConfig {
             cache_list: None,
             pages_per_pg: default_pages_per_pg(),
             segments: None,
+            must_exist: false,
             encrypted: false,
             archive: None,
             temp_dir: std::env::temp_dir(),

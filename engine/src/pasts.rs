@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
+use sextant_meta::MetaClient;
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{ClusterId, Copying, Lsn, Origin, VolumeId};
 use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
-use sextant_volume::past::{Past, VolumeHistoryError, point_at, standing_still};
+use sextant_volume::past::{Located, Past, PointError, VolumeHistoryError, point_at, standing_still};
 use tokio::sync::Mutex;
 
 use crate::config::EngineConfig;
@@ -24,13 +25,18 @@ pub(crate) const EPOCH: i64 = 946_684_800;
 const IO_ERROR: &str = "58030";
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
-/// See the module.
+/// A point in the log of this volume, or of one that it descends from.
+type Point = ((ClusterId, VolumeId), Lsn);
+
+/// The open points of one volume's past.
 pub(crate) struct Pasts {
     archive: Option<String>,
+    meta: MetaClient,
     of: (ClusterId, VolumeId),
+    name: String,
     temp_dir: PathBuf,
     cache_bytes: usize,
-    open: Mutex<BTreeMap<Lsn, Weak<Database>>>,
+    open: Mutex<BTreeMap<Point, Weak<Database>>>,
 }
 
 impl Pasts {
@@ -38,23 +44,26 @@ impl Pasts {
     pub(crate) fn new(config: &EngineConfig, of: (ClusterId, VolumeId)) -> Arc<Pasts> {
         Arc::new(Pasts {
             archive: config.archive.clone(),
+            meta: MetaClient::new(config.meta.clone()),
             of,
+            name: config.volume.clone(),
             temp_dir: config.temp_dir.clone(),
             cache_bytes: config.cache_bytes / CACHE_SHARE,
             open: Mutex::default(),
         })
     }
 
-    /// The database as it was when this second (Unix time) began.
-    pub(crate) async fn at(&self, second: u32) -> SqlResult<Arc<Database>> {
+    /// The database as it was at a time (Unix time in microseconds).
+    pub(crate) async fn at(&self, micros: u64) -> SqlResult<Arc<Database>> {
         let Some(archive) = &self.archive else {
             return Err(SqlError::unsupported("sextant.as_of on this engine")
                 .hint("Set `archive` in its configuration to that of the storage nodes."));
         };
-        let (lsn, geometry) = point_at(archive.clone(), self.of, second).await.map_err(unseen)?;
+        let found = point_at(archive.clone(), self.meta.clone(), (self.of, self.name.clone()), micros).await;
+        let Located { archive, of, about, lsn, .. } = found.map_err(unseen)?;
         let mut open = self.open.lock().await;
         open.retain(|_, database| database.strong_count() > 0);
-        if let Some(known) = open.get(&lsn).and_then(Weak::upgrade) {
+        if let Some(known) = open.get(&(of, lsn)).and_then(Weak::upgrade) {
             return Ok(known);
         }
         if open.len() >= POINTS_MAX {
@@ -62,26 +71,27 @@ impl Pasts {
             return Err(SqlError::new(INSUFFICIENT_RESOURCES, message)
                 .hint("End some of them, or use one of their times."));
         }
-        let (cluster, volume) = self.of;
-        let origin = Origin { archive: archive.clone(), cluster, volume, lsn, copying: Copying::OnWrite };
-        let store = standing_still(Past::new(origin, geometry));
+        let (cluster, volume) = of;
+        let origin = Origin { archive, cluster, volume, lsn, copying: Copying::OnWrite };
+        let store = standing_still(Past::new(origin, about.geometry));
         let pool = BufferPool::new(store, self.cache_bytes).map_err(TxnError::from)?;
         let database = Database::follow(pool, self.temp_dir.clone(), lsn).await?;
-        open.insert(lsn, Arc::downgrade(&database));
+        open.insert((of, lsn), Arc::downgrade(&database));
         Ok(database)
     }
 }
 
-fn unseen(error: VolumeHistoryError) -> SqlError {
+fn unseen(error: PointError) -> SqlError {
     let message = "the database cannot be seen as it was then";
     match error {
-        VolumeHistoryError::NoSuchTime { first, last } => {
-            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).detail(format!(
-                "The archive has {} to {}; the last minute comes into it with the next.",
-                time(first),
-                time(last)
-            ))
+        PointError::Future { .. } => {
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).detail("That time is in the future.")
         }
+        PointError::History(VolumeHistoryError::NoSuchTime { first, last }) => SqlError::new(
+            sqlstate::INVALID_PARAMETER_VALUE,
+            message,
+        )
+        .detail(format!("The archive has {} to {}.", time(first), time(last))),
         error => SqlError::new(IO_ERROR, format!("{message}: {error}")),
     }
 }

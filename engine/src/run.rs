@@ -5,7 +5,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::{MetaClient, WriterInfo};
+use sextant_meta::{MetaClient, MetaError, WriterInfo};
 use sextant_node::{BoxFuture, disk_space, shutdown};
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Lsn, VolumeId};
@@ -272,6 +272,20 @@ async fn open(
 ) -> Result<(Arc<Volume>, Opened), EngineError> {
     let mut said = String::new();
     loop {
+        if config.must_exist {
+            match meta.volume(&config.volume).await {
+                Ok(_) => {}
+                Err(MetaError::UnknownVolume { name }) => {
+                    return Err(EngineError::Config(format!(
+                        "there is no volume \"{name}\", and none was created because of --must-exist. `sextant volume list` shows the volumes"
+                    )));
+                }
+                Err(error) => {
+                    wait(&VolumeError::Meta(error.to_string()), &mut said).await;
+                    continue;
+                }
+            }
+        }
         if config.encrypted {
             let (geometry, segments) = (config.geometry(), config.segments.unwrap_or_default());
             match meta.create_encrypted_volume(&config.volume, geometry, segments).await {
@@ -284,6 +298,7 @@ async fn open(
             }
         }
         let options = OpenOptions {
+            must_exist: config.must_exist,
             geometry: config.geometry(),
             segments: config.segments,
             advertise: config.advertised(),

@@ -13,6 +13,9 @@
 //! | [`retention`] | what is needed, and what may be deleted |
 //! | [`volume`] | the groups of a volume together, and which of its points can be had |
 //! | `newest` | the point up to which all of them are archived |
+//! | [`time`] | which point a time means |
+//! | [`catalog`] | which volume had a name at a time |
+//! | [`marker`] | how storage nodes recognize their archive |
 //! | [`survey`] | what an archive has, and whether all of it can be read |
 //!
 //! Nothing here knows a clock, chance or a thread: time and random numbers are arguments, all but the keys and salts of encrypted
@@ -22,15 +25,18 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 pub mod archive;
+pub mod catalog;
 pub mod fold;
 pub mod list;
 pub mod log;
+pub mod marker;
 pub mod name;
 mod newest;
 pub mod page;
 pub mod retention;
 pub mod run;
 pub mod survey;
+pub mod time;
 pub mod volume;
 
 #[cfg(test)]

@@ -1,7 +1,10 @@
 //! Names of objects in an archive.
 //!
 //! ```text
+//! CLUSTER/marker                             the identity of the cluster's archive
 //! CLUSTER/VOLUME/about-N.json                what the volume is
+//! CLUSTER/VOLUME/names-N.json                the names that it has had
+//! CLUSTER/VOLUME/hold-POINT-UNTIL            a mark that ends at a time
 //! CLUSTER/VOLUME/key-N.json                  the key of an encrypted volume, wrapped by the operator's
 //! CLUSTER/VOLUME/refused-NODE                 a mark: the storage node does not archive the volume, for want of a key
 //! CLUSTER/VOLUME/keep-POINT-X                a mark: somebody restores the volume as of this point
@@ -71,6 +74,18 @@ pub enum ObjectName {
         /// Its number: the highest one counts.
         number: u64,
     },
+    /// The names that a volume has had.
+    Names {
+        /// Its number: the highest one counts.
+        number: u64,
+    },
+    /// A mark: the point stays until a time.
+    Hold {
+        /// The point.
+        point: Lsn,
+        /// Unix time in seconds.
+        until: u64,
+    },
     /// The key of an encrypted volume.
     Key {
         /// Its number: the highest one counts.
@@ -111,6 +126,8 @@ impl fmt::Display for ObjectName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ObjectName::About { number } => write!(f, "about-{number:016x}.json"),
+            ObjectName::Names { number } => write!(f, "names-{number:016x}.json"),
+            ObjectName::Hold { point, until } => write!(f, "hold-{:016x}-{until:016x}", point.0),
             ObjectName::Key { number } => write!(f, "key-{number:016x}.json"),
             ObjectName::Refused { node } => write!(f, "refused-{:016x}", node.0),
             ObjectName::Keep { point, random } => write!(f, "keep-{:016x}-{random:016x}", point.0),
@@ -129,6 +146,11 @@ impl ObjectName {
         let (kind, rest) = name.split_once('-')?;
         let parsed = match kind {
             "about" => ObjectName::About { number: hex(rest.strip_suffix(".json")?)? },
+            "names" => ObjectName::Names { number: hex(rest.strip_suffix(".json")?)? },
+            "hold" => {
+                let (point, until) = rest.split_once('-')?;
+                ObjectName::Hold { point: Lsn(hex(point)?), until: hex(until)? }
+            }
             "key" => ObjectName::Key { number: hex(rest.strip_suffix(".json")?)? },
             "refused" => ObjectName::Refused { node: NodeId(hex(rest)?) },
             "list" => ObjectName::List { number: hex(rest.strip_suffix(".json")?)? },

@@ -9,7 +9,7 @@ use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::list::{DocumentError, List, Newest, newest};
 use crate::name::{Group, ObjectName, cluster_of, hex, volume_folder};
 use crate::page::{Beginning, GroupHistory};
-use crate::run::{Run, RunId};
+use crate::run::{Run, RunId, SealTimes};
 
 /// Chunks of a run that are read at once: about 1 MiB.
 const CHUNKS: usize = 16;
@@ -35,7 +35,7 @@ pub struct GroupSurvey {
     pub from: Option<Lsn>,
     /// The last record that is archived.
     pub archived: Lsn,
-    /// The first and the last second that are known (Unix time); group 0 alone has them.
+    /// The first and the last second that are known (Unix time).
     pub seconds: Option<[u32; 2]>,
     /// Log that no run has: above the first LSN, up to the second.
     pub gaps: Vec<[Lsn; 2]>,
@@ -48,9 +48,7 @@ pub struct GroupSurvey {
 impl GroupSurvey {
     fn new(group: Group, newest: &Newest<List>) -> GroupSurvey {
         let list = &newest.document;
-        let ends = list.runs.iter().map(|run| run.to);
-        let begins = list.runs.iter().skip(1).map(|run| run.from).chain([list.archived]);
-        let gaps = ends.zip(begins).filter(|(end, begin)| end < begin).map(|(end, begin)| [end, begin]);
+        let gaps = list.gaps().filter(|[from, _]| *from > Lsn::ZERO);
         let seconds = || list.runs.iter().filter_map(|run| run.seconds).flatten();
         GroupSurvey {
             cluster: group.cluster,
@@ -189,6 +187,7 @@ async fn read_run(
     bytes: u64,
 ) -> Result<(), crate::run::ReadError> {
     let run = Run::open(archive, object, id, bytes).await?;
+    SealTimes::read(archive, object, id, bytes).await?;
     for start in (0..run.chunks()).step_by(CHUNKS) {
         run.entries(archive, start..(start + CHUNKS).min(run.chunks())).await?;
     }

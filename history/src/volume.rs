@@ -1,13 +1,17 @@
 //! The history of a whole volume: its groups together, and which of its points can be had.
 
+use std::rc::Rc;
+
+use futures_util::future::try_join;
+use futures_util::{StreamExt, TryStreamExt, stream};
 use sextant_redo::{ClusterId, Copying, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
-use crate::archive::{Archive, ArchiveError};
-use crate::list::{About, DocumentError, List, newest};
-use crate::name::Group;
-use crate::page::{Beginning, GroupHistory, PastError, PastPage};
-use crate::run::ReadError;
-use crate::survey::groups_of;
+use crate::archive::{Archive, ArchiveError, CONCURRENT};
+use crate::list::{About, DocumentError, List, Newest, newest, newest_in};
+use crate::name::{Group, hex, volume_folder};
+use crate::page::{Beginning, ChunkCache, GroupHistory, PastError, PastPage};
+use crate::run::{MICROS, ReadError};
+use crate::time::Position;
 
 /// Why a volume's history has no answer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -74,22 +78,42 @@ impl<'a> VolumeHistory<'a> {
         (cluster, volume): (ClusterId, VolumeId),
     ) -> Result<VolumeHistory<'a>, VolumeHistoryError> {
         let unknown = VolumeHistoryError::Unknown { cluster, volume };
-        let Some(about) = newest::<About>(archive, &(cluster, volume)).await? else { return Err(unknown) };
-        let about = about.document;
+        let listing = archive.list(&volume_folder(cluster, volume)).await?;
+        let count = listing
+            .folders
+            .iter()
+            .filter_map(|pg| u32::try_from(hex(pg)?).ok())
+            .max()
+            .map_or(0, |last| last + 1);
+        let group = |pg| Group { cluster, segment: SegmentId { volume, pg: PgId(pg) } };
+        let read = |pg| async move { newest::<List>(archive, &group(pg)).await };
+        let lists = stream::iter(0..count).map(read).buffered(CONCURRENT).try_collect::<Vec<_>>();
+        let (about, lists) =
+            try_join(newest_in::<About>(archive, &(cluster, volume), &listing.objects), lists).await?;
+        let Some(Newest { document: about, .. }) = about.filter(|_| count > 0) else { return Err(unknown) };
         let beginning =
             about.origin.as_ref().map_or(Beginning::Empty, |origin| Beginning::Branch(origin.lsn));
-        let last = groups_of(archive, (cluster, volume)).await?.last().map(|group| group.segment.pg.0);
-        let count = last.map_or(0, |last| last + 1);
-        let mut groups = Vec::new();
-        for pg in (0..count).map(PgId) {
-            let group = Group { cluster, segment: SegmentId { volume, pg } };
-            let newest = newest::<List>(archive, &group).await?;
+        let history = |(pg, newest): (u32, Option<Newest<List>>)| {
             // A group that nothing was written to has no list.
             let list =
                 newest.map_or_else(|| List::empty(Default::default(), Lsn::ZERO), |newest| newest.document);
-            groups.push(GroupHistory::new(archive, group, list, beginning));
-        }
-        if groups.is_empty() { Err(unknown) } else { Ok(VolumeHistory { about, groups }) }
+            GroupHistory::new(archive, group(pg), list, beginning)
+        };
+        Ok(VolumeHistory { about, groups: (0..).zip(lists).map(history).collect() })
+    }
+
+    /// Has pages read with their neighbours, about `bytes` of a run with one request, and keeps what was read for a while.
+    #[must_use]
+    pub fn with_readahead(mut self, bytes: u64) -> Self {
+        let cache = Rc::new(ChunkCache::new(bytes));
+        self.groups.iter_mut().for_each(|group| group.use_cache(cache.clone()));
+        self
+    }
+
+    /// The last record of a group that is archived.
+    #[must_use]
+    pub fn archived(&self, pg: PgId) -> Lsn {
+        self.groups.get(pg.0 as usize).map_or(Lsn::ZERO, |group| group.list().archived)
     }
 
     pub(crate) fn groups(&self) -> &[GroupHistory<'a>] {
@@ -105,22 +129,17 @@ impl<'a> VolumeHistory<'a> {
     /// The first and the last second that are known (Unix time).
     #[must_use]
     pub fn seconds(&self) -> Option<[u32; 2]> {
-        let seconds = || self.groups[0].list().runs.iter().filter_map(|run| run.seconds).flatten();
+        let runs = || self.groups.iter().flat_map(|group| &group.list().runs);
+        let seconds = || runs().filter_map(|run| run.seconds).flatten();
         seconds().min().zip(seconds().max()).map(|(first, last)| [first, last])
     }
 
     /// The point at which a second was over (Unix time, by the writer's clock). The newest one if nothing was written since; the last
     /// one where a leap of the clock had the log pass the time several times.
     pub async fn point_at(&self, second: u32) -> Result<Lsn, VolumeHistoryError> {
-        let newest = self.newest_point().await?;
-        let known = self.groups[0].points_at(second).await?;
-        if let Some(point) = known.into_iter().rfind(|point| *point <= newest) {
-            return Ok(point);
-        }
-        match self.seconds() {
-            Some([first, last]) if first <= second && last <= second => Ok(newest),
-            Some([first, last]) => Err(VolumeHistoryError::NoSuchTime { first, last }),
-            None => Err(VolumeHistoryError::NoSuchTime { first: 0, last: 0 }),
+        match self.position((u64::from(second) + 1) * MICROS).await? {
+            Position::At(point) | Position::AfterLast(point) => Ok(point),
+            Position::BeforeFirst => Err(self.no_such_time()),
         }
     }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 use sextant_redo::{NodeId, VolumeId};
 
 use crate::replacement::Heard;
-use crate::state::{MetaState, PgRecord, VolumeRecord};
+use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
 
 /// Who was silent for so long is recorded as silent.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
@@ -43,6 +43,41 @@ pub(crate) struct Hearing {
     pub(crate) takeovers: BTreeMap<VolumeId, String>,
     /// Engines that wait for each volume; `None`: not long enough listened to know all.
     pub(crate) waiting: Option<BTreeMap<VolumeId, Vec<String>>>,
+}
+
+/// Failovers are counted over this time.
+pub const FAILOVER_WINDOW: Duration = Duration::from_secs(600);
+/// So many failovers of a volume within that time are a problem.
+pub const FAILOVERS_REPEAT: usize = 3;
+
+/// How often each volume, by name, went to another engine because a lease lapsed, within [`FAILOVER_WINDOW`] before `now_ms`.
+pub fn recent_failovers<'e>(
+    events: impl IntoIterator<Item = &'e Event>,
+    now_ms: u64,
+) -> BTreeMap<String, usize> {
+    let mut counts = BTreeMap::new();
+    for event in events
+        .into_iter()
+        .filter(|event| Duration::from_millis(now_ms.saturating_sub(event.at_ms)) < FAILOVER_WINDOW)
+    {
+        let volume =
+            event.subject.strip_prefix("last takeover of volume \"").and_then(|rest| rest.strip_suffix('"'));
+        if let Some(volume) =
+            volume.filter(|_| event.now.as_ref().is_some_and(|how| how.ends_with("lease lapsed")))
+        {
+            *counts.entry(volume.to_owned()).or_default() += 1;
+        }
+    }
+    counts
+}
+
+/// When a volume got its present name by an exchange, if the events say so.
+#[must_use]
+pub fn renamed_at_ms(events: &[Event], volume: VolumeId, name: &str) -> Option<u64> {
+    let (subject, holds) = (format!("volume \"{name}\""), format!("; volume {volume} since epoch"));
+    let says = |text: &Option<String>| text.as_ref().is_some_and(|text| text.contains(&holds));
+    let newest_first = events.iter().rev().filter(|event| event.subject == subject);
+    newest_first.take_while(|event| says(&event.now)).find(|event| !says(&event.was)).map(|event| event.at_ms)
 }
 
 /// Everything worth recording.

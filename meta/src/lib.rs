@@ -51,6 +51,7 @@ mod types;
 pub use client::MetaClient;
 pub use config::MetaConfig;
 pub use error::{MetaError, Result};
+pub use facts::{FAILOVER_WINDOW, FAILOVERS_REPEAT, recent_failovers, renamed_at_ms};
 pub use server::run;
 pub use sextant_redo::Origin;
 pub use state::{AuditClass, AuditRecord, Encryption, Event};

@@ -44,6 +44,8 @@ pub(crate) struct Metrics {
     pub(crate) lease_age: Series,
     /// The newest epoch of each volume, at the leader.
     pub(crate) volume_epoch: Series,
+    /// Failovers of each volume in the last ten minutes, at the leader.
+    pub(crate) recent_failovers: Series,
     /// Copies on living nodes of the protection group that has the fewest, by volume, at the leader.
     pub(crate) copies_up_min: Series,
     /// Steps of replacements that this member decided on by itself.
@@ -152,6 +154,11 @@ impl Metrics {
             volume_epoch: Series::new(
                 "sextant_meta_volume_epoch",
                 "Newest epoch granted for a volume, at the leader",
+                &["volume"],
+            )?,
+            recent_failovers: Series::new(
+                "sextant_meta_recent_failovers",
+                "Times in the last ten minutes that the volume went to another engine because a lease lapsed",
                 &["volume"],
             )?,
             copies_up_min: Series::new(

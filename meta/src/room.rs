@@ -127,6 +127,28 @@ pub(crate) fn best(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTree
     }
 }
 
+/// The nodes for the first group of a branch. A restore must work while a zone is down, so silent nodes fill the places that living ones
+/// cannot, as long as a write quorum lives. They get their copies when they return, as those of a volume that grows.
+pub(crate) fn best_for_branch(ranked: &[Place], may_hold: impl Fn(NodeId) -> bool) -> BTreeSet<NodeId> {
+    let mut chosen: BTreeMap<AzId, Vec<&Place>> = BTreeMap::new();
+    for is_silent in [false, true] {
+        for place in ranked
+            .iter()
+            .filter(|place| (place.fitness == Fitness::Silent) == is_silent && may_hold(place.node))
+        {
+            let in_zone = chosen.entry(place.az).or_default();
+            if in_zone.len() < COPIES_PER_AZ {
+                in_zone.push(place);
+            }
+        }
+    }
+    let silent = chosen.values().flatten().filter(|place| place.fitness == Fitness::Silent).count();
+    if chosen.values().flatten().count() == AZS * COPIES_PER_AZ && (1..=COPIES_PER_AZ).contains(&silent) {
+        return chosen.into_values().flatten().map(|place| place.node).collect();
+    }
+    best(ranked, may_hold)
+}
+
 /// The living nodes that the successor of `old` is to be chosen among: the best one that can succeed, or all of them where none can, so
 /// that the refusal counts them.
 pub(crate) fn best_successor(

@@ -17,12 +17,15 @@
 //! 76..80  CRC32C of bytes 0..76 and of the records, u32
 //! 80..    records
 //! ```
+//!
+//! The last patch of the last record may give the microsecond within that second: see [`Batch::sealed_at`].
 
 use bytes::{Bytes, BytesMut};
 
-use crate::codec::{DecodeError, Reader};
+use crate::codec::{DecodeError, Reader, put_varint, varint_len};
 use crate::mtr::PageChange;
-use crate::record::{self, Record, RecordLinks};
+use crate::patch::Patch;
+use crate::record::{self, MAX_RECORD, Record, RecordLinks};
 use crate::{Lsn, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// First bytes of every batch.
@@ -35,6 +38,9 @@ pub const MAX_BATCH: usize = 4 * 1024 * 1024;
 const CRC_AT: usize = 76;
 /// Bytes of the shortest record: its length, its flags and five numbers.
 const RECORD_MIN: usize = 7;
+const MICROS: u64 = 1_000_000;
+/// The most bytes that the patch with a batch's microsecond takes.
+const TIME_PATCH_MAX: usize = 5;
 
 /// What is wrong with a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -211,6 +217,15 @@ impl Batch {
         &self.contents
     }
 
+    /// When it was sealed, as Unix time in microseconds. If the writer gave only the second, the end of that second.
+    #[must_use]
+    pub fn sealed_at(&self) -> Option<u64> {
+        let last = self.contents.last().filter(|_| self.header.second > 0)?;
+        let record = Record::decode_alone(&self.bytes[last.start as usize..], last.lsn).ok()?;
+        let microsecond = record.patches().map_while(Result::ok).last().and_then(Patch::microsecond);
+        Some(u64::from(self.header.second) * MICROS + microsecond.map_or(MICROS - 1, u64::from))
+    }
+
     /// The records, each with its byte range inside [`Batch::bytes`].
     #[must_use]
     pub fn records(&self) -> BatchRecords<'_> {
@@ -303,6 +318,8 @@ pub struct BatchBuilder {
     prev_pg: Lsn,
     first: Lsn,
     last: Lsn,
+    /// Where the last record starts in `bytes`.
+    last_at: usize,
 }
 
 impl BatchBuilder {
@@ -310,7 +327,7 @@ impl BatchBuilder {
     #[must_use]
     pub fn new(segment: SegmentId, epoch: VolumeEpoch) -> BatchBuilder {
         let (bytes, zero) = (vec![0; BATCH_HEADER], Lsn::ZERO);
-        BatchBuilder { segment, epoch, bytes, records: 0, prev_pg: zero, first: zero, last: zero }
+        BatchBuilder { segment, epoch, bytes, records: 0, prev_pg: zero, first: zero, last: zero, last_at: 0 }
     }
 
     /// True before the first record.
@@ -337,6 +354,7 @@ impl BatchBuilder {
             (self.first, self.prev_pg) = (links.lsn, links.prev_pg);
             self.last = links.lsn;
         }
+        self.last_at = self.bytes.len();
         let len = record::encode(&mut self.bytes, links, self.last, change);
         self.last = links.lsn;
         self.records += 1;
@@ -346,6 +364,37 @@ impl BatchBuilder {
     /// Seals the batch, without a second, and leaves an empty one of the same segment and epoch behind.
     pub fn seal(&mut self, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
         self.seal_in(0, vdl, pgmrpl)
+    }
+
+    /// The same at a Unix time in microseconds, which [`Batch::sealed_at`] gives back; 0 if the time is not known.
+    pub fn seal_at(&mut self, micros: u64, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
+        let second = u32::try_from(micros / MICROS).unwrap_or(0);
+        if second > 0 && !self.is_empty() {
+            self.extend_last(Patch::of_microsecond((micros % MICROS) as u32));
+        }
+        self.seal_in(second, vdl, pgmrpl)
+    }
+
+    /// Adds the time patch to the last record, if that has room for it.
+    fn extend_last(&mut self, patch: Patch<'_>) {
+        let length = Reader::new(&self.bytes[self.last_at..]).varint();
+        let Some(length) = length.ok().filter(|length| *length as usize + TIME_PATCH_MAX <= MAX_RECORD)
+        else {
+            return;
+        };
+        let body_at = self.last_at + varint_len(length);
+        patch.encode(&mut self.bytes);
+        // The new length is encoded at the end, where the buffer has room, and moved to its place.
+        let end = self.bytes.len();
+        put_varint(&mut self.bytes, (end - body_at) as u64);
+        let grown = self.bytes.len() - end - (body_at - self.last_at);
+        if grown == 0 {
+            self.bytes.copy_within(end.., self.last_at);
+            self.bytes.truncate(end);
+        } else {
+            let encoded = self.bytes.split_off(end);
+            self.bytes.splice(self.last_at..body_at, encoded);
+        }
     }
 
     /// The same in a second that is told (see [`BatchHeader::second`]).
@@ -393,6 +442,29 @@ mod tests {
     use crate::{Mtr, patch::Patch};
 
     const SECOND: u32 = 1_766_204_429;
+
+    #[test]
+    fn the_seal_time_comes_back_and_changes_no_page() {
+        let segment = SegmentId { volume: VolumeId(1), pg: PgId(0) };
+        let links = RecordLinks { lsn: Lsn(9), is_cpl: true, ..RecordLinks::default() };
+        // Around the length at which a record's length takes another byte.
+        for (len, microsecond) in (100..135).zip([0, 1, 255, 256, 999_999].into_iter().cycle()) {
+            let mut mtr = Mtr::default();
+            let change = mtr.add_page(PageId(3), Lsn::ZERO);
+            mtr.patch(change, Patch::Set { offset: crate::PAGE_HEADER, bytes: &vec![7; len] });
+            let micros = u64::from(SECOND) * MICROS + microsecond;
+            let [(time, page), (no_time, same_page)] = [micros, 0].map(|micros| {
+                let mut builder = BatchBuilder::new(segment, VolumeEpoch(1));
+                builder.push(links, &mtr.changes()[0]);
+                let batch = Batch::decode(&builder.seal_at(micros, Lsn::ZERO, Lsn::ZERO).1).unwrap();
+                let mut page = crate::Page::zero();
+                crate::apply(&batch.records().next().unwrap().unwrap().1, &mut page.0).unwrap();
+                (batch.sealed_at(), page)
+            });
+            assert_eq!((time, no_time), (Some(micros), None));
+            assert!(page == same_page);
+        }
+    }
 
     fn segment() -> SegmentId {
         SegmentId { volume: VolumeId(1), pg: PgId(2) }

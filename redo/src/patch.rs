@@ -76,6 +76,23 @@ impl Patch<'static> {
     pub const NOT_IN_ORIGIN: Patch<'static> = Patch::Fill { offset: PAGE_HEADER, len: 0, byte: 0 };
 }
 
+/// The last patch of a batch says in which microsecond of its second the batch was sealed. It is a fill of no bytes, so it changes nothing
+/// and every build applies it.
+impl Patch<'static> {
+    /// The first offset of such a patch. The one before belongs to [`Patch::AS_ORIGIN`].
+    const TIME_AT: usize = PAGE_HEADER + 1;
+
+    pub(crate) fn of_microsecond(microsecond: u32) -> Patch<'static> {
+        Patch::Fill { offset: Self::TIME_AT + (microsecond >> 8) as usize, len: 0, byte: microsecond as u8 }
+    }
+
+    pub(crate) fn microsecond(patch: Patch<'_>) -> Option<u32> {
+        let Patch::Fill { offset, len: 0, byte } = patch else { return None };
+        let microsecond = (offset.checked_sub(Self::TIME_AT)? as u32) << 8 | u32::from(byte);
+        (microsecond < 1_000_000).then_some(microsecond)
+    }
+}
+
 impl<'a> Patch<'a> {
     /// Appends the encoding.
     pub fn encode(&self, out: &mut Vec<u8>) {

@@ -59,6 +59,9 @@ pub(crate) struct Metrics {
     pub(crate) scrub_unrepairable: IntCounter,
     pub(crate) archive_written: IntCounter,
     pub(crate) archive_held: IntGauge,
+    pub(crate) archive_away_seconds: IntGauge,
+    pub(crate) archive_damaged_groups: IntGauge,
+    pub(crate) archive_lost_runs: IntCounter,
     archived: IntGaugeVec,
     archive_lag: IntGaugeVec,
     scl: IntGaugeVec,
@@ -214,6 +217,18 @@ impl Metrics {
             )?,
             archive_written: counter("archive_written_bytes_total", "Bytes of runs written to the archive")?,
             archive_held: gauge("archive_held_bytes", "Bytes of log that are kept for the archive alone")?,
+            archive_away_seconds: gauge(
+                "archive_away_seconds",
+                "For how long the archive cannot be used from this node; 0 while it can",
+            )?,
+            archive_damaged_groups: gauge(
+                "archive_damaged_groups",
+                "Protection groups with missing or damaged objects that are not repaired yet",
+            )?,
+            archive_lost_runs: counter(
+                "archive_lost_runs_total",
+                "Runs that were found missing or damaged in the archive",
+            )?,
             archived: gauges(
                 "archived_lsn",
                 "Last record that is in the archive, as far as this node knows",

@@ -94,8 +94,8 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
         scrub_bytes_per_s: config.scrub_bytes_per_s,
         scrub_period: Duration::from_secs(config.scrub_period_hours.saturating_mul(3600)),
     };
-    health::start(&node, peers, options);
-    history::start(&node, config)?;
+    health::start(&node, peers.clone(), options);
+    history::start(&node, config, peers)?;
     spawn_local(server::serve(node.clone(), listener, connections_max));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node serves");

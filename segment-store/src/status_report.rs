@@ -112,6 +112,7 @@ fn describe(node: &Node, intake: &Intake, listen: SocketAddr) -> Value {
         "encrypted": node.context.disk.is_encrypted(),
         "log_bytes": log_bytes, "log_first_file": log_first_file, "log_active_file": log_active_file,
         "page_bytes": page_bytes, "page_free_bytes": page_free_bytes,
+        "archive": node.log.hold.report.borrow().publish(node.context.host.now()),
         "segments": segments,
     })
 }

@@ -39,10 +39,15 @@ pub trait Host {
     /// What it shows.
     fn now(&self) -> Moment;
 
-    /// The second that it is (Unix time), by a clock that may leap: for people who look for a time in the log, and nothing else.
+    /// Unix time in microseconds, by a clock that may leap: for people who look for a time in the log, and nothing else.
     /// 0 where nobody knows.
-    fn second(&self) -> u32 {
+    fn unix_micros(&self) -> u64 {
         0
+    }
+
+    /// The same in seconds.
+    fn second(&self) -> u32 {
+        u32::try_from(self.unix_micros() / 1_000_000).unwrap_or(0)
     }
 
     /// Resolves when `time` has passed.
@@ -96,9 +101,8 @@ impl Host for TokioHost {
         BootClock.now()
     }
 
-    fn second(&self) -> u32 {
-        let time = SystemTime::now().duration_since(UNIX_EPOCH);
-        time.map_or(0, |time| u32::try_from(time.as_secs()).unwrap_or(0))
+    fn unix_micros(&self) -> u64 {
+        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_micros() as u64)
     }
 
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()> {

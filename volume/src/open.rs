@@ -30,6 +30,8 @@ pub struct OpenOptions {
     pub meta: MetaClient,
     /// The volume's name.
     pub volume: String,
+    /// Fail if there is no such volume, instead of creating it.
+    pub must_exist: bool,
     /// Used when the volume does not exist yet and is created.
     pub geometry: Geometry,
     /// What its segments are: six full ones when it is created and nothing is said here. One that exists must be of that
@@ -60,6 +62,7 @@ impl OpenOptions {
         OpenOptions {
             meta,
             volume: volume.into(),
+            must_exist: false,
             geometry: Geometry::DEFAULT,
             segments: None,
             instance: instance.into(),
@@ -106,6 +109,8 @@ pub type OpenResult = Result<(Arc<Volume>, Opened), VolumeError>;
 pub struct Opener {
     /// The volume's name.
     pub volume: String,
+    /// As in [`OpenOptions`].
+    pub must_exist: bool,
     /// Used when the volume is created.
     pub geometry: Geometry,
     /// As in [`OpenOptions`].
@@ -150,6 +155,7 @@ impl Volume {
         };
         let opener = Opener {
             volume: options.volume,
+            must_exist: options.must_exist,
             geometry: options.geometry,
             segments: options.segments,
             instance,
@@ -241,7 +247,10 @@ impl Opener {
         let began = host.now();
         let deadline = began + self.deadline;
         let wanted = self.segments.unwrap_or_default();
-        let create = || directory.create_volume(&self.volume, self.geometry, wanted);
+        let create = || match self.must_exist {
+            true => directory.volume(&self.volume),
+            false => directory.create_volume(&self.volume, self.geometry, wanted),
+        };
         let info = retry(&*host, deadline, create).await?;
         if self.segments.is_some_and(|wanted| wanted != info.segments) {
             return Err(VolumeError::OtherSegments { volume: self.volume, made: info.segments, wanted });

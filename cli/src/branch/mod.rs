@@ -3,12 +3,14 @@
 //! | module | idea |
 //! | --- | --- |
 //! | `moment` | points of time as people write them |
+//! | `pins` | the points that dropped volumes no longer need |
 //! | `source` | which point that is, and whether the archive has it |
 //!
 //! What must hold: the point is kept in the archive before anything refers to it, and nothing that exists is changed by a clone or a
 //! restore. A rewind exchanges the names of two volumes and deletes none.
 
 pub(crate) mod moment;
+pub(crate) mod pins;
 pub(crate) mod source;
 
 use std::fmt::{self, Display, Formatter};
@@ -18,10 +20,11 @@ use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::ArchiveError;
 use sextant_history::list::{About, DocumentError};
-use sextant_history::retention::{Kept, keep, release};
+use sextant_history::retention::{Kept, PIN_TEXT, keep, pin, release};
 use sextant_history::volume::VolumeHistoryError;
-use sextant_meta::{MetaClient, MetaError, VolumeInfo};
+use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Copying, Lsn, Origin, VolumeId};
+use sextant_volume::past::{PointError, now_micros};
 
 use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
 use crate::events::{second, time};
@@ -32,13 +35,10 @@ use source::{Place, now};
 /// Between the name of a volume and the time at which it was rewound: what was left behind is called so.
 const LEFT: &str = ".before-rewind-";
 
-/// What the mark of a point says from which a volume begins, before its name.
-pub(crate) const BEGINS: &str = "beginning of volume \"";
-
-/// Make a volume that begins as another one is now, or was at any second that is kept. It is there at once, whatever its size
+/// Make a volume that begins as another one is now, or was at any time that is kept. It is there at once, whatever its size
 #[derive(Debug, Args)]
 pub(crate) struct CloneOf {
-    /// The volume to begin from
+    /// The volume to begin from: its name or ID
     #[arg(value_name = "VOLUME")]
     volume: String,
     /// The new volume's name
@@ -57,7 +57,7 @@ pub(crate) struct CloneOf {
 /// Make a volume out of an archive alone: its cluster may be gone. It answers at once, and the pages follow in the background
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
-    /// The volume's name in the archive
+    /// The volume's name or ID in the archive. With --at, a name means the volume that had it then
     #[arg(value_name = "VOLUME")]
     volume: String,
     /// The new volume's name
@@ -79,7 +79,7 @@ pub(crate) struct Restore {
 /// Put a volume back to how it was. What was written since stays in a volume of its own
 #[derive(Debug, Args)]
 pub(crate) struct Rewind {
-    /// The volume
+    /// The volume: its name or ID
     #[arg(value_name = "VOLUME")]
     volume: String,
     /// As it was then: 2026-12-20 22:15:00 (UTC) or 10m, ten minutes ago
@@ -127,24 +127,15 @@ pub(crate) enum BranchError {
     #[error(transparent)]
     Document(#[from] DocumentError),
     #[error(transparent)]
-    History(VolumeHistoryError),
+    Point(PointError),
     #[error(
         "--archive says where the history is; only a cluster of `sextant dev` has it in a place of its own"
     )]
     NoArchive,
     #[error("the archive has nothing of that time: it has {first} to {last} (UTC)")]
     NoSuchTime { first: String, last: String },
-    #[error("no engine has opened volume \"{name}\" yet: clone the one that it began from")]
-    Unopened { name: String },
     #[error("the archive has no volume \"{name}\". It has: {names}")]
     NotArchived { name: String, names: String },
-    #[error("the archive has volumes \"{name}\" of several clusters: say --cluster with one of {clusters}")]
-    Several { name: String, clusters: String },
-    #[error(
-        "the storage nodes do not archive the newest log of volume \"{name}\": {archive} stands at LSN {archived}. Is it the \
-         `archive` of their configuration? An earlier time can be had with --at"
-    )]
-    Behind { name: String, archive: String, archived: Lsn },
     #[error("volume \"{name}\" was not rewound: there is no volume \"{name}{LEFT}...\" to go back to")]
     NotRewound { name: String },
     #[error("nothing was changed: say --yes to rewind volume \"{name}\"")]
@@ -153,14 +144,14 @@ pub(crate) enum BranchError {
     Output(#[from] std::io::Error),
 }
 
-impl From<VolumeHistoryError> for BranchError {
-    fn from(error: VolumeHistoryError) -> BranchError {
+impl From<PointError> for BranchError {
+    fn from(error: PointError) -> BranchError {
         let text = |at: u32| second(&time(u64::from(at) * 1000));
         match error {
-            VolumeHistoryError::NoSuchTime { first, last } => {
+            PointError::History(VolumeHistoryError::NoSuchTime { first, last }) => {
                 BranchError::NoSuchTime { first: text(first), last: text(last) }
             }
-            error => BranchError::History(error),
+            error => BranchError::Point(error),
         }
     }
 }
@@ -178,63 +169,88 @@ struct Made {
     from_id: VolumeId,
     /// The point.
     lsn: Lsn,
-    /// The time that was asked for, UTC.
+    /// A time at which the volume had just this data, UTC. Null for the present, and where the archive has no times.
     at: Option<String>,
     archive: String,
     /// For a rewind: where what was written since is.
     left: Option<String>,
+    #[serde(skip)]
+    is_present: bool,
 }
 
 impl How {
     pub(crate) async fn place(&self) -> Result<Place, BranchError> {
-        let address = match &self.archive {
-            Some(address) => address.clone(),
-            None => self.change.ask.target.archive().ok_or(BranchError::NoArchive)?,
-        };
+        self.place_or(None).await
+    }
+
+    async fn place_or(&self, fallback: Option<String>) -> Result<Place, BranchError> {
+        let named = self.archive.clone().or_else(|| self.change.ask.target.archive());
+        let address = named.or(fallback).ok_or(BranchError::NoArchive)?;
         self.keys.start_for(&address).await?;
         Ok(Place::open(&address)?)
     }
 
-    fn client(&self) -> Result<MetaClient, BranchError> {
+    pub(crate) fn client(&self) -> Result<MetaClient, BranchError> {
         Ok(self.change.client()?)
     }
 
     /// The point of a volume of the cluster at that time; without one, what it has now.
-    pub(crate) async fn point_of<'p>(
+    pub(crate) async fn point_of(
         &self,
-        place: &'p Place,
+        place: &Place,
         volume: &str,
         at: Option<Moment>,
-    ) -> Result<Begin<'p>, BranchError> {
-        let client = self.client()?;
-        let view = client.cluster().await?;
-        let unknown = || MetaError::UnknownVolume { name: volume.to_owned() };
-        let source = view.volumes.iter().find(|known| known.name == volume).ok_or_else(unknown)?;
-        place.catch_up(&client, &view, source).await?;
-        let begin = place.point((view.cluster, source.id), at).await?;
-        let is_encrypted = begin.is_encrypted || view.encryption.volumes.contains(&source.id);
-        Ok(Begin { is_encrypted, ..begin })
+    ) -> Result<Begin, BranchError> {
+        let at = moment::resolve(at).await?;
+        let view = self.client()?.cluster().await?;
+        place.of_live(&view, source::find(&view, volume)?, at).await
     }
 }
 
 /// A point of a volume's past.
-pub(crate) struct Begin<'p> {
-    pub(crate) place: &'p Place,
+pub(crate) struct Begin {
+    /// The archive that has it.
+    pub(crate) place: Place,
+    /// The volume in whose log it is.
     pub(crate) of: (ClusterId, VolumeId),
+    /// The name by which it was found.
+    pub(crate) name: String,
     pub(crate) about: About,
     pub(crate) point: Lsn,
-    /// The time that was asked for.
-    pub(crate) at: Option<u32>,
+    /// The time that was asked for, as Unix time in microseconds.
+    pub(crate) asked: Option<u64>,
+    /// A time at which the volume had just the data of this point.
+    pub(crate) time: Option<u64>,
+    /// It is all that a running volume has.
+    pub(crate) is_present: bool,
     /// What begins there is to lie on storage nodes that encrypt, as the volume does.
     pub(crate) is_encrypted: bool,
 }
 
-impl Begin<'_> {
+impl Begin {
     fn made(&self, volume: &str, id: Option<VolumeId>) -> Made {
-        let at = self.at.map(|at| second(&time(u64::from(at) * 1000)));
-        let ((from_cluster, from_id), from) = (self.of, self.about.name.clone());
+        let (at, is_present) = (self.time.map(moment::text), self.is_present);
+        if self.asked.is_some() && self.asked != self.time {
+            eprintln!(
+                "sextant: the archive's log of \"{}\" ends before the time that was asked for, or the volume did not exist yet. Commits \
+                 after the time that is printed, if there were any, are not in the new volume",
+                self.name
+            );
+        }
+        let ((from_cluster, from_id), from) = (self.of, self.name.clone());
         let (lsn, archive) = (self.point, self.place.address.clone());
-        Made { volume: volume.to_owned(), id, from, from_cluster, from_id, lsn, at, archive, left: None }
+        Made {
+            volume: volume.to_owned(),
+            id,
+            from,
+            from_cluster,
+            from_id,
+            lsn,
+            at,
+            archive,
+            left: None,
+            is_present,
+        }
     }
 
     /// Keeps the point in the archive, for what `why` says.
@@ -242,23 +258,29 @@ impl Begin<'_> {
         keep(&self.place.archive, self.of, self.point, RandomState::new().build_hasher().finish(), why).await
     }
 
-    /// Makes the volume.
+    /// Makes the volume, and gives the cluster as it is then.
     async fn make(
         &self,
         client: &MetaClient,
         name: &str,
         copying: Copying,
-    ) -> Result<VolumeInfo, BranchError> {
-        let kept = self.keep(&format!("{BEGINS}{name}\"")).await?;
-        let (cluster, volume) = self.of;
+    ) -> Result<(VolumeInfo, ClusterView), BranchError> {
+        // The pin is named after the volume's ID, which is not known yet. A mark keeps the point until then.
+        let kept = self.keep(&format!("{PIN_TEXT}{name}\"")).await?;
+        let ((cluster, volume), archive) = (self.of, &self.place.archive);
         let origin =
             Origin { archive: self.place.address.clone(), cluster, volume, lsn: self.point, copying };
         let shape = (self.about.geometry, self.about.segments, self.is_encrypted);
-        let made = client.create_branch(name, shape, origin).await;
+        let made = client.create_branch(name, shape, origin.clone()).await;
         if made.as_ref().is_err_and(|error| !error.is_retryable()) {
-            release(&self.place.archive, &kept).await?;
+            release(archive, &kept).await?;
         }
-        Ok(made?)
+        let (made, view) = (made?, client.cluster().await?);
+        // If either step fails the first mark stays, which keeps the point as well.
+        if pin(archive, &origin, (view.cluster, made.id), name).await.is_ok() {
+            let _ = release(archive, &kept).await;
+        }
+        Ok((made, view))
     }
 }
 
@@ -267,8 +289,13 @@ pub(crate) async fn clone(clone: CloneOf) -> Result<(), BranchError> {
     let CloneOf { volume, to, at, copy, how } = clone;
     let place = how.place().await?;
     let begin = how.point_of(&place, &volume, at).await?;
-    let copying = if copy { Copying::All } else { Copying::OnWrite };
-    let id = if how.change.dry_run { None } else { Some(begin.make(&how.client()?, &to, copying).await?.id) };
+    let mut id = None;
+    if !how.change.dry_run {
+        let (made, view) =
+            begin.make(&how.client()?, &to, if copy { Copying::All } else { Copying::OnWrite }).await?;
+        place.record_name(&view, &to, now_micros()).await;
+        id = Some(made.id);
+    }
     Ok(how.change.ask.output.print(&begin.made(&to, id))?)
 }
 
@@ -276,33 +303,47 @@ pub(crate) async fn clone(clone: CloneOf) -> Result<(), BranchError> {
 pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     let Restore { volume, to, at, cluster, plain, how } = restore;
     let (place, client) = (how.place().await?, how.client()?);
-    let of = place.named(&volume, cluster).await?;
-    let mut begin = place.point(of, at).await?;
+    let at = moment::resolve(at).await?;
+    let mut begin = place.of_archived((&volume, cluster), at, &client.cluster().await?).await?;
     begin.is_encrypted &= !plain;
-    if at.is_none() {
-        begin.at = place.newest_second(of).await?;
+    let mut id = None;
+    if !how.change.dry_run {
+        let (made, view) = begin.make(&client, &to, Copying::All).await?;
+        // Another cluster's archive is not where the new volume's history goes.
+        if begin.of.0 == view.cluster {
+            place.record_name(&view, &to, now_micros()).await;
+        }
+        id = Some(made.id);
     }
-    let id = if how.change.dry_run { None } else { Some(begin.make(&client, &to, Copying::All).await?.id) };
     Ok(how.change.ask.output.print(&begin.made(&to, id))?)
 }
 
 /// Runs `sextant rewind`.
 pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
-    let Rewind { volume: name, to, yes, how, .. } = rewind;
+    let Rewind { volume, to, yes, how, .. } = rewind;
     let client = how.client()?;
+    let view = client.cluster().await?;
+    let name = source::find(&view, &volume)?.name.clone();
     if to.is_none() {
-        return undo(&client, &name, yes, &how).await;
+        return undo(&client, &view, &name, yes, &how).await;
     }
     let place = how.place().await?;
     let begin = how.point_of(&place, &name, to).await?;
-    let left = format!("{name}{LEFT}{}", time(u64::from(now()) * 1000).replace(".000", ""));
+    let mut second = u64::from(now());
+    let left = loop {
+        let left = format!("{name}{LEFT}{}", time(second * 1000).replace(".000", ""));
+        // The last rewind may have been in this very second.
+        if view.volumes.iter().all(|volume| volume.name != left) {
+            break left;
+        }
+        second += 1;
+    };
     let id = match how.change.dry_run {
         true => None,
         false if !yes => return Err(BranchError::NotConfirmed { name }),
         false => {
-            let branch = begin.make(&client, &left, Copying::All).await?;
-            exchange(&client, &name, &left).await?;
-            source::fence(&client, &left).await;
+            let (branch, _) = begin.make(&client, &left, Copying::All).await?;
+            replace(&client, Some(&place), &name, &left).await?;
             Some(branch.id)
         }
     };
@@ -310,8 +351,14 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
 }
 
 /// Puts the volume that the last rewind left behind in the place of this one.
-async fn undo(client: &MetaClient, name: &str, yes: bool, how: &How) -> Result<(), BranchError> {
-    let (view, prefix) = (client.cluster().await?, format!("{name}{LEFT}"));
+async fn undo(
+    client: &MetaClient,
+    view: &ClusterView,
+    name: &str,
+    yes: bool,
+    how: &How,
+) -> Result<(), BranchError> {
+    let prefix = format!("{name}{LEFT}");
     // They sort by time.
     let left = view
         .volumes
@@ -323,14 +370,42 @@ async fn undo(client: &MetaClient, name: &str, yes: bool, how: &How) -> Result<(
         if !yes {
             return Err(BranchError::NotConfirmed { name: name.to_owned() });
         }
-        exchange(client, name, &left.name).await?;
-        source::fence(client, &left.name).await;
+        // An undo needs no archive. If none is named, the rewound volume says which one the rewind used.
+        let origins =
+            [source::find(view, name)?, left].into_iter().filter_map(|volume| volume.origin.as_ref());
+        let used = origins
+            .filter(|origin| origin.cluster == view.cluster)
+            .map(|origin| origin.archive.clone())
+            .next();
+        let place = how.place_or(used).await.inspect_err(|error| {
+            eprintln!("sextant: storage nodes will record the new names in the archive, which this command cannot: {error}");
+        });
+        replace(client, place.ok().as_ref(), name, &left.name).await?;
     }
     Ok(how.change.ask.output.print(&Undone {
         volume: name.to_owned(),
         id: left.id,
         left: left.name.clone(),
     })?)
+}
+
+/// Gives `name` to the volume `other`, fences the writer of the one that had it, and records both names in the archive.
+async fn replace(
+    client: &MetaClient,
+    place: Option<&Place>,
+    name: &str,
+    other: &str,
+) -> Result<(), BranchError> {
+    exchange(client, name, other).await?;
+    let exchanged = now_micros();
+    let record = async {
+        if let (Some(place), Ok(view)) = (place, client.cluster().await) {
+            place.record_name(&view, name, exchanged).await;
+            place.record_name(&view, other, exchanged).await;
+        }
+    };
+    tokio::join!(record, source::fence(client, other));
+    Ok(())
 }
 
 /// Exchanges two volumes' names, whoever opens them meanwhile.
@@ -365,16 +440,20 @@ impl Display for Undone {
 
 impl Display for Made {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Made { volume, id, from, lsn, at, left, .. } = self;
+        let Made { volume, id, from, lsn, at, left, is_present, .. } = self;
         let would = if id.is_none() { "would begin" } else { "begins" };
-        let when = at.as_ref().map_or_else(|| "is now".to_owned(), |at| format!("was at {at} UTC"));
+        let when = match at {
+            Some(at) => format!("was at {at} UTC"),
+            None if *is_present => "is now".to_owned(),
+            None => "was at a time that the archive does not know".to_owned(),
+        };
         writeln!(f, "volume \"{volume}\" {would} as \"{from}\" {when} (LSN {lsn})")?;
         match (left, id) {
             (Some(left), _) => write!(
                 f,
                 "what was written since is in volume \"{left}\"; `sextant rewind {volume} --undo` goes back to it"
             ),
-            (None, Some(_)) => write!(f, "open it with `sextant engine --volume {volume} ...`"),
+            (None, Some(_)) => write!(f, "open it with `sextant engine --volume {volume} --must-exist ...`"),
             (None, None) => Ok(()),
         }
     }

@@ -1,6 +1,8 @@
 //! Points of time as people write them.
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime};
+use sextant_history::run::MICROS;
+use sextant_volume::past::{PointError, now_micros, wait_for};
 
 /// With and without seconds; the last ones mean midnight.
 const FORMS: [&str; 4] = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"];
@@ -8,20 +10,32 @@ const FORMS: [&str; 4] = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H
 /// What was asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Moment {
-    /// Seconds of Unix time.
-    At(u32),
+    /// Unix time in microseconds.
+    At(u64),
     /// So many seconds ago.
     Ago(u32),
 }
 
 impl Moment {
-    /// Seconds of Unix time, when it is `now`.
-    pub(crate) fn second(self, now: u32) -> u32 {
+    /// Unix time in microseconds, when it is `now`.
+    fn micros(self, now: u64) -> u64 {
         match self {
-            Moment::At(second) => second,
-            Moment::Ago(seconds) => now.saturating_sub(seconds),
+            Moment::At(micros) => micros,
+            Moment::Ago(seconds) => now.saturating_sub(u64::from(seconds) * MICROS),
         }
     }
+}
+
+/// The time that was asked for, if any, as Unix time in microseconds. It is in the past once this returns.
+pub(crate) async fn resolve(moment: Option<Moment>) -> Result<Option<u64>, PointError> {
+    let Some(micros) = moment.map(|moment| moment.micros(now_micros())) else { return Ok(None) };
+    wait_for(micros).await.map(|()| Some(micros))
+}
+
+/// A Unix time in microseconds as [`parse`] reads it: UTC, with a fraction only where it has one.
+pub(crate) fn text(micros: u64) -> String {
+    let at = i64::try_from(micros).ok().and_then(DateTime::from_timestamp_micros);
+    at.map_or_else(|| "-".to_owned(), |at| at.format(FORMS[0]).to_string())
 }
 
 /// Reads `2026-12-20 22:15:00`, the same with `T`, `Z` or an offset, without seconds, a day alone, or `10m` for ten minutes ago. Without
@@ -34,12 +48,12 @@ pub(crate) fn parse(text: &str) -> Result<Moment, String> {
     let with_offset = || {
         let spaced = text.replacen(' ', "T", 1).replace(' ', "");
         let minutes = if has_short_offset(&spaced) { format!("{spaced}:00") } else { spaced };
-        DateTime::parse_from_rfc3339(&minutes).ok().map(|at| at.timestamp())
+        DateTime::parse_from_rfc3339(&minutes).ok().map(|at| at.timestamp_micros())
     };
     let without = || FORMS.iter().find_map(|form| NaiveDateTime::parse_from_str(text, form).ok());
     let day = || NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_hms_opt(0, 0, 0);
-    let seconds = with_offset().or_else(|| without().or_else(day).map(|at| at.and_utc().timestamp()));
-    seconds.and_then(|seconds| u32::try_from(seconds).ok()).map(Moment::At).ok_or_else(|| {
+    let micros = with_offset().or_else(|| without().or_else(day).map(|at| at.and_utc().timestamp_micros()));
+    micros.and_then(|micros| u64::try_from(micros).ok()).map(Moment::At).ok_or_else(|| {
         format!("\"{text}\" is no time: write it as 2026-12-20 22:15:00 (UTC) or 2026-12-20T22:15:00+01:00, or 10m for ten minutes ago")
     })
 }
@@ -73,21 +87,29 @@ mod tests {
 
     #[test]
     fn times_are_read_as_people_write_them() {
-        let at = Ok(Moment::At(1_797_804_900));
+        let at = Ok(Moment::At(1_797_804_900 * MICROS));
         for text in [
             "2026-12-20 22:15:00",
             "2026-12-20 22:15",
             " 2026-12-20T22:15:00Z ",
-            "2026-12-20T22:15:00.999Z",
             "2026-12-20T23:15:00+01:00",
             "2026-12-20 23:15:00+01",
-            "2026-12-20 17:15:00.5 -05:00",
+            "2026-12-20 17:15:00 -05:00",
         ] {
             assert_eq!(parse(text), at, "{text}");
         }
-        assert_eq!(parse("2026-12-20"), Ok(Moment::At(1_797_724_800)));
+        assert_eq!(parse("2026-12-20"), Ok(Moment::At(1_797_724_800 * MICROS)));
+        for fraction in
+            ["2026-12-20T22:15:00.25Z", "2026-12-20 17:15:00.25 -05:00", &text(1_797_804_900_250_000)]
+        {
+            assert_eq!(parse(fraction), Ok(Moment::At(1_797_804_900_250_000)), "{fraction}");
+        }
         for (text, seconds) in [("90s", 90), ("10m", 600), ("2h ago", 7200), ("3 d", 259_200)] {
-            assert_eq!(parse(text).map(|moment| moment.second(1_000_000)), Ok(1_000_000 - seconds), "{text}");
+            assert_eq!(
+                parse(text).map(|moment| moment.micros(1_000_000 * MICROS)),
+                Ok((1_000_000 - seconds) * MICROS),
+                "{text}"
+            );
         }
         for text in
             ["", "yesterday", "22:15", "20/12/2026 22:15", "9999999999d", "2026-13-01", "1901-01-01", "é"]

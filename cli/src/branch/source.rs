@@ -1,41 +1,51 @@
-//! Which point of a volume's past is asked for, and whether its archive has it.
+//! Which volume and which point of its past a command asks for, and what the command records in the archive.
 
-use std::collections::BTreeSet;
+use std::cell::Cell;
 use std::path::Path;
-use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
-use sextant_history::archive::{self, ArchiveError, EncryptedArchive};
-use sextant_history::list::{About, DocumentError, newest};
-use sextant_history::survey::volumes;
-use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
-use sextant_meta::promotion::TIER_MAX;
-use sextant_meta::{ClusterView, MetaClient, VolumeInfo};
-use sextant_redo::wire::SegmentState;
-use sextant_redo::{ClusterId, Lsn, SegmentId, VolumeEpoch, VolumeId};
-use sextant_segment_store::admin::AdminClient;
-use sextant_volume::{Candidacy, OpenOptions, Volume, VolumeError};
-use tokio::task::JoinSet;
-use tokio::time::sleep;
+use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
+use sextant_history::catalog::{Catalog, Unresolved, parse_id, read_entry};
+use sextant_history::list::{ABOUT_FORMAT, About, Sighting, describe};
+use sextant_history::run::MICROS;
+use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
+use sextant_redo::ClusterId;
+use sextant_volume::past::{Live, Located, PointError, locate, locate_live, now_micros};
 
-use super::moment::Moment;
 use super::{Begin, BranchError};
+use crate::caretaker;
 
-/// How long the archive may stand still although it lacks something.
+/// How long storage may take to fence a writer.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// A writer tells storage nodes several times a second what is durable. After this long there is none.
-const SETTLED: Duration = Duration::from_secs(1);
-/// Where nobody speaks SQL.
-const NOWHERE: &str = "-";
-/// Between two looks at the archive: a quarter of the time that has passed, within these.
-const LOOK: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(500));
 /// Between two lines that say how far the archive is.
 const REPORT: Duration = Duration::from_secs(5);
+/// Hours of history, for a volume of which the archive does not say: the default of storage nodes, which correct it.
+pub(super) const WINDOW_H: u32 = 168;
 
 /// Seconds of Unix time.
 pub(crate) fn now() -> u32 {
-    let time = SystemTime::now().duration_since(UNIX_EPOCH);
-    time.map_or(0, |time| u32::try_from(time.as_secs()).unwrap_or(u32::MAX))
+    u32::try_from(now_micros() / MICROS).unwrap_or(u32::MAX)
+}
+
+/// The volume of a cluster with this name, or else with this ID.
+pub(crate) fn find<'v>(view: &'v ClusterView, text: &str) -> Result<&'v VolumeInfo, MetaError> {
+    let named = view.volumes.iter().find(|volume| volume.name == text);
+    let found = named.or_else(|| view.volumes.iter().find(|volume| Some(volume.id) == parse_id(text)));
+    found.ok_or_else(|| MetaError::UnknownVolume { name: text.to_owned() })
+}
+
+/// Says on stderr every few seconds that the archive is waited for.
+fn reporter() -> impl Fn(Duration, u64) {
+    let reported = Cell::new(Duration::ZERO);
+    move |waited, lacking| {
+        if waited > reported.get() + REPORT {
+            reported.set(waited);
+            eprintln!(
+                "sextant: waiting for the archive, which lacks {} MiB of the newest log",
+                lacking >> 20
+            );
+        }
+    }
 }
 
 /// An archive, and the name under which engines find it.
@@ -53,157 +63,117 @@ impl Place {
         Ok(Place { archive, address })
     }
 
-    /// The volume of that name. Of several in one cluster, the one that was made last.
-    pub(crate) async fn named(
+    /// The point of a running cluster's volume at a time; without one, what it has now.
+    pub(crate) async fn of_live(
         &self,
-        name: &str,
-        cluster: Option<ClusterId>,
-    ) -> Result<(ClusterId, VolumeId), BranchError> {
-        let (mut names, mut found, mut locked) = (BTreeSet::new(), Vec::new(), None);
-        let volumes = volumes(&self.archive).await?;
-        for of in volumes.into_iter().filter(|of| cluster.is_none_or(|cluster| cluster == of.0)) {
-            let about = match newest::<About>(&self.archive, &of).await {
-                // It may be another volume that is wanted.
-                Err(DocumentError::Archive(error)) if error.is_locked() => {
-                    locked.get_or_insert(error);
-                    continue;
-                }
-                about => about?,
-            };
-            let Some(about) = about else { continue };
-            if about.document.name == name {
-                found.push(of);
+        view: &ClusterView,
+        volume: &VolumeInfo,
+        at: Option<u64>,
+    ) -> Result<Begin, BranchError> {
+        let found = locate_live(&self.address, Live { view, progress: &reporter() }, volume, at).await?;
+        let mut begin = Place::begin(found, &volume.name, at).await?;
+        begin.is_encrypted |= view.encryption.volumes.contains(&volume.id);
+        Ok(begin)
+    }
+
+    /// The point of the volume that the archive knows by a name or an ID; without a time, the newest one that is archived. `view` is the
+    /// cluster that is restored into, which may be the volume's own.
+    pub(crate) async fn of_archived(
+        &self,
+        (text, cluster): (&str, Option<ClusterId>),
+        at: Option<u64>,
+        view: &ClusterView,
+    ) -> Result<Begin, BranchError> {
+        let catalog = Catalog::read(&self.archive, cluster).await?;
+        // An exchange of names that is not recorded yet must not lead to the volume that was set aside.
+        let live = view.volumes.iter().find(|volume| volume.name == text);
+        let unrecorded =
+            live.and_then(|live| catalog.get((view.cluster, live.id))).filter(|live| live.name() != text);
+        let entry = match catalog.resolve(text, at) {
+            Ok(entry) if entry.of.0 == view.cluster => unrecorded.unwrap_or(entry),
+            Ok(entry) => entry,
+            Err(Unresolved::Ambiguous(candidates)) => {
+                // The cluster itself knows which of its volumes has the name now.
+                let is_here = at.is_none() && candidates.iter().all(|entry| entry.of.0 == view.cluster);
+                let live = find(view, text).ok().filter(|_| is_here);
+                live.and_then(|live| catalog.get((view.cluster, live.id)))
+                    .ok_or_else(|| PointError::ambiguous(text, &candidates))?
             }
-            names.insert(about.document.name);
-        }
-        let clusters: BTreeSet<_> = found.iter().map(|of| of.0.to_string()).collect();
-        if clusters.len() > 1 {
-            let clusters = clusters.into_iter().collect::<Vec<_>>().join(", ");
-            return Err(BranchError::Several { name: name.to_owned(), clusters });
-        }
-        if let Some(error) = locked.filter(|_| found.is_empty()) {
-            return Err(error.into());
-        }
-        found.pop().ok_or_else(|| {
-            let names = names.into_iter().collect::<Vec<_>>().join(", ");
-            BranchError::NotArchived { name: name.to_owned(), names }
+            Err(Unresolved::Unknown) => {
+                let names: Vec<_> = catalog
+                    .volumes
+                    .iter()
+                    .map(|entry| format!("{} (ID {})", entry.name(), entry.of.1))
+                    .collect();
+                let unknown = BranchError::NotArchived { name: text.to_owned(), names: names.join(", ") };
+                return Err(catalog.locked.clone().map_or(unknown, Into::into));
+            }
+        };
+        let progress = reporter();
+        let found =
+            match locate(&self.address, entry.of, at, at.map(|_| Live { view, progress: &progress })).await {
+                // A restore must work when storage does not. The time that is printed says how far the archive came.
+                Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
+                    locate(&self.address, entry.of, at, None).await
+                }
+                found => found,
+            };
+        let had_name = entry.names.iter().any(|naming| naming.name == text);
+        let begin = Place::begin(found?, if had_name { text } else { entry.name() }, at).await?;
+        Ok(Begin { is_present: false, ..begin })
+    }
+
+    async fn begin(found: Located, name: &str, asked: Option<u64>) -> Result<Begin, BranchError> {
+        let place = Place::open(&found.archive)?;
+        let is_encrypted = place.archive.protects(found.of).await?;
+        let Located { of, about, lsn: point, time, .. } = found;
+        Ok(Begin {
+            place,
+            of,
+            name: name.to_owned(),
+            about,
+            point,
+            asked,
+            time,
+            is_present: asked.is_none(),
+            is_encrypted,
         })
     }
 
-    /// What the volume is, and its point at that time; without one, the newest that is archived.
-    pub(crate) async fn point(
-        &self,
-        of: (ClusterId, VolumeId),
-        at: Option<Moment>,
-    ) -> Result<Begin<'_>, BranchError> {
-        let at = at.map(|at| at.second(now()));
-        let history = VolumeHistory::open(&self.archive, of).await?;
-        let point = match at {
-            // What was written in that second came later.
-            Some(at) => history.point_at(at.saturating_sub(1)).await?,
-            None => history.newest_point().await?,
+    /// Records that a volume of the cluster got its name at a time (Unix time in microseconds). The volume is there whatever comes of it.
+    pub(crate) async fn record_name(&self, view: &ClusterView, name: &str, micros: u64) {
+        let record = async {
+            let volume = find(view, name)?;
+            let of = (view.cluster, volume.id);
+            if self.archive.list(&view.cluster.to_string()).await?.folders.is_empty() {
+                return Err(ArchiveError::Unidentified { why: "it has no volume of this cluster" }.into());
+            }
+            if view.encryption.volumes.contains(&volume.id) {
+                self.archive.protect(of).await?;
+            }
+            let window_h =
+                read_entry(&self.archive, of).await?.map_or(WINDOW_H, |entry| entry.about.window_h);
+            let VolumeInfo { name, geometry, segments, origin, epoch, .. } = volume.clone();
+            let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
+            Ok::<_, BranchError>(
+                describe(&self.archive, of, &about, Sighting { micros, epoch, is_new_name: true }).await?,
+            )
         };
-        history.check(point)?;
-        let is_encrypted = self.archive.protects(of).await?;
-        Ok(Begin { place: self, of, about: history.about().clone(), point, at, is_encrypted })
-    }
-
-    /// The last second (Unix time) of which the archive has anything.
-    pub(crate) async fn newest_second(&self, of: (ClusterId, VolumeId)) -> Result<Option<u32>, BranchError> {
-        Ok(VolumeHistory::open(&self.archive, of).await?.seconds().map(|[_, last]| last))
-    }
-
-    /// Has the storage nodes archive all that the volume has now, and waits for it.
-    pub(crate) async fn catch_up(
-        &self,
-        client: &MetaClient,
-        view: &ClusterView,
-        volume: &VolumeInfo,
-    ) -> Result<(), BranchError> {
-        if volume.epoch == VolumeEpoch(0) {
-            return Err(BranchError::Unopened { name: volume.name.clone() });
+        if let Err(error) = record.await {
+            eprintln!(
+                "sextant: the archive does not say yet which volume is called \"{name}\" now; storage nodes will record it: {error}"
+            );
         }
-        let (began, mut goal, mut opened) = (Instant::now(), None, None);
-        let (mut moved, mut reported) = ((began, Lsn::ZERO), began);
-        let outcome = loop {
-            let states = ask_to_archive(view, volume).await;
-            let goal =
-                *goal.get_or_insert_with(|| states.iter().map(|state| state.scl).max().unwrap_or(Lsn::ZERO));
-            let archived = match VolumeHistory::open(&self.archive, (view.cluster, volume.id)).await {
-                Ok(history) => history.newest_point().await?,
-                Err(VolumeHistoryError::Unknown { .. }) => Lsn::ZERO,
-                Err(error) => break Err(error.into()),
-            };
-            let durable = opened.as_ref().map_or(goal, |(_, durable)| *durable);
-            if archived > Lsn::ZERO && archived >= durable {
-                break Ok(());
-            }
-            if archived > moved.1 {
-                moved = (Instant::now(), archived);
-            }
-            if reported.elapsed() > REPORT {
-                reported = Instant::now();
-                let left = durable.0.saturating_sub(archived.0) >> 20;
-                eprintln!("sextant: waiting for the archive, which lacks {left} MiB of the newest log");
-            }
-            if moved.0.elapsed() > PATIENCE {
-                let (name, archive) = (volume.name.clone(), self.address.clone());
-                break Err(BranchError::Behind { name, archive, archived });
-            }
-            if began.elapsed() > SETTLED && opened.is_none() {
-                opened = open(client, &volume.name, SETTLED).await.ok();
-            }
-            sleep((began.elapsed() / 4).clamp(LOOK.0, LOOK.1)).await;
-        };
-        if let Some((opened, _)) = opened {
-            opened.close().await;
-        }
-        outcome
     }
-}
-
-/// Opens a volume that nobody writes: what its last writer had made durable is known then, and told to the storage nodes. An error where
-/// an engine still has it at the deadline.
-async fn open(
-    client: &MetaClient,
-    name: &str,
-    deadline: Duration,
-) -> Result<(Arc<Volume>, Lsn), VolumeError> {
-    let options = OpenOptions {
-        advertise: NOWHERE.to_owned(),
-        http: NOWHERE.to_owned(),
-        // Any engine that waits for the volume comes first.
-        standing: Candidacy::waiting(TIER_MAX, 0),
-        deadline,
-        ..OpenOptions::new(client.clone(), name, "sextant clone")
-    };
-    let (volume, found) = Volume::open_writer(options).await?;
-    Ok((volume, found.vdl))
 }
 
 /// Has storage refuse the writer of a volume that a rewind has left behind. One that is cut off from the metadata group would go on.
 pub(super) async fn fence(client: &MetaClient, left: &str) {
-    match open(client, left, PATIENCE).await {
-        Ok((volume, _)) => volume.close().await,
+    match caretaker::open(client, left, "sextant rewind", PATIENCE).await {
+        Ok(volume) => volume.close().await,
         Err(error) => eprintln!(
             "sextant: the names are exchanged, but storage has not fenced the writer of \"{left}\": {error}. An engine that cannot reach \
              the metadata group may go on committing there; stop it"
         ),
     }
-}
-
-/// Asks every copy that answers, and gives their states. Those that do not answer are not the ones that archive.
-async fn ask_to_archive(view: &ClusterView, volume: &VolumeInfo) -> Vec<SegmentState> {
-    let mut asking = JoinSet::new();
-    for pg in &volume.pgs {
-        let segment = SegmentId { volume: volume.id, pg: pg.pg };
-        for member in &pg.members {
-            let (cluster, node, addr) = (view.cluster, member.node, member.addr);
-            asking.spawn(async move {
-                let mut client = AdminClient::connect(addr, cluster, node, SETTLED).await.ok()?;
-                client.archive(segment).await.ok()
-            });
-        }
-    }
-    asking.join_all().await.into_iter().flatten().collect()
 }

@@ -3,6 +3,8 @@
 //! | module | idea |
 //! | --- | --- |
 //! | [`rules`] | what is wrong beyond what `sextant status` names: full disks, damage, old transactions, no standby |
+//! | [`archive`] | an archive that is away, damaged or behind |
+//! | [`failovers`] | failovers that repeat |
 //! | [`certificates`] | which processes show a certificate that ends soon |
 //! | [`group`] | what can be said when the metadata group does not answer |
 //!
@@ -12,12 +14,16 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
+use sextant_meta::MetaClient;
+use sextant_volume::past::now_micros;
 
 use crate::status::problems::{Problem, Severity, Since};
 use crate::status::{StatusError, collect};
 use crate::target::Ask;
 
+mod archive;
 mod certificates;
+mod failovers;
 mod group;
 mod rules;
 
@@ -59,6 +65,10 @@ pub(crate) async fn run(health: Health) -> Result<bool, StatusError> {
         Ok(report) => {
             let mut problems = report.problems.clone();
             problems.extend(rules::find(&report, limits));
+            problems.extend(archive::find(&report));
+            // An older leader keeps no events.
+            let events = MetaClient::new(meta).events().await.unwrap_or_default();
+            problems.extend(failovers::find(&events, now_micros() / 1000));
             problems.extend(certificates::find(&report).await);
             (report.summary(), problems)
         }

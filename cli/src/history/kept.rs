@@ -6,17 +6,17 @@ use clap::Args;
 use serde::Serialize;
 use sextant_history::archive::EncryptedArchive;
 use sextant_history::list::{About, newest};
-use sextant_history::retention::{self, Kept};
+use sextant_history::retention::{self, Kept, PIN_TEXT};
 use sextant_history::survey::volumes;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 
 use super::{HistoryError, Options};
-use crate::branch::{BEGINS, How, moment};
+use crate::branch::{How, moment};
 use crate::table::Table;
 
 #[derive(Debug, Args)]
 pub(crate) struct Keep {
-    /// The volume
+    /// The volume: its name or ID
     #[arg(value_name = "VOLUME")]
     volume: String,
     /// What the point is called
@@ -77,7 +77,7 @@ pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
 
 /// Keeps a point no longer.
 pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<(), HistoryError> {
-    if name.starts_with(BEGINS) && !yes {
+    if name.starts_with(PIN_TEXT) && !yes {
         return Err(HistoryError::Needed { name: name.clone() });
     }
     let archive = options.open().await?;

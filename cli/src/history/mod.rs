@@ -2,9 +2,12 @@
 //! gone.
 
 mod change_key;
+mod init;
 mod kept;
+mod volumes;
 
 use std::fmt::{self, Display, Formatter};
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -17,16 +20,18 @@ use sextant_redo::{ClusterId, NodeId, VolumeId};
 use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
 use crate::branch::BranchError;
 use crate::branch::source::now;
+use crate::dev::DEFAULT_DATA;
 use crate::events::{second, time};
 use crate::table::{Table, bytes, or_dash};
 use crate::target::Output;
+use volumes::Summary;
 
 /// That of `sextant dev` in its default folder.
 const DEFAULT_ARCHIVE: &str = "./sextant-data/archive";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// Show how far back and how far on each protection group can be had
+    /// Show how far each protection group is archived, the names of the volumes, and which times can be restored
     Status(Options),
     /// Read all of it, and make every page as of the newest point. Exit code 1 when something is damaged
     Verify(Options),
@@ -37,14 +42,18 @@ pub(crate) enum Verb {
     /// Keep a point no longer
     Release(kept::Release),
     ChangeKey(change_key::ChangeKey),
+    Init(init::Init),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Options {
     /// The archive of the storage nodes: a folder, or s3://, gs:// or az:// with bucket and path, and credentials in the
     /// environment. Default: that of `sextant dev`
-    #[arg(long, value_name = "URL", default_value = DEFAULT_ARCHIVE)]
-    archive: String,
+    #[arg(long, value_name = "URL")]
+    archive: Option<String>,
+    /// Folder of a cluster started by `sextant dev`, whose archive is meant
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
+    data: PathBuf,
     #[command(flatten)]
     keys: ArchiveKeys,
     /// How to print
@@ -53,9 +62,13 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    fn address(&self) -> String {
+        self.archive.clone().unwrap_or_else(|| self.data.join("archive").display().to_string())
+    }
+
     async fn open(&self) -> Result<EncryptedArchive, HistoryError> {
-        self.keys.start_for(&self.archive).await?;
-        Ok(archive::open(&self.archive)?)
+        self.keys.start_for(&self.address()).await?;
+        Ok(archive::open(&self.address())?)
     }
 }
 
@@ -84,20 +97,39 @@ pub(crate) enum HistoryError {
         "nothing was changed: \"{name}\" says that a volume needs the point. Say --yes if that volume was dropped, or has all pages itself"
     )]
     Needed { name: String },
+    #[error(
+        "nothing was changed: say --yes if the archive is lost for good. If it is only unmounted, mount it instead"
+    )]
+    NotLost,
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
 }
 
-#[derive(Debug, Default, Serialize)]
-#[serde(transparent)]
+#[derive(Debug, Default)]
 struct Status {
     groups: Vec<GroupSurvey>,
+    volumes: Vec<Summary>,
     /// Encrypted volumes with the nodes that do not archive them.
-    #[serde(skip)]
     refused: Vec<(VolumeId, Vec<NodeId>)>,
     /// Some volumes cannot be read with the key that was given.
-    #[serde(skip)]
     is_locked: bool,
+}
+
+/// A list of the groups, each with what is known of its volume.
+impl Serialize for Status {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct Row<'a> {
+            #[serde(flatten)]
+            group: &'a GroupSurvey,
+            #[serde(flatten)]
+            volume: Option<&'a Summary>,
+        }
+        serializer.collect_seq(self.groups.iter().map(|group| Row {
+            group,
+            volume: self.volumes.iter().find(|volume| volume.of == Some((group.cluster, group.volume))),
+        }))
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -114,6 +146,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
         Verb::Keep(keep) => return kept::keep(keep).await.map(|()| true),
         Verb::Kept(options) => return kept::list(options).await.map(|()| true),
         Verb::Release(release) => return kept::release(release).await.map(|()| true),
+        Verb::Init(init) => return init::run(init).await.map(|()| true),
         Verb::ChangeKey(change) => return change_key::run(change).await.map(|()| true),
     };
     let archive = options.open().await?;
@@ -153,6 +186,7 @@ impl Status {
         for group in groups_of(archive, volume).await? {
             self.groups.extend(survey(archive, group).await?);
         }
+        self.volumes.push(Summary::read(archive, volume).await?);
         Ok(())
     }
 }
@@ -222,7 +256,7 @@ impl Display for Status {
                 group.keeper.to_string(),
             ]);
         }
-        table.fmt(f)
+        write!(f, "{}\n\n{}", table.to_string().trim_end(), volumes::table(&self.volumes))
     }
 }
 

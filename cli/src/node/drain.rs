@@ -12,7 +12,6 @@ use sextant_redo::{AzId, NodeId, PgId, VolumeId};
 
 use super::{NodeError, Which, find};
 use crate::replace::{self, ReplaceError, pending};
-use crate::status::collect::LAPSED_MS;
 use crate::table::{Table, or_dash};
 use crate::target::Output;
 
@@ -140,15 +139,6 @@ fn group_of<'a>(view: &'a ClusterView, copy: &Held) -> Option<&'a PgInfo> {
     volume.pgs.iter().find(|pg| pg.pg == copy.pg)
 }
 
-/// Why no copy of the volume can move now: an engine that does not renew its lease brings none up to date.
-fn is_unwritten(view: &ClusterView, volume: VolumeId) -> Option<String> {
-    let info = view.volumes.iter().find(|known| known.id == volume)?;
-    let silent = view.writers_silent_ms.get(&volume).is_some_and(|ms| *ms >= LAPSED_MS);
-    (info.writer.is_none() || silent).then(|| {
-        "no engine has the volume open, and its engine is what fills a new copy: start one".to_owned()
-    })
-}
-
 /// Notes where the copy would go, or why it cannot.
 async fn plan(
     client: &MetaClient,
@@ -156,7 +146,6 @@ async fn plan(
     copy: &mut Held,
     node: NodeId,
 ) -> Result<(), NodeError> {
-    copy.problem = is_unwritten(view, copy.id);
     let Some(group) = group_of(view, copy) else { return Ok(()) };
     if let Some(replacement) = pending(group, node) {
         copy.to = Some(replacement.new);
@@ -196,12 +185,9 @@ async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<Held>, NodeE
         let all = next.len();
         for (n, mut copy) in next.into_iter().enumerate() {
             eprintln!("{} of {all}: protection group {} of volume \"{}\" ...", n + 1, copy.pg, copy.volume);
-            copy.problem = is_unwritten(&client.cluster().await?, copy.id);
-            if copy.problem.is_none() {
-                match give_one(client, &copy, node).await? {
-                    Ok(to) => copy.to = to,
-                    Err(why) => copy.problem = Some(why),
-                }
+            match give_one(client, &copy, node).await? {
+                Ok(to) => copy.to = to,
+                Err(why) => copy.problem = Some(why),
             }
             if let Some(why) = &copy.problem {
                 eprintln!("it stays: {why}");

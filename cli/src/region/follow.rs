@@ -172,8 +172,10 @@ async fn follow(
         }
         return Ok(done);
     }
-    place.catch_up(&source.client, &there, wanted).await?;
-    let begin = place.point((there.cluster, wanted.id), None).await?;
+    let begin = place.of_live(&there, wanted, None).await?;
+    if begin.of.1 != wanted.id {
+        return Err(RegionError::NotReady { what: format!("no engine has written to volume \"{of}\" yet") });
+    }
     done.from_lsn = Some(begin.point);
     let new = known.map(|_| format!("{name}{LEFT}{}", now()));
     done.left.clone_from(&new);

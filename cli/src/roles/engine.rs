@@ -65,6 +65,9 @@ pub(crate) struct Options {
     /// The volume to open; made when there is none of that name. Default "main"
     #[arg(long, value_name = "NAME")]
     volume: Option<String>,
+    /// Refuse to start if the volume does not exist: for a clone or a restored volume. Default: an empty one is made
+    #[arg(long)]
+    must_exist: bool,
     /// Name that the volume's database gets; clients that ask for another one are refused. Default: the name it has, "postgres"
     /// in a new volume. Volumes made by early builds have none and take any until one is given here or by ALTER DATABASE
     #[arg(long, value_name = "NAME")]
@@ -207,6 +210,7 @@ impl Options {
             cache_list: self.cache_list.or(file.cache_list),
             pages_per_pg: self.pages_per_pg.or(file.pages_per_pg).unwrap_or(defaults.pages_per_pg),
             segments: self.segments.or(file.segments),
+            must_exist: self.must_exist || file.must_exist,
             encrypted: self.encrypted || file.encrypted,
             archive: self.archive.or(file.archive),
             log_min_duration_ms: self.log_min_duration_ms.or(file.log_min_duration_ms),

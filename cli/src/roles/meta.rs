@@ -7,13 +7,14 @@ use std::str::FromStr;
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_meta::{MetaConfig, MetaError};
+use sextant_meta::{MetaClient, MetaConfig, MetaError};
 use sextant_node::inside::Mode;
 use sextant_node::logging::Format;
 use sextant_node::shutdown;
 
 use super::{RoleError, address, from_file, list, look_up, required, settings, token};
 use crate::address::Address;
+use crate::caretaker;
 use crate::tls::Tls;
 
 /// Run one metadata process: membership, epochs, writer leases. A cluster has three
@@ -144,7 +145,12 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     })?;
     let used = [("lease_ms", config.lease_ms.into()), ("replace_after_s", config.replace_after_s.into())];
     settings::publish("meta", file.as_deref(), used, config.http_token.clone());
-    Ok(sextant_meta::run(config, shutdown::server_signal()).await?)
+    let caretaker =
+        caretaker::run(MetaClient::new(config.peers.values().copied().collect::<Vec<_>>()), config.id);
+    tokio::select! {
+        ended = sextant_meta::run(config, shutdown::server_signal()) => Ok(ended?),
+        never = caretaker => match never {},
+    }
 }
 
 #[cfg(test)]

@@ -15,7 +15,9 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::StatusError;
-use super::report::{Disk, Leftover, Member, Node, Paused, Pg, Report, Segment, Space, Volume, Writer};
+use super::report::{
+    ArchiveProblem, Disk, Leftover, Member, Node, Paused, Pg, Report, Segment, Space, Volume, Writer,
+};
 
 /// How long any one process may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -71,6 +73,7 @@ fn node(
         space: health.and_then(|health| health.space),
         disk: health.and_then(|health| health.disk),
         damaged_log_files: health.and_then(|health| health.damaged_log_files),
+        archive_problems: health.map(|health| health.archive_problems.clone()).unwrap_or_default(),
         takes_log: health.map(|health| health.takes_log),
         problem: health.and_then(|health| health.problem.clone()),
         problem_s: health.and_then(|health| health.problem_s),
@@ -251,6 +254,7 @@ struct Health {
     space: Option<Space>,
     disk: Option<Disk>,
     damaged_log_files: Option<u64>,
+    archive_problems: Vec<ArchiveProblem>,
     takes_log: bool,
     problem: Option<String>,
     problem_s: Option<u64>,
@@ -275,6 +279,8 @@ impl Health {
             space: space(detail),
             disk: disk.map(|(total_bytes, free_bytes)| Disk { total_bytes, free_bytes }),
             damaged_log_files: metric("sextant_segment_damaged_log_files "),
+            archive_problems: serde_json::from_value(detail["archive"]["problems"].clone())
+                .unwrap_or_default(),
             // A healthy node holds log back for moments.
             takes_log: problem.is_none() || detail["takes_log"].as_bool().unwrap_or(!is_full),
             problem,

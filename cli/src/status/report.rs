@@ -127,8 +127,20 @@ pub(crate) struct Node {
     pub(crate) disk: Option<Disk>,
     /// Log files in which damage was found and that are still kept; null when it did not tell.
     pub(crate) damaged_log_files: Option<u64>,
+    /// What it says is wrong with the archive; for `sextant health`.
+    #[serde(skip)]
+    pub(crate) archive_problems: Vec<ArchiveProblem>,
     /// Why it did not answer just now; null when it did.
     pub(crate) error: Option<String>,
+}
+
+/// Something that a storage node finds wrong with the archive.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub(crate) struct ArchiveProblem {
+    /// `away`, `damaged` or `behind`.
+    pub(crate) kind: String,
+    pub(crate) what: String,
+    pub(crate) for_s: u64,
 }
 
 /// A volume.

@@ -70,6 +70,7 @@ pub(crate) fn node() -> Node {
         problem_s: None,
         space: Some(Space { log_bytes: 64 << 20, page_bytes: 20 << 20, page_free_bytes: 3 << 20 }),
         disk: None,
+        archive_problems: Vec::new(),
         damaged_log_files: Some(0),
         error: None,
     }

@@ -12,6 +12,8 @@ use clap::{Args, Subcommand};
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{NodeId, VolumeId};
 
+use crate::archive_key::ArchiveKeys;
+use crate::branch::pins;
 use crate::inventory;
 use crate::status::StatusError;
 use crate::status::collect::ask_nodes;
@@ -69,6 +71,8 @@ pub(crate) struct Drop {
     #[arg(long)]
     no_wait: bool,
     #[command(flatten)]
+    keys: ArchiveKeys,
+    #[command(flatten)]
     change: Change,
 }
 
@@ -106,7 +110,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
 }
 
 async fn drop_volume(drop: Drop) -> Result<(), DropError> {
-    let Drop { name, yes, no_wait, change } = drop;
+    let Drop { name, yes, no_wait, keys, change } = drop;
     let (client, output) = (change.client()?, change.ask.output);
     let view = client.cluster().await.map_err(DropError::Meta)?;
     let Some(volume) = view.volumes.iter().find(|volume| volume.name == name) else {
@@ -125,6 +129,11 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     }
     drop_it(&client, volume).await?;
     plan.state = State::Dropped;
+    if let Err(error) = pins::release(&view, volume, &keys).await {
+        eprintln!(
+            "sextant: the archive still keeps the point at which the volume began; `sextant history release` frees it: {error}"
+        );
+    }
     if !no_wait {
         wait(&view, &mut plan).await;
     }

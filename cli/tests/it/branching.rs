@@ -76,11 +76,11 @@ async fn a_volume_is_rewound_and_comes_back() {
     let mut cluster = Cluster::started();
     let main = filled(&cluster).await;
     let before = rows(&main).await;
-    std::thread::sleep(Duration::from_millis(2100));
+    let time: String = main.query_one("SELECT clock_timestamp()::text", &[]).await.expect("now").get(0);
     run(&main, "DROP TABLE t").await;
-    let refused = sextant(&cluster, &["rewind", "main", "--to", "1s"]).expect_err("it was not confirmed");
+    let refused = sextant(&cluster, &["rewind", "main", "--to", &time]).expect_err("it was not confirmed");
     assert!(refused.contains("--yes"), "{refused}");
-    sextant(&cluster, &["rewind", "main", "--to", "1s", "--yes"]).expect("rewound");
+    sextant(&cluster, &["rewind", "main", "--to", &time, "--yes"]).expect("rewound");
     wait_until(PATIENCE, "the old writer is gone", || main.is_closed());
     assert_eq!(rows(&cluster.connect().await).await, before);
     sextant(&cluster, &["rewind", "main", "--undo", "--yes"]).expect("forward again");

@@ -123,7 +123,7 @@ async fn a_plain_cluster_has_the_text_on_every_disk_and_stays_plain() {
     assert!(said.contains("without encryption"), "{said}");
 }
 
-/// The objects of an archive that are not encrypted, of so many; keys of volumes are wrapped, and probes are empty of data.
+/// The objects of an archive that are not encrypted, of so many; keys of volumes are wrapped, and probes and the marker have no data.
 fn plain_objects(folder: &Path) -> (Vec<PathBuf>, usize) {
     let (mut plain, mut objects) = (Vec::new(), 0);
     for entry in std::fs::read_dir(folder).expect("a folder") {
@@ -136,7 +136,8 @@ fn plain_objects(folder: &Path) -> (Vec<PathBuf>, usize) {
         }
         objects += 1;
         let is_key = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("key-"));
-        if !is_key && !std::fs::read(&path).expect("readable").starts_with(b"SXA1") {
+        let is_marker = path.file_name().is_some_and(|name| name == "marker");
+        if !is_key && !is_marker && !std::fs::read(&path).expect("readable").starts_with(b"SXA1") {
             plain.push(path);
         }
     }

@@ -13,9 +13,8 @@ use crate::replicas::{run, text};
 
 /// Seconds that are recorded when nothing else is said.
 const SECONDS: u64 = 35;
-/// Changes are made in this part of each second, in milliseconds: the engine looks at its clock five times a second, and what is written
-/// in the first moments of one may count for the one before.
-const BUSY: (u64, u64) = (400, 700);
+/// Changes are begun in this part of each second, in milliseconds.
+const BUSY: (u64, u64) = (0, 700);
 /// Later than that a change may belong to the next second.
 const LATE: u64 = 970;
 const KEPT: &str = "select count(*) || ' ' || coalesce(sum(id), 0) || ' ' || coalesce(sum(v), 0) from t";

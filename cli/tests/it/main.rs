@@ -8,6 +8,7 @@
 //! | [`status`] | what `sextant status` shows |
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
 //! | [`failover`] | which engine writes next: tiers, switchover, promotion |
+//! | [`backups`] | exact times, names through rewinds, backups under faults |
 //! | [`fire`] | half a minute of all faults, and the oracle's verdict |
 //! | [`observing`], [`panels`] | metrics, dashboards, lists and logs of a healthy cluster |
 //! | [`losing`], [`prometheus`], [`browser`] | health, alerts, panels and the console, while one thing after another is lost |
@@ -38,6 +39,7 @@
 //! | [`clients`] | unmodified psql and pgbench, where installed |
 
 mod audit;
+mod backups;
 mod bad_input;
 mod bench;
 mod branching;

@@ -50,7 +50,7 @@ impl Session {
     }
 
     async fn go_to(&mut self, time: &str) -> Result<(), Failure> {
-        let second = self.second_of(time)?;
+        let micros = self.micros_of(time)?;
         let Some(pasts) = self.travel.pasts.clone() else {
             return Err(SqlError::unsupported(format!("{AS_OF} on this engine")).into());
         };
@@ -58,7 +58,7 @@ impl Session {
             let session = self.context.session();
             (session.database.clone(), self.settings.lock().get("is_superuser") == "on")
         };
-        let entered = pasts.at(second).await?.connect(&name, superuser).await?;
+        let entered = pasts.at(micros).await?.connect(&name, superuser).await?;
         let home = self.travel.home.take().unwrap_or_else(|| Arc::clone(&self.db));
         self.travel.home = Some(home);
         self.move_to(Arc::clone(&entered));
@@ -85,8 +85,8 @@ impl Session {
         self.db = database;
     }
 
-    /// A time as the session reads it, in seconds of Unix time.
-    fn second_of(&self, time: &str) -> SqlResult<u32> {
+    /// A time as the session reads it, as Unix time in microseconds.
+    fn micros_of(&self, time: &str) -> SqlResult<u64> {
         let styles = self.settings.lock().styles();
         let formatting = Formatting { styles: &styles, ..Formatting::default() };
         let Datum::TimestampTz(micros) =
@@ -94,8 +94,7 @@ impl Session {
         else {
             return Err(SqlError::internal("a timestamp is something else"));
         };
-        let second = micros.div_euclid(1_000_000).saturating_add(EPOCH);
-        u32::try_from(second).map_err(|_| {
+        u64::try_from(micros.saturating_add(EPOCH * 1_000_000)).map_err(|_| {
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("there is no history of {time}"))
         })
     }

@@ -82,6 +82,15 @@ pub enum ArchiveError {
         /// What is wrong with it.
         why: String,
     },
+    /// The place lacks the marker of the archive that was there before.
+    #[error(
+        "the archive is not where it was: {why}, so nothing is written there. Mount it again. If it is lost for good, \
+         `sextant history init` begins a new one"
+    )]
+    Unidentified {
+        /// What was found.
+        why: &'static str,
+    },
     /// The store works, but not as the history needs it.
     #[error("this store cannot keep a history: {why}")]
     Unsuitable {

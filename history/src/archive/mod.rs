@@ -5,6 +5,7 @@
 //! | `store` | a folder, S3, Google Cloud Storage or Azure, by the crate `object_store` |
 //! | `encrypted` | encrypted volumes, over any of these |
 //! | `memory` | objects in memory, with faults: for tests and the simulator |
+//! | `multipart` | uploads to a cloud that can be aborted after their process died |
 //! | `probe` | whether a store keeps what the history relies on |
 //!
 //! What must hold: an object that was created is there for every later read and listing, whole, and creating it again is
@@ -13,6 +14,7 @@
 mod encrypted;
 mod error;
 mod memory;
+mod multipart;
 mod probe;
 mod store;
 
@@ -80,6 +82,12 @@ pub trait Archive {
     /// Deletes an object; it is no error if it is gone already.
     fn delete<'a>(&'a self, object: &'a str) -> Answer<'a, ()>;
 
+    /// Discards the parts of unfinished uploads into a folder that were begun before a time (Unix time in seconds), and says how many
+    /// uploads these were. A process that dies leaves them behind, and no listing shows them.
+    fn discard_uploads<'a>(&'a self, _folder: &'a str, _before: u64) -> Answer<'a, usize> {
+        Box::pin(std::future::ready(Ok(0)))
+    }
+
     /// Has everything that is made of a volume from now on encrypted, by whoever makes it. An archive without keys refuses.
     fn protect(&self, (cluster, volume): (ClusterId, VolumeId)) -> Answer<'_, ()> {
         let folder = volume_folder(cluster, volume);
@@ -122,6 +130,9 @@ pub async fn create_own(archive: &dyn Archive, object: &str, bytes: Bytes) -> Re
         answer => answer,
     }
 }
+
+/// Requests for small objects that one reader has under way at a time.
+pub(crate) const CONCURRENT: usize = 32;
 
 /// Bytes of each part of an upload but the last.
 pub const PART: usize = 8 * 1024 * 1024;

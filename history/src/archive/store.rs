@@ -2,23 +2,98 @@
 
 use std::ffi::OsString;
 use std::ops::Range;
+use std::path::PathBuf;
 
 use bytes::Bytes;
 use object_store::local::LocalFileSystem;
+use object_store::multipart::MultipartStore;
 use object_store::path::Path;
-use object_store::prefix::PrefixStore;
 use object_store::{Error, MultipartUpload, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
 use url::Url;
 
+use super::multipart::{self, RecordedUpload};
 use super::{Answer, Archive, ArchiveError, Listing, ObjectInfo, Upload};
 
 /// Beginnings of the settings that a cloud's store takes, as its own tools name them in the environment.
 const SETTINGS: [&str; 3] = ["AWS_", "AZURE_", "GOOGLE_"];
 
+/// How often a write is tried that conflicts with another one.
+const CONFLICTS_MAX: usize = 3;
+
 /// An archive in a folder or in a cloud's object store.
-#[derive(Debug)]
 pub struct StoredArchive {
     store: Box<dyn ObjectStore>,
+    kind: Kind,
+}
+
+/// Where the parts of unfinished uploads are.
+enum Kind {
+    /// In files beside the objects.
+    Folder(PathBuf),
+    /// With the cloud's store.
+    #[cfg_attr(
+        not(feature = "clouds"),
+        expect(dead_code, reason = "only builds with that feature open a cloud")
+    )]
+    Cloud(Box<dyn MultipartStore>),
+}
+
+impl std::fmt::Debug for StoredArchive {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "StoredArchive({})", self.store)
+    }
+}
+
+/// Opens the store of a cloud.
+#[cfg(feature = "clouds")]
+fn cloud(url: &Url, settings: impl Iterator<Item = (String, String)>) -> Result<StoredArchive, String> {
+    use object_store::prefix::PrefixStore;
+    use object_store::{aws, azure, gcp};
+
+    let (_, prefix) = object_store::ObjectStoreScheme::parse(url).map_err(|error| error.to_string())?;
+    macro_rules! open {
+        ($builder:ty) => {{
+            let builder = settings.fold(<$builder>::new().with_url(url.as_str()), |builder, (key, value)| {
+                match key.to_ascii_lowercase().parse() {
+                    Ok(key) => builder.with_config(key, value),
+                    Err(_) => builder,
+                }
+            });
+            let store = builder.build().map_err(|error| error.to_string())?;
+            let kind = Kind::Cloud(Box::new(PrefixStore::new(store.clone(), prefix.clone())));
+            Ok(StoredArchive { store: Box::new(PrefixStore::new(store, prefix)), kind })
+        }};
+    }
+    match url.scheme() {
+        "s3" => open!(aws::AmazonS3Builder),
+        "gs" => open!(gcp::GoogleCloudStorageBuilder),
+        _ => open!(azure::MicrosoftAzureBuilder),
+    }
+}
+
+#[cfg(not(feature = "clouds"))]
+fn cloud(_: &Url, _: impl Iterator<Item = (String, String)>) -> Result<StoredArchive, String> {
+    Err("this build keeps archives in folders alone (feature `clouds`)".to_owned())
+}
+
+/// Deletes the files in which the library gathers an object, `NAME#NUMBER`, that were last written before a time.
+fn discard_staged(folder: &std::path::Path, before: u64) -> std::io::Result<usize> {
+    use std::os::unix::fs::MetadataExt;
+
+    let mut discarded = 0;
+    for entry in std::fs::read_dir(folder)? {
+        let entry = entry?;
+        let is_staged = entry
+            .file_name()
+            .to_string_lossy()
+            .split_once('#')
+            .is_some_and(|(_, number)| number.parse::<u64>().is_ok());
+        if is_staged && u64::try_from(entry.metadata()?.mtime()).is_ok_and(|written| written < before) {
+            std::fs::remove_file(entry.path())?;
+            discarded += 1;
+        }
+    }
+    Ok(discarded)
 }
 
 impl StoredArchive {
@@ -45,14 +120,9 @@ impl StoredArchive {
         if !matches!(url.scheme(), "s3" | "gs" | "az") {
             return Err(bad("it is none of a folder, s3://, gs:// and az://".to_owned()));
         }
-        if !cfg!(feature = "clouds") {
-            return Err(bad("this build keeps archives in folders alone (feature `clouds`)".to_owned()));
-        }
         let settings =
             settings.into_iter().filter(|(key, _)| SETTINGS.iter().any(|cloud| key.starts_with(cloud)));
-        let (store, path) =
-            object_store::parse_url_opts(&url, settings).map_err(|error| bad(error.to_string()))?;
-        Ok(StoredArchive { store: Box::new(PrefixStore::new(store, path)) })
+        cloud(&url, settings).map_err(bad)
     }
 
     /// The same with the settings of this process's environment.
@@ -69,7 +139,30 @@ impl StoredArchive {
             why: error.to_string(),
         })?;
         // An answer is given once the object is on disk.
-        Ok(StoredArchive { store: Box::new(store.with_fsync(true)) })
+        Ok(StoredArchive { store: Box::new(store.with_fsync(true)), kind: Kind::Folder(folder.to_owned()) })
+    }
+
+    /// S3 refuses a conditional write with 409 while another one is under way, which may still fail. The library reports that as it
+    /// reports an object that exists, so the store is asked whether there is one.
+    async fn create_new(&self, object: &str, bytes: Bytes) -> Result<(), ArchiveError> {
+        let (path, payload) = (path(object)?, PutPayload::from(bytes));
+        for _ in 0..CONFLICTS_MAX {
+            match self
+                .store
+                .put_opts(&path, payload.clone(), PutMode::Create.into())
+                .await
+                .map_err(answer(object))
+            {
+                Err(exists @ ArchiveError::Exists { .. }) => match self.store.head(&path).await {
+                    Ok(_) => return Err(exists),
+                    Err(Error::NotFound { .. }) => {}
+                    Err(error) => return Err(answer(object)(error)),
+                },
+                created => return created.map(drop),
+            }
+        }
+        let why = "the store reports a conflict with another write, and does not have the object".to_owned();
+        Err(ArchiveError::Unclear { object: object.to_owned(), why })
     }
 
     async fn read_range(&self, object: &str, range: Range<u64>) -> Result<Bytes, ArchiveError> {
@@ -90,7 +183,7 @@ impl StoredArchive {
     }
 }
 
-fn path(object: &str) -> Result<Path, ArchiveError> {
+pub(super) fn path(object: &str) -> Result<Path, ArchiveError> {
     let bad = |error: object_store::path::Error| ArchiveError::Address {
         address: object.to_owned(),
         why: error.to_string(),
@@ -99,7 +192,7 @@ fn path(object: &str) -> Result<Path, ArchiveError> {
 }
 
 /// What a store's error means.
-fn answer(object: &str) -> impl Fn(Error) -> ArchiveError {
+pub(super) fn answer(object: &str) -> impl Fn(Error) -> ArchiveError + use<> {
     let object = object.to_owned();
     move |error| {
         let (object, why) = (object.clone(), error.to_string());
@@ -116,15 +209,25 @@ fn answer(object: &str) -> impl Fn(Error) -> ArchiveError {
 
 impl Archive for StoredArchive {
     fn create<'a>(&'a self, object: &'a str, bytes: Bytes) -> Answer<'a, ()> {
+        Box::pin(self.create_new(object, bytes))
+    }
+
+    fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> Answer<'a, usize> {
         Box::pin(async move {
-            let (path, payload) = (path(object)?, PutPayload::from(bytes));
-            let created = self.store.put_opts(&path, payload, PutMode::Create.into()).await;
-            created.map(drop).map_err(answer(object))
+            match &self.kind {
+                Kind::Cloud(store) => multipart::discard(self, &**store, folder, before).await,
+                Kind::Folder(root) => discard_staged(&root.join(folder), before).map_err(|error| {
+                    ArchiveError::Unclear { object: folder.to_owned(), why: error.to_string() }
+                }),
+            }
         })
     }
 
     fn upload<'a>(&'a self, object: &'a str) -> Answer<'a, Box<dyn Upload + 'a>> {
         Box::pin(async move {
+            if let Kind::Cloud(store) = &self.kind {
+                return Ok(Box::new(RecordedUpload::begin(self, &**store, object).await?) as Box<dyn Upload>);
+            }
             let parts = self.store.put_multipart(&path(object)?).await.map_err(answer(object))?;
             Ok(Box::new(Parts { object, parts }) as Box<dyn Upload>)
         })
@@ -249,6 +352,19 @@ mod tests {
             assert_eq!(archive.read("a/large", end..len).await, Ok(last));
             assert_eq!(archive.read("a/large", end - 1..end).await, Ok(first.slice(..1)));
         });
+    }
+
+    #[test]
+    fn the_parts_that_a_dead_process_left_in_a_folder_are_discarded() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");
+        block_on(async {
+            archive.create("a/whole", Bytes::from_static(b"stays")).await.expect("created");
+            std::mem::forget(archive.upload("a/large").await.expect("begun"));
+            assert_eq!(archive.discard_uploads("a", 0).await, Ok(0));
+            assert_eq!(archive.discard_uploads("a", u64::MAX).await, Ok(1));
+        });
+        assert_eq!(std::fs::read_dir(folder.path().join("a")).expect("a folder").count(), 1);
     }
 
     #[cfg(not(feature = "clouds"))]

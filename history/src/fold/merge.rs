@@ -8,7 +8,8 @@ use sextant_redo::PageId;
 
 use crate::archive::PART;
 use crate::run::{
-    FinishedRun, Merge, Next, ReadError, Run, RunError, RunHeader, RunId, RunWriter, Wanted, WriteError,
+    FinishedRun, Merge, Next, ReadError, Run, RunError, RunHeader, RunId, RunWriter, SealTimes, Wanted,
+    WriteError,
 };
 
 /// Why runs could not be folded. They stay as they are.
@@ -58,6 +59,7 @@ pub struct Fold {
     merge: Merge,
     writer: Option<RunWriter>,
     finished: Option<FinishedRun>,
+    times: SealTimes,
 }
 
 impl std::fmt::Debug for Fold {
@@ -77,7 +79,20 @@ impl Fold {
             }
         }
         let sweep = PageId(0)..PageId(0);
-        Ok(Fold { id, sweep, merge: Merge::new(runs), writer: None, finished: None })
+        Ok(Fold {
+            id,
+            sweep,
+            merge: Merge::new(runs),
+            writer: None,
+            finished: None,
+            times: SealTimes::above(id.to),
+        })
+    }
+
+    /// Gives the new run these seal times.
+    #[must_use]
+    pub fn with_times(self, times: SealTimes) -> Fold {
+        Fold { times, ..self }
     }
 
     /// What the new run will be of.
@@ -102,7 +117,10 @@ impl Fold {
                 Next::Entry(entry) => self.writer()?.push(&entry)?,
                 Next::End => {
                     let seconds = self.merge.seconds();
-                    self.finished = Some(self.writer()?.finish(seconds)?);
+                    let times = std::mem::replace(&mut self.times, SealTimes::above(self.id.to));
+                    let writer = self.writer()?;
+                    let finished = writer.finish(seconds)?;
+                    self.finished = Some(writer.add_times(finished, &times));
                 }
             }
         }

@@ -9,10 +9,12 @@ mod plan;
 pub use merge::{Fold, FoldError, Step};
 pub use plan::{FOLD_BYTES, FOLD_RUNS, plan};
 
+use sextant_redo::Lsn;
+
 use crate::archive::{Archive, PART, Upload};
 use crate::list::RunInfo;
 use crate::name::{Group, ObjectName};
-use crate::run::{FinishedRun, ReadError, Run, RunId, Wanted};
+use crate::run::{FinishedRun, ReadError, Run, RunId, SealTimes, Wanted};
 
 /// Folds neighbouring runs of a list into a new one, named for list `number` and by a `random` number, and gives its line
 /// for the list. Until a list names it, nobody reads it. Its steps take the processor for some 50 ms each.
@@ -24,11 +26,18 @@ pub async fn fold(
     random: u64,
 ) -> Result<RunInfo, FoldError> {
     let mut parts = Vec::with_capacity(runs.len());
-    for RunInfo { object, from, to, bytes, .. } in runs {
+    let mut times = SealTimes::above(runs.first().map_or(Lsn::ZERO, |first| first.from));
+    for run @ RunInfo { object, from, to, bytes, .. } in runs {
         let id = RunId { group, from: *from, to: *to };
         parts.push(Run::open(archive, &group.object(object), id, *bytes).await?);
+        if run.has_records() {
+            match SealTimes::read(archive, &group.object(object), id, *bytes).await? {
+                part if part.from > *from => times = part,
+                part => times.batches.extend(part.batches),
+            }
+        }
     }
-    let mut fold = Fold::new(parts)?;
+    let mut fold = Fold::new(parts)?.with_times(times);
     let RunId { from, to, .. } = *fold.id();
     let object = group.object(ObjectName::Run { number, from, to, random });
     let mut upload = archive.upload(&object).await.map_err(ReadError::from)?;

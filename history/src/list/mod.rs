@@ -5,11 +5,13 @@
 //! | --- | --- |
 //! | `document` | JSON with a checksum |
 //! | `about` | what a volume is |
+//! | `names` | the names that a volume has had |
 //! | `wrapped_key` | the key of an encrypted volume |
 //! | `publish` | finding the newest one, and the rule by which a new one counts |
 
 mod about;
 mod document;
+mod names;
 mod publish;
 mod wrapped_key;
 
@@ -18,8 +20,9 @@ use sextant_redo::{Lsn, NodeId, PageId};
 
 pub use about::{ABOUT_FORMAT, About};
 pub use document::DocumentFault;
+pub use names::{Names, Naming, Sighting, describe};
 pub(crate) use publish::read;
-pub use publish::{DocumentError, Newest, Numbered, newest, publish};
+pub use publish::{DocumentError, Newest, Numbered, newest, newest_in, publish};
 pub use wrapped_key::WrappedKey;
 
 use crate::name::ObjectName;
@@ -37,10 +40,10 @@ pub struct RunInfo {
     pub from: Lsn,
     /// ...up to this one.
     pub to: Lsn,
-    /// The first and the last of its seconds, by their number; group 0 alone has them.
+    /// The first and the last of its seconds, by their number. Older builds gave them for group 0 only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seconds: Option<[u32; 2]>,
-    /// Its length.
+    /// Its length, without its seal times.
     pub bytes: u64,
     /// How often its records were folded.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -52,6 +55,12 @@ fn is_zero(folds: &u8) -> bool {
 }
 
 impl RunInfo {
+    /// False for a run of images alone, and for one that only says that the group was idle.
+    #[must_use]
+    pub fn has_records(&self) -> bool {
+        self.from < self.to && self.bytes > crate::run::EMPTY_RUN
+    }
+
     /// True when the run may have records up to `point`, or images of a sweep that had come round by then.
     #[must_use]
     pub fn serves(&self, point: Lsn) -> bool {
@@ -201,6 +210,22 @@ impl List {
         }
         let round = self.sweeps.iter().find(|sweep| sweep.from >= begin);
         round.map(|sweep| sweep.to.max(sweep.highest))
+    }
+
+    /// The log that no run has: above the first LSN, up to the second. What lies before the first run counts, too.
+    pub fn gaps(&self) -> impl Iterator<Item = [Lsn; 2]> {
+        let ends = std::iter::once(Lsn::ZERO).chain(self.runs.iter().map(|run| run.to));
+        let begins = self.runs.iter().map(|run| run.from).chain([self.archived]);
+        ends.zip(begins).filter(|(end, begin)| end < begin).map(|(end, begin)| [end, begin])
+    }
+
+    /// Puts runs that were made of the log again in the place of a lost one; without any there is a gap. Sweeps that had images in
+    /// the lost run are forgotten.
+    pub fn replace_lost(&mut self, lost: &RunInfo, rebuilt: Vec<RunInfo>) {
+        let Some(at) = self.runs.iter().position(|run| run == lost) else { return };
+        self.runs.splice(at..=at, rebuilt);
+        self.sweeps.retain(|sweep| !(sweep.reaches(lost) && lost.serves(sweep.to)));
+        self.sweeping = self.sweeping.filter(|sweeping| sweeping.from > lost.to);
     }
 
     /// Adds a run behind the others.

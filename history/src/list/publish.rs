@@ -29,6 +29,25 @@ pub enum DocumentError {
     },
 }
 
+impl DocumentError {
+    /// The number of the list or description whose bytes are damaged, if that is the error.
+    #[must_use]
+    pub fn damaged_number(&self) -> Option<u64> {
+        let object = match self {
+            DocumentError::Document {
+                object,
+                fault: DocumentFault::Foreign | DocumentFault::Damaged { .. },
+            }
+            | DocumentError::Archive(ArchiveError::Damaged { object, .. }) => object,
+            _ => return None,
+        };
+        match ObjectName::parse(object.rsplit('/').next()?)? {
+            ObjectName::List { number } | ObjectName::About { number } => Some(number),
+            _ => None,
+        }
+    }
+}
+
 /// A document of which the one with the highest number counts.
 pub trait Numbered: Sized {
     /// Whose it is.
@@ -119,9 +138,10 @@ pub struct Newest<D> {
 /// The highest number of such a document in a folder.
 fn highest<D: Numbered>(folder: &[ObjectInfo]) -> Option<u64> {
     let number = |object: &ObjectInfo| match ObjectName::parse(&object.name)? {
-        name @ (ObjectName::List { number } | ObjectName::About { number } | ObjectName::Key { number }) => {
-            (D::name(number) == name).then_some(number)
-        }
+        name @ (ObjectName::List { number }
+        | ObjectName::About { number }
+        | ObjectName::Key { number }
+        | ObjectName::Names { number }) => (D::name(number) == name).then_some(number),
         _ => None,
     };
     folder.iter().filter_map(number).max()
@@ -133,8 +153,17 @@ pub async fn newest<D: Numbered>(
     of: &D::Of,
 ) -> Result<Option<Newest<D>>, DocumentError> {
     let folder = archive.list(&D::folder(of)).await?.objects;
-    let Some(number) = highest::<D>(&folder) else { return Ok(None) };
-    Ok(Some(Newest { number, document: read(archive, of, number, &folder).await? }))
+    newest_in(archive, of, &folder).await
+}
+
+/// The same for a folder that was listed already.
+pub async fn newest_in<D: Numbered>(
+    archive: &dyn Archive,
+    of: &D::Of,
+    folder: &[ObjectInfo],
+) -> Result<Option<Newest<D>>, DocumentError> {
+    let Some(number) = highest::<D>(folder) else { return Ok(None) };
+    Ok(Some(Newest { number, document: read(archive, of, number, folder).await? }))
 }
 
 /// Reads a document that the folder has.
@@ -151,6 +180,8 @@ pub(crate) async fn read<D: Numbered>(
     };
     let document = if bytes > DOCUMENT_MAX {
         Err(DocumentFault::TooLong { bytes })
+    } else if bytes == 0 {
+        Err(DocumentFault::Foreign)
     } else {
         D::decode(&archive.whole(&object, bytes).await?)
     };

@@ -8,6 +8,7 @@
 //!   through a whole sweep that was complete at the point. In a branch it is the origin's page then.
 
 mod before;
+mod cache;
 mod chain;
 mod error;
 mod links;
@@ -20,8 +21,10 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use futures_util::future::join_all;
+use futures_util::lock::Mutex;
 use sextant_redo::{Lsn, Page, PageId, PgId};
 
+pub(crate) use cache::ChunkCache;
 pub use chain::{ChainError, PageChain};
 pub use error::PastError;
 pub use scan::Scan;
@@ -73,6 +76,8 @@ pub enum PastPage {
     OnOrigin(PageChain),
 }
 
+type OpeningRun = Rc<Mutex<Option<Rc<Run>>>>;
+
 /// The history of a group, as a list has it.
 pub struct GroupHistory<'a> {
     archive: &'a dyn Archive,
@@ -80,6 +85,9 @@ pub struct GroupHistory<'a> {
     list: List,
     beginning: Beginning,
     open: RefCell<BTreeMap<String, Rc<Run>>>,
+    /// Runs that are being opened, for others who want them meanwhile.
+    opening: RefCell<BTreeMap<usize, OpeningRun>>,
+    cache: Option<Rc<ChunkCache>>,
 }
 
 impl std::fmt::Debug for GroupHistory<'_> {
@@ -92,7 +100,20 @@ impl<'a> GroupHistory<'a> {
     /// Reads by this list. Runs that it names may be deleted an hour after the next list: see [`PastError::is_stale`].
     #[must_use]
     pub fn new(archive: &'a dyn Archive, group: Group, list: List, beginning: Beginning) -> Self {
-        GroupHistory { archive, group, list, beginning, open: RefCell::default() }
+        GroupHistory {
+            archive,
+            group,
+            list,
+            beginning,
+            open: RefCell::default(),
+            opening: RefCell::default(),
+            cache: None,
+        }
+    }
+
+    /// Has pages read through a cache from now on.
+    pub(crate) fn use_cache(&mut self, cache: Rc<ChunkCache>) {
+        self.cache = Some(cache);
     }
 
     /// The list.
@@ -211,8 +232,12 @@ impl<'a> GroupHistory<'a> {
         let (chunks, mut span) = (run.chunks_of(page, point), 1);
         let mut end = chunks.end;
         while end > chunks.start && !chain.is_grounded() {
-            let start = end.saturating_sub(span).max(chunks.start);
-            let entries = run.entries(self.archive, start..end).await;
+            let start =
+                if self.cache.is_some() { end - 1 } else { end.saturating_sub(span).max(chunks.start) };
+            let entries = match &self.cache {
+                Some(cache) => cache.entries(self.archive, &run, start, self.list.runs.len()).await,
+                None => run.entries(self.archive, start..end).await.map(Into::into),
+            };
             let entries = entries.map_err(|source| PastError::Read { page, point, source })?;
             let broken = |source| self.broken(page, point, at, source);
             chain.take(&entries).map_err(broken)?;
@@ -237,7 +262,11 @@ impl<'a> GroupHistory<'a> {
             return Ok(run.clone());
         }
         let id = RunId { group: self.group, from: *from, to: *to };
-        let run = Rc::new(Run::open(self.archive, &self.group.object(object), id, *bytes).await?);
+        let slot = self.opening.borrow_mut().entry(at).or_default().clone();
+        let load =
+            async { Run::open(self.archive, &self.group.object(object), id, *bytes).await.map(Rc::new) };
+        let run = cache::get_or_load(&slot, load).await?;
+        self.opening.borrow_mut().remove(&at);
         let mut open = self.open.borrow_mut();
         if open.values().map(|run| run.memory()).sum::<u64>() + run.memory() > OPEN_BYTES {
             open.clear();

@@ -1,13 +1,26 @@
-//! Which point a time means.
+//! The times that a group's runs have: seal times, and the whole seconds that older builds go by.
 
 use std::rc::Rc;
 
 use sextant_redo::Lsn;
 
 use super::GroupHistory;
-use crate::run::{ReadError, Run, SecondAt};
+use crate::list::RunInfo;
+use crate::run::{ReadError, Run, RunId, SealTimes, SecondAt};
 
 impl GroupHistory<'_> {
+    /// When the batches of one of the group's runs were sealed.
+    pub(crate) async fn seal_times(&self, run: &RunInfo) -> Result<SealTimes, ReadError> {
+        let id = RunId { group: self.group, from: run.from, to: run.to };
+        SealTimes::read(self.archive, &self.group.object(&run.object), id, run.bytes).await
+    }
+
+    /// The time table of one of the group's runs.
+    pub(crate) async fn seconds_of(&self, run: &RunInfo) -> Result<Vec<SecondAt>, ReadError> {
+        let id = RunId { group: self.group, from: run.from, to: run.to };
+        Ok(Run::open(self.archive, &self.group.object(&run.object), id, run.bytes).await?.seconds().to_vec())
+    }
+
     /// The points at which `second` (Unix time, by the writer's clock) was over: the first CPL behind it of a later second.
     /// Only the history of group 0 knows them. One as a rule; several where a leap of the clock had the log pass the time
     /// more than once; none if the archive has nothing before or nothing behind it.

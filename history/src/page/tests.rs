@@ -256,3 +256,34 @@ fn a_time_leads_to_the_point_at_which_it_was_over() {
     assert_eq!(block_on(history.points_at(999)), Ok(vec![]));
     assert_eq!(block_on(history.points_at(1_119)), Ok(vec![]), "it is not over yet");
 }
+
+#[test]
+fn a_reader_of_all_pages_gets_many_with_one_request() {
+    use crate::archive::{MemoryArchive, Operation, create_own};
+    use crate::run::RunBuilder;
+    use crate::testing::{Random, Volume, group};
+
+    let (archive, mut volume) = (MemoryArchive::new(), Volume::new());
+    // 8 MiB that cannot be compressed.
+    volume.fill(&mut Random(1), 0..1024);
+    let (mut builder, point) = (RunBuilder::new(group(), Lsn::ZERO), volume.last(Lsn::MAX));
+    volume.batches.iter().for_each(|batch| builder.batch(batch, point, &Default::default()));
+    assert_eq!(builder.busy_pages(4096), [], "a page that was written once needs no image");
+    let (run, bytes) = builder.finish(point, PageId(0)..PageId(0)).expect("a run");
+    block_on(create_own(&archive, &group().object(&run.info(1, 1).object), bytes)).expect("stored");
+    let mut list = List::empty(Default::default(), Lsn::ZERO);
+    list.push(run.info(1, 1));
+    let reads = Rc::new(std::cell::Cell::new(0));
+    let counted = reads.clone();
+    archive.set_faults(move |operation| {
+        counted.set(counted.get() + usize::from(matches!(operation, Operation::Read(_))));
+        None
+    });
+    let mut history = GroupHistory::new(&archive, group(), list, Beginning::Empty);
+    history.use_cache(Rc::new(ChunkCache::new(2 << 20)));
+    for page in (0..1024).map(PageId) {
+        let found = block_on(history.page(page, point, point)).expect("readable");
+        assert!(matches!(found, PastPage::Whole(found) if found == volume.page(page, point)), "{page:?}");
+    }
+    assert!(reads.get() <= 6, "{} requests", reads.get());
+}

@@ -11,6 +11,9 @@ use crate::name::{Group, ObjectName};
 /// How long a list stays, in seconds, once there is a newer one: who has read it goes on by it meanwhile.
 pub const LIST_STAYS_S: u64 = 3600;
 
+/// An upload that was begun so many seconds ago and is not finished was abandoned.
+const UPLOAD_STAYS_S: u64 = 3600;
+
 /// The numbers of the lists that stay: the newest one, and each that was the newest within the last hour.
 #[must_use]
 pub fn lists_that_stay(folder: &[ObjectInfo], now: u64) -> Vec<u64> {
@@ -73,7 +76,7 @@ pub async fn clean(
     for object in &garbage {
         archive.delete(&group.object(object)).await?;
     }
-    Ok(garbage.len())
+    Ok(garbage.len() + archive.discard_uploads(&group.folder(), now.saturating_sub(UPLOAD_STAYS_S)).await?)
 }
 
 #[cfg(test)]

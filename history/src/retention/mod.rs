@@ -7,11 +7,13 @@
 
 mod clean;
 mod keep;
+mod pins;
 
 use sextant_redo::Lsn;
 
 pub use clean::{LIST_STAYS_S, clean, garbage, lists_that_stay};
 pub use keep::{Kept, keep, kept, release};
+pub use pins::{PIN_TEXT, expire_holds, pin, unpin};
 
 use crate::archive::ObjectInfo;
 use crate::list::{List, RunInfo, Sweep};
@@ -31,7 +33,7 @@ pub struct Needs {
 #[must_use]
 pub fn marks(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
     let point = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
-        Some(ObjectName::Keep { point, .. }) => Some(point),
+        Some(ObjectName::Keep { point, .. } | ObjectName::Hold { point, .. }) => Some(point),
         _ => None,
     };
     volume_folder.iter().filter_map(point).collect()

@@ -4,10 +4,15 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use sextant_redo::{Batch, Lsn, Page, PageId, Truncations, page};
+use sextant_redo::{Batch, Lsn, Page, PageId, Record, RecordAt, Truncations, page};
 
-use super::{Entry, EntryKind, FinishedRun, RunHeader, RunId, RunWriter, SecondAt, WriteError};
+use super::{
+    Entry, EntryKind, FinishedRun, RunHeader, RunId, RunWriter, SealTime, SealTimes, SecondAt, WriteError,
+};
 use crate::name::Group;
+
+/// Bytes of records from which a page that was created in a run gets an image there: one chunk.
+const NEW_PAGE_BYTES: usize = 64 * 1024;
 
 /// The parts of a run to be.
 #[derive(Debug)]
@@ -16,6 +21,7 @@ pub struct RunBuilder {
     from: Lsn,
     entries: Vec<Entry>,
     seconds: Vec<SecondAt>,
+    times: SealTimes,
     record_bytes: usize,
     image_bytes: usize,
 }
@@ -25,7 +31,15 @@ impl RunBuilder {
     #[must_use]
     pub fn new(group: Group, from: Lsn) -> RunBuilder {
         let (entries, seconds) = (Vec::new(), Vec::new());
-        RunBuilder { group, from, entries, seconds, record_bytes: 0, image_bytes: 0 }
+        RunBuilder {
+            group,
+            from,
+            entries,
+            seconds,
+            times: SealTimes::above(from),
+            record_bytes: 0,
+            image_bytes: 0,
+        }
     }
 
     /// Adds a record, encoded as in its batch. The order of calls does not matter.
@@ -70,14 +84,32 @@ impl RunBuilder {
         }
     }
 
-    /// The pages that have at least so many bytes of records: an image of each saves readers these.
+    /// Notes, in log order, when a batch was sealed whose last record in this run is `last`.
+    pub fn sealed(&mut self, batch: &Batch, last: Lsn) {
+        let Some(micros) = batch.sealed_at() else { return };
+        let is_cpl = |at: &&RecordAt| {
+            Record::decode_alone(&batch.bytes()[at.start as usize..], at.lsn)
+                .is_ok_and(|record| record.links.is_cpl)
+        };
+        let cpl = batch.contents().iter().rev().filter(|at| at.lsn <= last).find(is_cpl);
+        let before = self.times.batches.last().map_or(Lsn::ZERO, |before| before.last);
+        let last = cpl.map_or(batch.header().vdl, |at| at.lsn).max(before);
+        self.times.batches.push(SealTime { last, micros });
+    }
+
+    /// The pages that have at least so many bytes of records: an image of each saves readers these. A page whose first record is in
+    /// this run is made of this run alone, so it counts only with [`NEW_PAGE_BYTES`]. Otherwise a load would be archived twice.
     #[must_use]
     pub fn busy_pages(&self, bytes: usize) -> Vec<PageId> {
-        let mut pages = BTreeMap::<PageId, usize>::new();
+        let mut pages = BTreeMap::<PageId, (usize, bool)>::new();
         for record in self.entries.iter().filter(|entry| entry.kind == EntryKind::Record) {
-            *pages.entry(record.page).or_default() += record.bytes.len();
+            let is_new = || record.record().is_ok_and(|record| record.prev_page == Lsn::ZERO);
+            pages.entry(record.page).or_insert_with(|| (0, is_new())).0 += record.bytes.len();
         }
-        pages.into_iter().filter(|(_, of_page)| *of_page >= bytes).map(|(page, _)| page).collect()
+        let is_busy = |(of_page, is_new): (usize, bool)| {
+            of_page >= if is_new { NEW_PAGE_BYTES.max(bytes) } else { bytes }
+        };
+        pages.into_iter().filter(|(_, page)| is_busy(*page)).map(|(page, _)| page).collect()
     }
 
     /// Where the run begins.
@@ -105,11 +137,12 @@ impl RunBuilder {
         // A page may change much and have its turn in the sweep, too.
         self.entries.dedup_by(|next, entry| next.kind == EntryKind::Image && next.key() == entry.key());
         let id = RunId { group: self.group, from: self.from, to };
-        let mut writer = RunWriter::new(&RunHeader { id, sweep })?;
+        let mut writer = RunWriter::fast(&RunHeader { id, sweep })?;
         for entry in &self.entries {
             writer.push(entry)?;
         }
         let finished = writer.finish(self.seconds)?;
+        let finished = writer.add_times(finished, &self.times);
         Ok((finished, writer.take(usize::MAX)))
     }
 }

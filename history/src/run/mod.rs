@@ -30,6 +30,7 @@ mod header;
 mod merge;
 mod reader;
 mod tables;
+mod times;
 mod writer;
 
 pub use builder::RunBuilder;
@@ -39,12 +40,16 @@ pub use header::{RUN_HEADER, RunHeader, RunId};
 pub use merge::{Merge, Next, Wanted};
 pub use reader::{ReadError, Run};
 pub use tables::SecondAt;
+pub use times::{MICROS, SealTime, SealTimes};
 pub use writer::{FinishedRun, RunWriter};
 
 /// First and last bytes of every run.
 pub const RUN_MAGIC: [u8; 4] = *b"SXH1";
 /// The version of the format that this build writes, and the only one that it reads.
 pub const RUN_VERSION: u32 = 1;
+
+/// Bytes of a run that has neither records nor images.
+pub(crate) const EMPTY_RUN: u64 = (RUN_HEADER + tables::TRAILER) as u64;
 
 #[cfg(test)]
 mod tests;

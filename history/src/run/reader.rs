@@ -24,6 +24,18 @@ pub enum ReadError {
     Run(#[from] RunError),
 }
 
+impl ReadError {
+    /// True when the object is missing or is not what was written. False when the archive did not answer, or another build wrote it.
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
+        use ArchiveError::{Damaged, Missing, Short};
+        match self {
+            ReadError::Archive(error) => matches!(error, Missing { .. } | Short { .. } | Damaged { .. }),
+            ReadError::Run(error) => !matches!(error.fault, RunFault::Version { .. }),
+        }
+    }
+}
+
 /// An open run.
 #[derive(Debug, Clone)]
 pub struct Run {
@@ -112,6 +124,15 @@ impl Run {
         chunks.partition_point(|chunk| chunk.page < page).saturating_sub(1).min(end)..end
     }
 
+    /// The chunks that begin in the same stretch of `bytes` bytes of the object as this one.
+    #[must_use]
+    pub fn span_of(&self, chunk: usize, bytes: u64) -> Range<usize> {
+        let chunks = &self.tables.chunks;
+        let span = chunks.get(chunk).map_or(u64::MAX, |chunk| chunk.offset / bytes);
+        chunks.partition_point(|chunk| chunk.offset / bytes < span)
+            ..chunks.partition_point(|chunk| chunk.offset / bytes <= span)
+    }
+
     /// The bytes of these chunks in the object.
     #[must_use]
     pub fn place_of(&self, chunks: Range<usize>) -> Range<u64> {
@@ -145,6 +166,24 @@ impl Run {
             return Ok(Vec::new());
         }
         Ok(self.decode(chunks, &archive.read(&self.object, place).await?)?)
+    }
+
+    /// Reads these chunks and compares their checksums, without unpacking them.
+    pub async fn check(&self, archive: &dyn Archive, chunks: Range<usize>) -> Result<(), ReadError> {
+        let place = self.place_of(chunks.clone());
+        let start = if chunks.start == 0 { 0 } else { place.start };
+        let bytes = archive.read(&self.object, start..place.end.max(RUN_HEADER as u64)).await?;
+        if start == 0 {
+            RunHeader::decode(&bytes).map_err(|fault| fault.of(&self.object))?;
+        }
+        for chunk in self.tables.chunks.get(chunks).unwrap_or(&[]) {
+            let at = (chunk.offset - start) as usize;
+            if bytes.get(at..at + chunk.bytes as usize).map(crc32c::crc32c) != Some(chunk.crc) {
+                let fault = RunFault::damaged(chunk.offset, "a chunk's checksum does not match its bytes");
+                return Err(fault.of(&self.object).into());
+            }
+        }
+        Ok(())
     }
 
     /// The object's name.

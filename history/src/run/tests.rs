@@ -149,12 +149,14 @@ fn what_cannot_be_a_whole_run_is_not_written() {
 #[test]
 fn pages_with_many_records_are_known() {
     let (mut volume, mut random) = (Volume::new(), Random(9));
-    volume.fill(&mut random, [3, 8, 3].into_iter());
-    let mut builder = RunBuilder::new(group(), Lsn::ZERO);
+    volume.fill(&mut random, [3, 8].into_iter());
+    let mut builder = RunBuilder::new(group(), volume.last(Lsn::MAX));
+    // Pages 5 and 9 are created in this run: only the one with more than a chunk of records counts.
+    volume.fill(&mut random, [3, 8, 3, 5, 5, 5].into_iter().chain([9; 9]));
     volume.batches.iter().for_each(|batch| builder.batch(batch, Lsn::MAX, &Truncations::default()));
-    assert_eq!(builder.busy_pages(8_000), [PageId(3), PageId(8)]);
-    assert_eq!(builder.busy_pages(9_000), [PageId(3)]);
-    assert_eq!(builder.busy_pages(20_000), []);
+    assert_eq!(builder.busy_pages(8_000), [PageId(3), PageId(8), PageId(9)]);
+    assert_eq!(builder.busy_pages(9_000), [PageId(3), PageId(9)]);
+    assert_eq!(builder.busy_pages(80_000), []);
 }
 
 #[test]

@@ -5,12 +5,15 @@ use sextant_redo::{Lsn, PageId};
 
 use super::entry::CHUNK;
 use super::tables::{ChunkAt, TABLES_MAX, Tables};
-use super::{Entry, EntryKind, RUN_HEADER, RunHeader, RunId, SecondAt, WriteError};
+use super::{Entry, EntryKind, RUN_HEADER, RunHeader, RunId, SealTimes, SecondAt, WriteError};
 use crate::list::RunInfo;
 use crate::name::ObjectName;
 
 /// As zstd itself chooses: runs are written once and kept for weeks.
 const LEVEL: i32 = zstd::DEFAULT_COMPRESSION_LEVEL;
+
+/// For the first writing of log, which has to keep up with a load. It is compressed again when runs are folded.
+const FAST_LEVEL: i32 = 1;
 
 /// A run being written.
 pub struct RunWriter {
@@ -30,7 +33,7 @@ pub struct RunWriter {
 pub struct FinishedRun {
     /// What it is of.
     pub id: RunId,
-    /// Bytes of the whole object.
+    /// Bytes of the object, without its seal times.
     pub bytes: u64,
     /// The first and the last of its seconds, by their number.
     pub seconds: Option<[u32; 2]>,
@@ -55,7 +58,16 @@ impl std::fmt::Debug for RunWriter {
 impl RunWriter {
     /// A run that begins with this header.
     pub fn new(header: &RunHeader) -> Result<RunWriter, WriteError> {
-        let compressor = zstd::bulk::Compressor::new(LEVEL).map_err(compression)?;
+        RunWriter::at_level(header, LEVEL)
+    }
+
+    /// The same with less compression, in less time.
+    pub fn fast(header: &RunHeader) -> Result<RunWriter, WriteError> {
+        RunWriter::at_level(header, FAST_LEVEL)
+    }
+
+    fn at_level(header: &RunHeader, level: i32) -> Result<RunWriter, WriteError> {
+        let compressor = zstd::bulk::Compressor::new(level).map_err(compression)?;
         let (chunk, out) = (Vec::with_capacity(CHUNK), header.encode().to_vec());
         let tables = Tables::default();
         Ok(RunWriter { id: header.id, tables, out, taken: 0, chunk, last: None, compressor })
@@ -153,6 +165,16 @@ impl RunWriter {
         let all = || self.tables.times.iter().map(|time| time.second);
         let seconds = all().min().zip(all().max()).map(|(first, last)| [first, last]);
         Ok(FinishedRun { id: self.id, bytes: self.taken + self.out.len() as u64, seconds })
+    }
+
+    /// Adds the seal times after the finished run, if there are any.
+    pub fn add_times(&mut self, finished: FinishedRun, times: &SealTimes) -> FinishedRun {
+        if !times.batches.is_empty() {
+            self.out.extend_from_slice(&times.encode(&self.id));
+        }
+        let all: Vec<u32> = finished.seconds.into_iter().flatten().chain(times.seconds()).collect();
+        let seconds = all.iter().min().zip(all.iter().max()).map(|(first, last)| [*first, *last]);
+        FinishedRun { seconds, ..finished }
     }
 }
 

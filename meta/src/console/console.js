@@ -60,11 +60,14 @@ function copiesByNode(state) {
     const groups = state.writers[volume.id]?.health?.volume?.groups ?? [];
     for (const placed of volume.pgs) {
       const group = groups.find((group) => group.pg === placed.pg);
-      for (const { node } of placed.members) {
+      for (const { node, created } of placed.members) {
         const member = group?.members.find((member) => member.node === node);
         const lag = member ? Math.max(0, group.pgcl - member.scl) : 0;
-        const kind = !member ? "away" : member.live ? "live" : member.catching_up ? "behind" : "away";
-        const words = { live: "takes log", behind: "is brought up to date", away: "is away, or its engine is" }[kind];
+        // Without an engine nobody reports on the copy, and it is no fault that it takes no log.
+        const isIdle = !volume.writer && state.view.nodes.some((known) => known.id === node && known.alive);
+        const kind = isIdle ? "idle" : !member ? "away" : member.live ? "live" : member.catching_up ? "behind" : "away";
+        const words = { live: "takes log", behind: "is brought up to date", away: "is away, or its engine is",
+          idle: created ? "has no engine" : "is made when the volume is first opened" }[kind];
         const text = `${volume.name}, group ${placed.pg}: ${words}, ${bytes(lag)} behind`;
         copies.set(node, [...(copies.get(node) ?? []), { kind, lag, text }]);
       }
@@ -75,7 +78,9 @@ function copiesByNode(state) {
 
 function showNode(node, copies, health) {
   const state = !node.alive ? ["bad", `silent for ${time(node.silent_ms / 1000)}`]
-    : health?.problem ? ["busy", health.problem] : ["good", "up"];
+    : health?.problem ? ["busy", health.problem]
+    : node.draining ? ["busy", copies.length ? "being drained" : "drained"]
+    : node.maintenance_s != null ? ["busy", "under maintenance"] : ["good", "up"];
   const lag = Math.max(0, ...copies.map((copy) => copy.lag));
   const squares = copies.slice(0, 96).map((copy) => {
     const square = element("i", `copy ${copy.kind}`);
@@ -87,7 +92,7 @@ function showNode(node, copies, health) {
   const space = health ? `log ${bytes(health.log_bytes ?? 0)}, pages ${bytes(health.page_bytes ?? 0)}` : "";
   return element("div", "card", `Node ${node.id} `, element("span", state[0], state[1]),
     element("div", "soft", node.addr), element("div", "", ...squares),
-    element("div", "soft", copies.length ? `copies: ${copies.length}, ${bytes(lag)} behind` : "spare: no copies"),
+    element("div", "soft", copies.length ? `copies: ${copies.length}, ${bytes(lag)} behind` : node.draining ? "no copies, and it gets none" : "spare: no copies"),
     element("div", "soft", space));
 }
 
@@ -97,6 +102,18 @@ function showZones(state) {
   byId("zones").replaceChildren(...zones.map((zone) => element("div", "zone", element("h3", "", `Zone ${zone}`),
     ...state.view.nodes.filter((node) => node.az === zone)
       .map((node) => showNode(node, copies.get(node.id) ?? [], state.nodes[node.id])))));
+}
+
+// What storage nodes say is wrong with the archive: one text for each kind.
+function archiveProblems(state) {
+  const problems = Object.values(state.nodes).flatMap((health) => health?.archive?.problems ?? []);
+  return new Map(problems.map(({ kind, what }) => [kind, what]));
+}
+
+function archiveFigure(state) {
+  const kinds = [...archiveProblems(state).keys()];
+  if (kinds.length) return figure("Archive", kinds.join(", "), "bad");
+  return Object.values(state.nodes).some((health) => health?.archive) ? figure("Archive", "up to date", "good") : figure("Archive", "none", "");
 }
 
 function showFigures(state) {
@@ -122,14 +139,17 @@ function showFigures(state) {
     figure("Log a second", bytes(lines.log.at(-1) ?? 0), "", lines.log),
     figure("Oldest commit that waits", time(waits), waits > 1 ? "bad" : "good"),
     figure("Storage nodes", `${alive} of ${nodes.length}`, alive < nodes.length ? "bad" : "good"),
-    figure("Metadata members", `${heard} of ${members.length}`, heard < members.length ? "bad" : "good"));
+    figure("Metadata members", `${heard} of ${members.length}`, heard < members.length ? "bad" : "good"),
+    archiveFigure(state));
 }
 
 function showTables(state) {
   table("volumes", ["Name", "Engine", "Standbys", "Epoch", "Groups", "Durable to", "State"], state.view.volumes.map((volume) => {
     const health = state.writers[volume.id]?.health;
     const silent = state.view.writers_silent_ms[volume.id] >= 3000;
-    const verdict = volume.paused ? ["good", "rests until a client comes"] : !volume.writer ? ["busy", "no engine has it open"] : silent ? ["bad", "its engine is silent"]
+    const isUnopened = volume.pgs.every((group) => group.members.every((member) => !member.created));
+    const verdict = volume.paused ? ["good", "rests until a client comes"]
+      : !volume.writer && isUnopened ? ["good", "not opened yet"] : !volume.writer ? ["busy", "no engine has it open"] : silent ? ["bad", "its engine is silent"]
       : health?.problem ? ["bad", "commits wait"] : ["good", "can be written"];
     const writer = volume.writer ? `${volume.writer.instance} at ${volume.writer.advertise}` : "";
     const standbys = state.view.standbys.filter((standby) => standby.volume === volume.id).map(({ instance, advertise }) => {
@@ -153,6 +173,10 @@ function showTables(state) {
 function show(state) {
   byId("cluster").textContent = `cluster ${state.view.cluster}, led by metadata member ${state.view.leader}, term ${state.view.term}`;
   const problems = Object.values(state.writers).map((writer) => writer.health?.problem).filter(Boolean);
+  for (const [kind, what] of archiveProblems(state)) problems.push(`The archive is ${kind}: ${what}`);
+  for (const [volume, count] of Object.entries(state.repeated_failovers ?? {})) {
+    problems.push(`Volume "${volume}" has had ${count} failovers in the last ten minutes.`);
+  }
   trouble(problems.join("\n"));
   showFigures(state);
   showZones(state);

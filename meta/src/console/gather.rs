@@ -1,14 +1,14 @@
 //! Asks the group, the storage nodes and the engines for what the console shows.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 use sextant_node::http_get;
 use sextant_redo::{NodeId, VolumeId};
 use tokio::task::JoinSet;
 
-use crate::{ClusterView, MetaClient, Result, WriterInfo};
+use crate::{ClusterView, FAILOVERS_REPEAT, MetaClient, Result, WriterInfo, recent_failovers};
 
 /// How long a process may take to answer.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -22,7 +22,12 @@ pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<V
     // An older leader keeps no history.
     let events = client.events().await.unwrap_or_default();
     let (nodes, writers) = tokio::join!(ask_nodes(&view), ask_writers(&view, token));
-    Ok(json!({ "view": view, "events": events, "nodes": nodes, "writers": writers }))
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);
+    let mut failovers = recent_failovers(&events, now_ms);
+    failovers.retain(|_, count| *count >= FAILOVERS_REPEAT);
+    Ok(
+        json!({ "view": view, "events": events, "nodes": nodes, "writers": writers, "repeated_failovers": failovers }),
+    )
 }
 
 async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, Value> {

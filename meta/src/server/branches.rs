@@ -21,7 +21,7 @@ impl Member {
         if let Some(known) = self.store.read(|state| state.branch_named(&name, &origin))? {
             return Ok(Reply::Volume(known));
         }
-        let alive = self.best_nodes_for_new(encrypted);
+        let alive = self.best_nodes_for_branch(encrypted);
         let command = Command::CreateBranch { name, geometry, segments, origin, alive, encrypted };
         self.adopt(group, command.level()).await?;
         volume(group.propose(command).await?)

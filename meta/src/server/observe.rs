@@ -1,6 +1,7 @@
 //! What the leader hears of the processes of the cluster, for /metrics and for the history.
 
 use std::collections::BTreeMap;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use sextant_redo::{NodeId, VolumeId};
 
@@ -66,6 +67,7 @@ fn show_nothing() {
     METRICS.node_segments.show([]);
     METRICS.copies_up_min.show([]);
     METRICS.volume_epoch.show([]);
+    METRICS.recent_failovers.show([]);
     METRICS.writer_up.show([]);
     METRICS.lease_age.show([]);
 }
@@ -87,6 +89,11 @@ fn show_volumes(state: &MetaState, hearing: &Hearing) {
     };
     METRICS.copies_up_min.show(state.volumes.values().map(|volume| (name(volume), copies_up_min(volume))));
     METRICS.volume_epoch.show(state.volumes.values().map(|volume| (name(volume), number(volume.epoch.0))));
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);
+    let failovers = crate::recent_failovers(&state.history.events, now_ms);
+    let failovers =
+        |volume: &VolumeRecord| number(failovers.get(&volume.name).map_or(0, |count| *count as u64));
+    METRICS.recent_failovers.show(state.volumes.values().map(|volume| (name(volume), failovers(volume))));
     METRICS.writer_up.show(state.volumes.iter().filter_map(|(id, volume)| {
         let engine = volume.writer.as_ref()?.instance.clone();
         Some((vec![volume.name.clone(), engine], up(hearing.writers.get(id).copied().flatten())))

@@ -33,6 +33,14 @@ impl Member {
             .read(|state| room::best(&places, |node| !encrypted || state.encryption.nodes.contains(&node)))
     }
 
+    /// The same for a branch, which may also be made while a zone is down.
+    pub(super) fn best_nodes_for_branch(&self, encrypted: bool) -> BTreeSet<NodeId> {
+        let places = self.places();
+        self.store.read(|state| {
+            room::best_for_branch(&places, |node| !encrypted || state.encryption.nodes.contains(&node))
+        })
+    }
+
     /// The living nodes among which the successor of `old` is chosen.
     pub(super) fn best_successor(&self, at: (VolumeId, PgId), old: NodeId) -> BTreeSet<NodeId> {
         let places = self.places();

@@ -10,8 +10,8 @@ use super::desk::{Desk, HistoryError};
 
 /// Something to do at the desk.
 type Job = Box<dyn FnOnce(Rc<Desk>) -> LocalFuture<'static, ()> + Send>;
-/// How much less than others the thread is to have of a busy processor.
-const NICE: libc::c_int = 10;
+/// The thread gets half as much of a busy processor as others. With less it falls behind a load that keeps the host busy.
+const NICE: libc::c_int = 3;
 
 /// See the module. The thread ends when this is dropped and its last job is done.
 pub(crate) struct Clerk {

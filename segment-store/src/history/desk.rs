@@ -12,10 +12,11 @@ use std::rc::Rc;
 use bytes::Bytes;
 use sextant_history::archive::{Archive, ArchiveError, create_own, probe};
 use sextant_history::fold::{FoldError, fold, plan};
-use sextant_history::list::{self, About, DocumentError, List, Newest, Sweep, Sweeping};
+use sextant_history::list::{self, DocumentError, List, Newest, Sighting, Sweep, Sweeping};
+use sextant_history::marker::Marker;
 use sextant_history::name::Group;
 use sextant_history::retention::{clean, retain};
-use sextant_history::run::{RunBuilder, WriteError};
+use sextant_history::run::{MICROS, ReadError, RunBuilder, WriteError};
 use sextant_history::survey::{REFUSED_S, refuse, withdraw_refusal};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::MetaError;
@@ -26,8 +27,10 @@ use sextant_redo::{
     VolumeId,
 };
 
+use super::audit::Scrubbed;
 use super::duty::Known;
-use super::past::{self, Describer, IsEncrypted};
+use super::identity::Identity;
+use super::past::{self, Described, Describer, IsEncrypted};
 
 /// An image spares readers the records of a page that has so many bytes of them in a run.
 const BUSY_BYTES: usize = 4096;
@@ -37,6 +40,11 @@ const SWEEP_AGAIN_S: u64 = 3600;
 const CLEAN_AGAIN_S: u64 = 3600;
 /// Bytes of other groups' runs through which the volume's chain is followed at a time: some seconds, in which nothing is archived here.
 const FOLLOWED_BYTES: u64 = 1 << 30;
+
+/// A fold of so many bytes of runs takes a fraction of a second.
+const QUICK_FOLD_BYTES: u64 = 8 << 20;
+/// Runs that may pile up while folds are put off: 32 GiB of log.
+const UNFOLDED_MAX: usize = 1024;
 
 /// Why something did not come into the archive. The log that it is about is kept.
 #[derive(Debug, thiserror::Error)]
@@ -51,6 +59,10 @@ pub(crate) enum HistoryError {
     Batch(#[from] BatchError),
     #[error(transparent)]
     Fold(#[from] FoldError),
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error("the archive's marker cannot be noted in the data folder: {0}")]
+    Marker(std::io::Error),
     #[error("not readable for the archive: {0}")]
     Unreadable(#[from] SegmentError),
     #[error("log for the archive was freed before it was read")]
@@ -80,6 +92,30 @@ impl RunLog {
     pub(crate) fn bytes(&self) -> u64 {
         self.batches.iter().map(|(batch, _)| batch.len() as u64).sum()
     }
+
+    /// Adds the records and their times to a run. Shows `of_first_group` the links of each record if the log is of group 0.
+    pub(super) fn add_to(
+        &self,
+        builder: &mut RunBuilder,
+        segment: SegmentId,
+        mut of_first_group: impl FnMut(&RecordLinks),
+    ) -> Result<(), BatchError> {
+        let from = builder.from();
+        for (bytes, last) in &self.batches {
+            let batch = Batch::decode(bytes)?;
+            // What is void of a batch lies behind its last record that is not.
+            builder.batch(&batch, *last, &Truncations::default());
+            builder.sealed(&batch, *last);
+            if segment.pg == PgId(0) {
+                let links = || links_of(&batch, (from, *last));
+                if let Some(cpl) = links().find(|links| links.is_cpl) {
+                    builder.second(batch.header().second, cpl.lsn);
+                }
+                links().for_each(|links| of_first_group(&links));
+            }
+        }
+        Ok(())
+    }
 }
 
 /// The sweep's part in a run.
@@ -108,7 +144,7 @@ pub(crate) type Opener = Box<dyn Fn() -> Result<Rc<dyn Archive>, ArchiveError>>;
 /// See the module.
 pub(crate) struct Desk {
     cluster: ClusterId,
-    node: NodeId,
+    pub(super) node: NodeId,
     open: Opener,
     /// Unix time in seconds.
     clock: Box<dyn Fn() -> u64>,
@@ -127,6 +163,10 @@ pub(crate) struct Desk {
     protected: RefCell<BTreeSet<VolumeId>>,
     /// Encrypted volumes for which there is no key here, and when that was said.
     refused: RefCell<BTreeMap<VolumeId, u64>>,
+    /// `None` where the archive cannot be mistaken: in a simulator.
+    pub(super) identity: Option<Identity>,
+    /// How far each run of a group was read back.
+    pub(super) scrubbed: RefCell<BTreeMap<SegmentId, BTreeMap<String, Scrubbed>>>,
 }
 
 impl Desk {
@@ -152,7 +192,24 @@ impl Desk {
             is_encrypted: None,
             protected: RefCell::default(),
             refused: RefCell::default(),
+            identity: None,
+            scrubbed: RefCell::default(),
         }
+    }
+
+    /// The same, checking the archive's marker before each step.
+    pub(crate) fn identifying(self, identity: Identity) -> Desk {
+        Desk { identity: Some(identity), ..self }
+    }
+
+    /// Unix time in seconds.
+    pub(super) fn now(&self) -> u64 {
+        (self.clock)()
+    }
+
+    /// The newest list of a group, if this node made it.
+    pub(super) fn own_list(&self, segment: SegmentId) -> Option<Newest<List>> {
+        self.lists.borrow().get(&segment).cloned()
     }
 
     /// The same for who knows what the volumes are.
@@ -165,16 +222,23 @@ impl Desk {
         Desk { is_encrypted: Some(is_encrypted), ..self }
     }
 
-    /// The archive, once it can be opened and keeps what is relied on. A share may be mounted late.
-    async fn archive(&self) -> Result<Rc<dyn Archive>, ArchiveError> {
+    /// The archive, once it can be opened, has its marker and keeps what is relied on. A share may be mounted late.
+    pub(super) async fn archive(&self) -> Result<Rc<dyn Archive>, HistoryError> {
         let known = self.archive.borrow().clone();
-        if let Some(archive) = known {
-            return Ok(archive);
+        let is_new = known.is_none();
+        let archive = known.map_or_else(|| (self.open)(), Ok)?;
+        self.identify(&*archive).await?;
+        if is_new {
+            probe(&*archive, self.random()).await?;
+            self.archive.replace(Some(archive.clone()));
         }
-        let archive = (self.open)()?;
-        probe(&*archive, self.random()).await?;
-        self.archive.replace(Some(archive.clone()));
         Ok(archive)
+    }
+
+    async fn identify(&self, archive: &dyn Archive) -> Result<(), HistoryError> {
+        let Some(identity) = &self.identity else { return Ok(()) };
+        let fresh = Marker { created: self.now(), random: self.random(), by_operator: false };
+        identity.check(archive, self.cluster, fresh).await
     }
 
     /// Makes sure that nothing of an encrypted volume comes into the archive plain. To be called before anything of it is made. A volume
@@ -208,18 +272,18 @@ impl Desk {
         }
     }
 
-    fn group(&self, segment: SegmentId) -> Group {
+    pub(super) fn group(&self, segment: SegmentId) -> Group {
         Group { cluster: self.cluster, segment }
     }
 
     /// Names of runs must differ from all others, and need not be hard to guess.
-    fn random(&self) -> u64 {
+    pub(super) fn random(&self) -> u64 {
         let next = self.random.get().wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(0x1405_7b7e_f767_814f);
         self.random.replace(next)
     }
 
     /// Takes note of the newest list of a group.
-    fn note(&self, segment: SegmentId, newest: Newest<List>) -> Known {
+    pub(super) fn note(&self, segment: SegmentId, newest: Newest<List>) -> Known {
         let list = &newest.document;
         let needs_sweep = list.complete_from().is_none();
         let swept = self.swept.borrow().get(&segment).copied();
@@ -240,15 +304,21 @@ impl Desk {
         self.lists.borrow_mut().remove(&segment);
         self.admit(segment.volume).await?;
         let archive = self.archive().await?;
-        let newest = list::newest::<List>(&*archive, &self.group(segment)).await?;
+        let newest = self.read_list(&*archive, segment).await?;
         Ok(newest.map(|newest| self.note(segment, newest)))
     }
 
     /// Makes a group's next list. `None` if another node has made it, or a later one.
-    async fn publish(&self, segment: SegmentId, next: Newest<List>) -> Result<Option<Known>, HistoryError> {
+    pub(super) async fn publish(
+        &self,
+        segment: SegmentId,
+        next: Newest<List>,
+    ) -> Result<Option<Known>, HistoryError> {
         self.lists.borrow_mut().remove(&segment);
         let archive = self.archive().await?;
         let counts = list::publish(&*archive, &self.group(segment), next.number, &next.document).await?;
+        // The list counts only if it went into the archive, and not into a mount point that was empty meanwhile.
+        self.identify(&*archive).await?;
         Ok(counts.then(|| self.note(segment, next)))
     }
 
@@ -295,21 +365,10 @@ impl Desk {
         let ends = |newest: &Newest<List>| (newest.document.archived, newest.document.whole);
         let (from, whole) = self.lists.borrow().get(&segment).map(ends).ok_or(HistoryError::Superseded)?;
         let mut chain = Unbroken::to(whole.unwrap_or(Lsn::ZERO));
-        let (mut builder, mut to) = (RunBuilder::new(self.group(segment), from), from);
-        for (bytes, last) in &log.batches {
-            let batch = Batch::decode(bytes)?;
-            // What is void of a batch lies behind its last record that is not.
-            builder.batch(&batch, *last, &Truncations::default());
-            if segment.pg == PgId(0) {
-                let links = || links_of(&batch, (from, *last));
-                if let Some(cpl) = links().find(|links| links.is_cpl) {
-                    builder.second(batch.header().second, cpl.lsn);
-                }
-                // While no other group is written, nothing has to be read to know that the volume is whole.
-                links().all(|links| chain.extend(&links));
-            }
-            to = *last;
-        }
+        let mut builder = RunBuilder::new(self.group(segment), from);
+        // While no other group is written, nothing has to be read to know that the volume is whole.
+        log.add_to(&mut builder, segment, |links| _ = chain.extend(links))?;
+        let to = log.batches.last().map_or(from, |(_, last)| *last);
         let busy = builder.busy_pages(BUSY_BYTES);
         let whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
         self.draft.replace(Some(Draft { segment, to, builder, highest: Lsn::ZERO, whole }));
@@ -358,18 +417,14 @@ impl Desk {
         Ok((known, finished.bytes))
     }
 
-    /// Has the archive say what a volume is, as it is now.
-    async fn describe(&self, archive: &dyn Archive, volume: VolumeId) -> Result<(), HistoryError> {
+    /// Has the archive say what a volume is and what it is called, as it is now.
+    pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(describe) = &self.describe else { return Ok(()) };
-        let Some(about) = describe(volume).await else { return Ok(()) };
-        let of = (self.cluster, volume);
-        let newest = list::newest::<About>(archive, &of).await?;
-        if newest.as_ref().is_none_or(|newest| newest.document != about) {
-            let number = newest.map_or(0, |newest| newest.number) + 1;
-            // Another keeper that is first says the same.
-            list::publish(archive, &of, number, &about).await?;
-        }
-        Ok(())
+        let Some(Described { about, epoch, renamed_at }) = describe(volume).await else { return Ok(()) };
+        self.admit(volume).await?;
+        let sighting =
+            Sighting { micros: renamed_at.unwrap_or(self.now() * MICROS), epoch, is_new_name: false };
+        Ok(list::describe(&*self.archive().await?, (self.cluster, volume), &about, sighting).await?)
     }
 
     /// Says what the volume is, follows its chain through the runs of all groups, and has the list of group 0 say how far that came.
@@ -377,7 +432,7 @@ impl Desk {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(Newest { number, document: mut list }) = newest else { return Ok(()) };
         let archive = self.archive().await?;
-        self.describe(&*archive, segment.volume).await?;
+        self.describe(segment.volume).await?;
         if list.whole.is_some_and(|whole| whole >= list.archived) {
             return Ok(());
         }
@@ -399,12 +454,20 @@ impl Desk {
     }
 
     /// Folds runs if that is due, drops those that nobody needs, and deletes what no list names any more. `None` if another node is
-    /// the keeper by now.
-    pub(crate) async fn tend(&self, segment: SegmentId) -> Result<Option<Known>, HistoryError> {
+    /// the keeper by now. While the log `is_hurried`, a large fold is put off: nothing is archived during one.
+    pub(crate) async fn tend(
+        &self,
+        segment: SegmentId,
+        is_hurried: bool,
+    ) -> Result<Option<Known>, HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(Newest { number, document: mut list }) = newest else { return Ok(None) };
         let (archive, group, now) = (self.archive().await?, self.group(segment), (self.clock)());
-        if let Some(range) = plan(&list.runs) {
+        let can_wait = |range: &Range<usize>| {
+            let bytes: u64 = list.runs[range.clone()].iter().map(|run| run.bytes).sum();
+            bytes > QUICK_FOLD_BYTES && list.runs.len() - range.start < UNFOLDED_MAX
+        };
+        if let Some(range) = plan(&list.runs).filter(|range| !(is_hurried && can_wait(range))) {
             let old = list.runs[range].to_vec();
             let folded = fold(&*archive, group, &old, number + 1, self.random()).await?;
             if list.replace(&old, folded) {

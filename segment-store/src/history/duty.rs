@@ -6,28 +6,39 @@
 //!
 //! What must hold:
 //! - who archives has made the newest list, or read that it is its own;
-//! - a copy takes over only where the archived point has stood still for [`STANDS_STILL`] although there was log above it, while
-//!   the archive answered: else nobody could have moved it;
+//! - a copy takes over when the keeper is down or has left the group. From a keeper that lives it takes over only where the archived
+//!   point has stood still although there was log above it, while the archive answered: else nobody could have moved it;
 //! - log that no copy has any more leaves a gap. So a copy whose log does not reach back lets the others go first.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use sextant_redo::{Lsn, NodeId, PageId};
 
 /// A run ends when it has so many bytes of log...
 pub(crate) const RUN_BYTES: u64 = 32 << 20;
-/// ...or its oldest log is so old.
-pub(crate) const RUN_TIME: Duration = Duration::from_secs(60);
-/// How long the archived point stands still before another copy takes over: three runs.
+/// ...or its oldest log is so old. The rest of the promised minute is for writing it, or for another copy to take over.
+pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
+/// How long the archived point stands still before another copy takes over from a keeper that lives.
 pub(crate) const STANDS_STILL: Duration = Duration::from_secs(180);
+/// The same while somebody waits for little log, which a keeper that works archives at once.
+const AWAITED: Duration = Duration::from_secs(10);
+/// Less log than this is little.
+pub(crate) const LITTLE_BYTES: u64 = 256 << 10;
+/// Log that comes within this time counts as equally old.
+const ARRIVAL_STEP: Duration = Duration::from_secs(5);
+/// Times of arrival that are remembered.
+const ARRIVALS_MAX: usize = 64;
 /// Between two looks at the list while much log is held for want of knowing what is archived.
 const PRESSED: Duration = Duration::from_secs(10);
 /// A list that was read so lately is the newest one, as far as one can know.
 const FRESH: Duration = Duration::from_secs(15);
 /// Between two attempts, once some have failed.
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The same while somebody waits.
+const PAUSE_AWAITED: Duration = Duration::from_secs(1);
 
 /// What a copy knows of its group's newest list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,8 +61,12 @@ pub(crate) struct Backlog {
     /// Every live record above it is in the log here.
     pub(crate) log_start: Lsn,
     /// Bytes of log above the archived point that nothing can void any more. They are counted up to [`RUN_BYTES`], and by who is
-    /// no keeper only as far as to see whether there is any.
+    /// no keeper up to [`LITTLE_BYTES`].
     pub(crate) bytes: u64,
+    /// Where that log ends.
+    pub(crate) end: Lsn,
+    /// The keeper that is known is down, or has left the group.
+    pub(crate) is_keeper_gone: bool,
     /// Much log is kept here for the archive alone.
     pub(crate) is_pressed: bool,
     /// Somebody waits for what there is.
@@ -85,16 +100,35 @@ pub(crate) struct Duty {
     asked_at: Duration,
     /// Since when there has been log above the archived point.
     behind_since: Option<Duration>,
+    /// Since when somebody has waited for that log.
+    awaited_since: Option<Duration>,
+    /// When log came that is not known to be archived, and up to which LSN. The oldest first.
+    arrivals: VecDeque<(Duration, Lsn)>,
     failures: u32,
-    pause_until: Duration,
+    failed_at: Duration,
 }
 
 impl Duty {
     /// That of node `me`, which has not read any list.
     pub(crate) fn new(me: NodeId) -> Duty {
-        let (known, behind_since) = (None, None);
-        let (asked_at, pause_until) = (Duration::ZERO, Duration::ZERO);
-        Duty { me, known, is_sure: false, asked_at, behind_since, failures: 0, pause_until }
+        let (known, behind_since, awaited_since, arrivals) = (None, None, None, VecDeque::new());
+        let (asked_at, failed_at) = (Duration::ZERO, Duration::ZERO);
+        Duty {
+            me,
+            known,
+            is_sure: false,
+            asked_at,
+            behind_since,
+            awaited_since,
+            arrivals,
+            failures: 0,
+            failed_at,
+        }
+    }
+
+    /// True from a failure until the next step that succeeds.
+    pub(crate) fn is_failing(&self) -> bool {
+        self.failures > 0
     }
 
     /// The newest list, as far as it is known.
@@ -107,19 +141,37 @@ impl Duty {
         self.known.is_some_and(|known| known.keeper == self.me)
     }
 
-    /// How long there has been log that the archive lacks.
+    /// When the oldest log came that the archive lacks, as far as is known here.
+    pub(crate) fn unarchived_since(&self) -> Option<Duration> {
+        self.arrivals.front().map(|(at, _)| *at)
+    }
+
+    /// How old that log is.
     pub(crate) fn lag(&self, now: Duration) -> Duration {
-        self.behind_since.map_or(Duration::ZERO, |since| now.saturating_sub(since))
+        elapsed(self.unarchived_since(), now)
+    }
+
+    fn note_backlog(&mut self, now: Duration, copy: &Backlog) {
+        if copy.bytes == 0 {
+            (self.behind_since, self.awaited_since) = (None, None);
+            return self.arrivals.clear();
+        }
+        self.behind_since.get_or_insert(now);
+        self.awaited_since = copy.is_wanted.then(|| self.awaited_since.unwrap_or(now));
+        let is_full = self.arrivals.len() >= ARRIVALS_MAX;
+        match self.arrivals.back_mut() {
+            Some((at, end)) if is_full || now < *at + ARRIVAL_STEP || *end >= copy.end => *end = copy.end,
+            _ => self.arrivals.push_back((now, copy.end)),
+        }
     }
 
     /// What to do now.
     pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> Next {
-        if copy.bytes == 0 {
-            self.behind_since = None;
-        } else {
-            self.behind_since.get_or_insert(now);
-        }
-        if now < self.pause_until {
+        self.note_backlog(now, copy);
+        let longest = if copy.is_wanted { PAUSE_AWAITED } else { PAUSE_MAX };
+        if self.failures > 0
+            && now < self.failed_at + Duration::from_secs(1 << (self.failures - 1).min(6)).min(longest)
+        {
             return Next::Rest;
         }
         if !self.is_sure {
@@ -129,13 +181,19 @@ impl Duty {
             let is_empty = copy.bytes == 0 && copy.log_start == Lsn::ZERO;
             return if is_empty { Next::Rest } else { Next::Claim { from: copy.log_start } };
         };
-        let (lag, reaches_back) = (self.lag(now), copy.log_start <= known.archived);
+        let reaches_back = copy.log_start <= known.archived;
         if known.keeper == self.me && reaches_back {
             let is_awaited = copy.is_wanted && copy.bytes > 0;
-            let ends = copy.bytes >= RUN_BYTES || lag >= RUN_TIME || known.needs_sweep || is_awaited;
+            let ends =
+                copy.bytes >= RUN_BYTES || self.lag(now) >= RUN_TIME || known.needs_sweep || is_awaited;
             return if ends { Next::Run } else { Next::Rest };
         }
-        let since_asked = now.saturating_sub(self.asked_at);
+        let is_awaited = copy.bytes < LITTLE_BYTES && elapsed(self.awaited_since, now) >= AWAITED;
+        // A claim fails if the list that is known is not the newest one, so nothing has to be read first.
+        if reaches_back && (copy.bytes > 0 || known.needs_sweep) && (copy.is_keeper_gone || is_awaited) {
+            return Next::Claim { from: known.archived };
+        }
+        let (lag, since_asked) = (elapsed(self.behind_since, now), now.saturating_sub(self.asked_at));
         let stands_still = if reaches_back { STANDS_STILL } else { 2 * STANDS_STILL };
         if lag >= stands_still && since_asked < FRESH {
             return Next::Claim { from: known.archived.max(copy.log_start) };
@@ -151,6 +209,10 @@ impl Duty {
         if archived(newest) != archived(self.known) || self.failures > 0 {
             self.behind_since = None;
         }
+        if newest.map(|list| list.number) != self.known.map(|list| list.number) || self.failures > 0 {
+            self.awaited_since = None;
+        }
+        self.arrivals.retain(|(_, end)| Some(*end) > archived(newest));
         (self.known, self.is_sure, self.asked_at, self.failures) = (newest, true, now, 0);
     }
 
@@ -162,9 +224,13 @@ impl Duty {
     /// Something went wrong, and it is not known how far it came.
     pub(crate) fn on_failure(&mut self, now: Duration) {
         self.is_sure = false;
-        self.pause_until = now + Duration::from_secs(1 << self.failures.min(6)).min(PAUSE_MAX);
+        self.failed_at = now;
         self.failures += 1;
     }
+}
+
+fn elapsed(since: Option<Duration>, now: Duration) -> Duration {
+    since.map_or(Duration::ZERO, |since| now.saturating_sub(since))
 }
 
 #[cfg(test)]
@@ -185,7 +251,7 @@ mod tests {
 
     /// A copy with log from `log_start` on, of which so many bytes are not archived.
     fn copy(log_start: u64, bytes: u64) -> Backlog {
-        Backlog { log_start: Lsn(log_start), bytes, is_pressed: false, is_wanted: false }
+        Backlog { log_start: Lsn(log_start), bytes, end: Lsn(90), ..Backlog::default() }
     }
 
     /// A duty that has read this list at second 0.
@@ -216,7 +282,7 @@ mod tests {
     #[test]
     fn a_run_ends_by_size_or_time_or_at_once_for_the_first_sweep() {
         let mut keeper = duty(list(ME, 50));
-        assert_eq!(first_step(&mut keeper, 5, &copy(40, 9)), (65, Next::Run));
+        assert_eq!(first_step(&mut keeper, 5, &copy(40, 9)), (50, Next::Run));
         keeper.on_newest(at(66), list(ME, 90));
         assert_eq!(keeper.next(at(67), &copy(40, RUN_BYTES - 1)), Next::Rest);
         assert_eq!(keeper.next(at(68), &copy(40, RUN_BYTES)), Next::Run);
@@ -246,6 +312,31 @@ mod tests {
     }
 
     #[test]
+    fn another_copy_takes_over_from_a_dead_keeper_within_the_minute() {
+        let (mut follower, log) = (duty(list(OTHER, 50)), copy(40, 1));
+        assert_eq!(follower.next(at(1), &log), Next::Rest);
+        let gone = Backlog { is_keeper_gone: true, ..log };
+        assert_eq!(
+            follower.next(at(40), &Backlog { log_start: Lsn(70), ..gone }),
+            Next::Rest,
+            "that would leave a gap"
+        );
+        assert_eq!(follower.next(at(40), &gone), Next::Claim { from: Lsn(50) });
+        follower.on_newest(at(40), list(ME, 50));
+        assert_eq!(first_step(&mut follower, 40, &log), (46, Next::Run), "the log is as old as it was");
+    }
+
+    #[test]
+    fn a_keeper_that_lets_somebody_wait_for_little_log_is_replaced() {
+        let wanted = |bytes| Backlog { is_wanted: true, ..copy(40, bytes) };
+        assert_eq!(
+            first_step(&mut duty(list(OTHER, 50)), 1, &wanted(1)),
+            (11, Next::Claim { from: Lsn(50) })
+        );
+        assert_eq!(first_step(&mut duty(list(OTHER, 50)), 1, &wanted(LITTLE_BYTES)), (181, Next::Ask));
+    }
+
+    #[test]
     fn who_lacks_log_lets_the_others_go_first_and_leaves_a_gap() {
         for keeper in [ME, OTHER] {
             let (mut duty, log) = (duty(list(keeper, 50)), copy(70, 1));
@@ -269,7 +360,7 @@ mod tests {
             pauses.push(next - now);
             now = next;
         }
-        assert_eq!(pauses, [1, 2, 4, 8, 16, 32, 60, 60, 60]);
+        assert_eq!(pauses, [1, 2, 4, 8, 10, 10, 10, 10, 10]);
         follower.on_newest(at(now), list(OTHER, 50));
         assert_eq!(first_step(&mut follower, now + 1, &log), (now + 181, Next::Ask));
     }

@@ -2,6 +2,7 @@
 //! are now. The foreground comes first: this pauses for as long as it works.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use bytes::Bytes;
 use sextant_redo::wire::SegmentError;
@@ -24,12 +25,18 @@ const SWEEP_PAGES: (u64, u64) = (64, 4096);
 const RUNS_A_SWEEP: u64 = 24 * 60;
 
 impl Keeper {
-    /// Reads the log of the next run.
-    pub(super) async fn read_log(&self, id: SegmentId, archived: Lsn) -> Result<RunLog, HistoryError> {
-        let (mut log, mut reached, mut bytes) = (RunLog::default(), archived, 0);
+    /// Reads as much of the log in `(after, up_to]` as one run takes.
+    pub(super) async fn read_log(
+        &self,
+        id: SegmentId,
+        after: Lsn,
+        up_to: Lsn,
+    ) -> Result<RunLog, HistoryError> {
+        let (mut log, mut reached, mut bytes) = (RunLog::default(), after, 0);
         while bytes < RUN_BYTES {
             let _pin = self.node.pages.pins.pin();
-            let part = self.next_batches(id, reached)?;
+            let mut part = self.next_batches(id, reached)?;
+            part.retain(|batch| batch.last <= up_to);
             let Some(last) = part.last() else { break };
             reached = last.last;
             let read = read_batches(&self.node.log, &part).await?;
@@ -90,7 +97,9 @@ impl Keeper {
             if made < some.len() {
                 break;
             }
-            host.sleep(host.now() - began).await;
+            // Somebody who waits for the archive is foreground, too.
+            host.sleep(if self.node.log.hold.is_wanted(id) { Duration::ZERO } else { host.now() - began })
+                .await;
         }
         Ok(added)
     }
@@ -121,12 +130,13 @@ impl Keeper {
         Ok((!pages.is_empty()).then_some(Swept { pages, is_round: false }))
     }
 
-    /// As many pages as there are bytes of log, and enough to come round in a day.
+    /// As many pages as there are bytes of log, and enough to come round in a day. While runs are full the log comes first.
     fn pages_to_sweep(&self, id: SegmentId, known: &Known, log_bytes: u64) -> usize {
         let store = self.node.store();
         let blocks = store.segments().get(&id).map_or(0, |slot| slot.pages.map().numbers_from(0).count());
         let share = blocks as u64 * BLOCK_PAGES / RUNS_A_SWEEP;
-        let wanted = if known.needs_sweep { u64::MAX } else { share.max(log_bytes / PAGE_SIZE as u64) };
+        let with_log = if log_bytes < RUN_BYTES { log_bytes / PAGE_SIZE as u64 } else { 0 };
+        let wanted = if known.needs_sweep { u64::MAX } else { share.max(with_log) };
         wanted.clamp(SWEEP_PAGES.0, SWEEP_PAGES.1) as usize
     }
 

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_redo::{Lsn, SegmentId};
 use tokio::sync::Notify;
 
+use super::report::Report;
 use crate::core::Store;
 use crate::node::NodeOptions;
 
@@ -35,6 +36,8 @@ pub(crate) struct ArchiveHold {
     /// Groups whose log somebody waits for.
     wanted: RefCell<BTreeSet<SegmentId>>,
     asked: Notify,
+    /// What operators are told.
+    pub(crate) report: RefCell<Report>,
 }
 
 impl ArchiveHold {

@@ -7,6 +7,9 @@
 //! | `gather` | log and page images for a run, read in the background |
 //! | `desk`, `clerk` | runs and lists made, stored and folded, on a thread of their own |
 //! | `past` | what a volume is, and how much of its past is kept |
+//! | `audit` | missing and damaged objects are found and repaired |
+//! | `identity` | the marker of the archive that this node writes to |
+//! | `report` | what operators are told |
 //! | `hold` | log that is kept for the archive alone |
 //!
 //! What must hold:
@@ -15,19 +18,22 @@
 //! - of an encrypted volume nothing is archived plain: a node that has no key for the archive leaves it to others;
 //! - no append and no read waits for any of this.
 //!
-//! Copies learn how far the archive is from the archive itself. Nothing of it is written to the node's own disk: after a start all
+//! Copies learn how far the archive is from the archive itself. That is not written to the node's own disk: after a start all
 //! log is held until the newest list was read.
 
+mod audit;
 mod clerk;
 mod desk;
 mod duty;
 mod gather;
 mod hold;
+mod identity;
 mod past;
+mod report;
 #[cfg(test)]
 mod tests;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::rc::Rc;
@@ -43,16 +49,26 @@ use crate::core::{Segment, StoredBatch};
 use crate::metrics::METRICS;
 use crate::node::Node;
 use crate::outage::Outage;
+use crate::peers::{Peers, TcpPeers};
 use crate::{NodeError, SegmentConfig};
 
 use clerk::Clerk;
 use desk::{Desk, HistoryError, Opener};
-use duty::{Backlog, Duty, Known, Next, RUN_BYTES};
+use duty::{Backlog, Duty, Known, LITTLE_BYTES, Next, RUN_BYTES};
+use identity::Identity;
+use report::Report;
 
 pub(crate) use hold::ArchiveHold;
 
 /// Between two looks at all copies.
 const LOOK: Duration = Duration::from_secs(1);
+/// Steps for one copy in one look: reading the list, claiming it and a run need no pause between them.
+const STEPS: usize = 4;
+/// Between two audits of the archive.
+const AUDIT: Duration = Duration::from_secs(10);
+/// Groups that one audit looks at, and bytes of their runs that it reads.
+const AUDIT_GROUPS: usize = 16;
+const AUDIT_BYTES: u64 = 16 << 20;
 /// Log is held for the archive only while so large a part of the device is free: one in so many bytes.
 const FREE_SHARE: u64 = 20;
 
@@ -63,6 +79,29 @@ pub(crate) struct Keeper {
     duties: RefCell<BTreeMap<SegmentId, Duty>>,
     /// The archive cannot be used, or something here not be read for it.
     trouble: Outage,
+    /// Who says which nodes are down. Without it a keeper is replaced only when the archive stands still.
+    peers: Option<Rc<TcpPeers>>,
+    /// When the next audit is due; `None` where there are none.
+    audit_due: Cell<Option<Duration>>,
+    /// The last group that was audited.
+    audited: Cell<Option<SegmentId>>,
+}
+
+/// How a node keeps the history.
+struct Options {
+    /// Bytes of log that may be held for the archive alone.
+    hold_bytes: u64,
+    /// Whether the device has space to spare.
+    has_room: Box<dyn Fn() -> bool>,
+    peers: Option<Rc<TcpPeers>>,
+    /// Whether the archive is checked and repaired. A simulator's keepers do not: that would hide the faults that it puts in.
+    audits: bool,
+}
+
+impl Options {
+    fn holding(hold_bytes: u64) -> Options {
+        Options { hold_bytes, has_room: Box::new(|| true), peers: None, audits: false }
+    }
 }
 
 /// What keeping a history takes besides a node, where the configuration does not say it: in a simulator.
@@ -84,14 +123,15 @@ pub fn keep(node: &Rc<Node>, keeping: Keeping) {
     let Keeping { archive, clock, random, hold_bytes, describe } = keeping;
     let of = (node.identity.cluster, node.identity.node);
     let desk = Desk::new(of, Box::new(move || Ok(archive.clone())), clock, random);
+    let describe = move |volume| describe(volume).map(past::Described::from);
     let desk = desk.describing(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
     let clerk = Clerk::beside(&*node.context.host, Rc::new(desk));
-    Keeper::start(node, clerk, hold_bytes, Box::new(|| true));
+    Keeper::start(node, clerk, Options::holding(hold_bytes));
 }
 
 /// Keeps the history of this node's groups in the archive that the configuration names, if it names one. An archive that cannot be
 /// reached now is tried again; one that never can is an error.
-pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig) -> Result<(), NodeError> {
+pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>) -> Result<(), NodeError> {
     let Some(address) = config.archive.clone() else { return Ok(()) };
     if address.contains("://") && !address.starts_with("file:") {
         let wrong = |error: ArchiveError| NodeError::Config { what: format!("`archive`: {error}") };
@@ -102,8 +142,12 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig) -> Result<(), NodeE
     let random = RandomState::new().build_hasher().finish();
     let (meta, hours) = (MetaClient::new(config.meta.clone()), config.history_hours);
     let may_be_encrypted = node.context.disk.is_encrypted();
+    let identity = Identity::load(&config.data, &address).map_err(NodeError::Runtime)?;
+    node.context.host.spawn(Box::pin(past::adopt_branches(meta.clone(), may_be_encrypted)));
+    // The archive's thread has a runtime of its own, and so connections of its own.
+    let meta = MetaClient::new(config.meta.clone());
     let desk = move || {
-        let desk = Desk::new(of, opener(address), Box::new(unix_time), random);
+        let desk = Desk::new(of, opener(address), Box::new(unix_time), random).identifying(identity);
         let desk = desk.describing(past::describer(meta.clone(), hours));
         if may_be_encrypted { desk.asking(past::asker(meta)) } else { desk }
     };
@@ -113,7 +157,8 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig) -> Result<(), NodeE
         let space = disk_space::measure(&data);
         space.is_ok_and(|space| space.free_bytes > space.total_bytes / FREE_SHARE)
     };
-    Keeper::start(node, clerk, config.archive_hold_bytes, Box::new(has_room));
+    let (hold_bytes, has_room) = (config.archive_hold_bytes, Box::new(has_room));
+    Keeper::start(node, clerk, Options { hold_bytes, has_room, peers: Some(peers), audits: true });
     Ok(())
 }
 
@@ -130,76 +175,159 @@ fn unix_time() -> u64 {
 }
 
 impl Keeper {
-    /// Starts the tasks, which end when the node fails. `has_room` says whether the device has space to spare.
-    fn start(node: &Rc<Node>, clerk: Clerk, hold_bytes: u64, has_room: Box<dyn Fn() -> bool>) {
+    /// Starts the tasks, which end when the node fails.
+    fn start(node: &Rc<Node>, clerk: Clerk, Options { hold_bytes, has_room, peers, audits }: Options) {
         node.log.hold.begin(hold_bytes);
         let host = &node.context.host;
         let (duties, trouble) = (RefCell::default(), Outage::default());
-        let keeper = Rc::new(Keeper { node: node.clone(), clerk, duties, trouble });
+        let (audit_due, audited) = (Cell::new(audits.then(|| host.now())), Cell::default());
+        let keeper =
+            Rc::new(Keeper { node: node.clone(), clerk, duties, trouble, peers, audit_due, audited });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
+    }
+
+    fn now(&self) -> Duration {
+        self.node.context.host.now()
+    }
+
+    fn report(&self) -> RefMut<'_, Report> {
+        self.node.log.hold.report.borrow_mut()
     }
 
     /// Looks after one copy after the other until the node fails.
     async fn run(self: Rc<Self>) {
         while !self.node.context.has_failed() {
-            tokio::select! {
-                biased;
-                () = self.node.log.hold.asked() => {}
-                () = self.node.context.host.sleep(LOOK) => {}
-            }
+            self.report().set_active(self.now());
             let copies: Vec<SegmentId> = self.node.store().segments().keys().copied().collect();
-            self.duties.borrow_mut().retain(|segment, _| copies.contains(segment));
+            let exists = |segment: &SegmentId| copies.binary_search(segment).is_ok();
+            self.duties.borrow_mut().retain(|segment, _| exists(segment));
+            self.report().retain(exists);
+            if self.audit_due.get().is_some_and(|due| self.now() >= due) {
+                self.audit_some().await;
+                self.audit_due.set(Some(self.now() + AUDIT));
+            }
+            let mut has_more = false;
             for segment in copies {
-                self.look(segment).await;
+                has_more |= self.look(segment).await;
+            }
+            if !has_more {
+                tokio::select! {
+                    biased;
+                    () = self.node.log.hold.asked() => {}
+                    () = self.node.context.host.sleep(LOOK) => {}
+                }
             }
         }
     }
 
-    /// Does what is due for one copy.
-    async fn look(&self, id: SegmentId) {
-        let host = &self.node.context.host;
-        let Some((next, known)) = self.next(id) else { return };
-        let seen = known.map_or(0, |known| known.number);
-        let outcome = match next {
-            Next::Rest => return,
-            Next::Ask => self.clerk.ask(move |desk| Box::pin(async move { desk.newest(id).await })).await,
-            Next::Claim { from } => {
-                self.clerk.ask(move |desk| Box::pin(async move { desk.claim(id, seen, from).await })).await
+    /// Checks the archive's marker, and audits the next groups that this node archives.
+    async fn audit_some(&self) {
+        let checked = self.clerk.ask(|desk| Box::pin(async move { desk.archive().await.map(drop) })).await;
+        self.report().set_failing(None, self.now(), checked.as_ref().err().map(ToString::to_string));
+        if let Err(error) = checked {
+            return self.warn(&error);
+        }
+        let is_kept =
+            |(id, duty): &(&SegmentId, &Duty)| duty.is_keeper() && self.backlog(**id, duty).is_some();
+        let mut kept: Vec<SegmentId> =
+            self.duties.borrow().iter().filter(is_kept).map(|(id, _)| *id).collect();
+        let first = kept.partition_point(|id| Some(*id) <= self.audited.get());
+        kept.rotate_left(first);
+        let mut budget = AUDIT_BYTES;
+        for id in kept.into_iter().take(AUDIT_GROUPS) {
+            let outcome = self.audit(id, &mut budget).await;
+            // An audit that finds nothing has only read: it does not show that the archive can be written.
+            self.conclude(id, if matches!(outcome, Ok(Some(_))) { Next::Ask } else { Next::Run }, outcome);
+            self.audited.set(Some(id));
+            if budget == 0 {
+                break;
             }
-            Next::Run => self.archive(id, known).await,
-        };
-        let (now, mut duties) = (host.now(), self.duties.borrow_mut());
+        }
+    }
+
+    /// Does what is due for one copy. True if more may be due at once.
+    async fn look(&self, id: SegmentId) -> bool {
+        for _ in 0..STEPS {
+            let Some((next, known)) = self.next(id) else { return false };
+            let seen = known.map_or(0, |known| known.number);
+            let outcome = match next {
+                Next::Rest => return false,
+                Next::Ask => self.clerk.ask(move |desk| Box::pin(async move { desk.newest(id).await })).await,
+                Next::Claim { from } => {
+                    self.clerk
+                        .ask(move |desk| Box::pin(async move { desk.claim(id, seen, from).await }))
+                        .await
+                }
+                Next::Run => self.archive(id, known).await,
+            };
+            let is_done = matches!(outcome, Ok(Some(_)));
+            self.conclude(id, next, outcome);
+            // Other groups have their turn between two runs.
+            if next == Next::Run {
+                return is_done;
+            }
+        }
+        false
+    }
+
+    /// Takes note of how a step ended.
+    fn conclude(&self, id: SegmentId, step: Next, outcome: Result<Option<Known>, HistoryError>) {
+        let (now, mut duties) = (self.now(), self.duties.borrow_mut());
+        self.report().set_active(now);
         let Some(duty) = duties.get_mut(&id) else { return };
         match outcome {
-            Ok(None) if next != Next::Ask => duty.on_beaten(),
+            Ok(None) if step != Next::Ask => duty.on_beaten(),
             Ok(newest) => {
                 newest.iter().for_each(|newest| self.node.log.hold.archived(id, newest.archived));
                 duty.on_newest(now, newest);
-                if self.trouble.end() {
-                    tracing::info!("the archive is written again");
+                if step != Next::Ask {
+                    self.report().set_failing(Some(id), now, None);
+                    if self.trouble.end() {
+                        tracing::info!("the archive is written again");
+                    }
                 }
             }
-            Err(HistoryError::Locked) => duty.on_failure(now),
             Err(error) => {
-                METRICS.error("archive");
-                if self.trouble.begin(now) {
-                    tracing::warn!(segment = ?id, %error, "the archive is not written: log is held for it, and nothing else waits");
+                if !matches!(error, HistoryError::Locked) {
+                    self.warn(&error);
                 }
+                self.report().set_failing(Some(id), now, Some(error.to_string()));
                 duty.on_failure(now);
             }
         }
     }
 
+    fn warn(&self, error: &HistoryError) {
+        METRICS.error("archive");
+        if self.trouble.begin(self.now()) {
+            tracing::warn!(%error, "the archive is not written: log is held for it, and nothing else waits");
+        }
+    }
+
     /// What is due for a copy, and the newest list that it knows. `None` for one that cannot keep a history now.
     fn next(&self, id: SegmentId) -> Option<(Next, Option<Known>)> {
-        let now = self.node.context.host.now();
+        let now = self.now();
         let mut duties = self.duties.borrow_mut();
         let duty = duties.entry(id).or_insert_with(|| Duty::new(self.node.identity.node));
         let backlog = self.backlog(id, duty)?;
         let next = duty.next(now, &backlog);
         if let Some(known) = duty.known() {
             METRICS.archived(id, known.archived, duty.lag(now));
+        }
+        // Other copies read the list seldom, so they do not know what it lacks.
+        let is_responsible = duty.is_keeper() || duty.known().is_none();
+        self.report().set_unarchived(id, duty.unarchived_since().filter(|_| is_responsible));
+        if next == Next::Rest && !duty.is_failing() {
+            self.report().set_failing(Some(id), now, None);
+        }
+        if !is_responsible {
+            self.report().set_damaged(id, now, None);
+            if backlog.bytes == 0 {
+                self.node.log.hold.served(id);
+            } else if let Some(peers) = self.peers.as_ref().filter(|_| backlog.is_wanted) {
+                peers.refresh();
+            }
         }
         Some((next, duty.known()))
     }
@@ -213,7 +341,7 @@ impl Keeper {
         if !segment.kind().is_full() || !is_whole {
             return None;
         }
-        let (enough, mut bytes) = (if duty.is_keeper() { RUN_BYTES } else { 1 }, 0);
+        let (enough, mut bytes) = (if duty.is_keeper() { RUN_BYTES } else { LITTLE_BYTES }, 0);
         for batch in archivable(segment, after) {
             bytes += u64::from(batch.len);
             if bytes >= enough {
@@ -223,14 +351,21 @@ impl Keeper {
         let first = self.node.log.hot.borrow().first_file();
         let is_pressed = self.node.log.hold.is_pressed(first, &self.node.context.options);
         let is_wanted = self.node.log.hold.is_wanted(id);
-        Some(Backlog { log_start, bytes, is_pressed, is_wanted })
+        let known = self.peers.as_ref().zip(duty.known());
+        let is_keeper_gone = known.is_some_and(|(peers, known)| peers.is_gone(id, known.keeper));
+        Some(Backlog { log_start, bytes, end: safe(segment), is_keeper_gone, is_pressed, is_wanted })
     }
 
     /// Archives the next run. `None` if another node is the keeper by now.
     async fn archive(&self, id: SegmentId, known: Option<Known>) -> Result<Option<Known>, HistoryError> {
-        let known = known.ok_or(HistoryError::Superseded)?;
+        let mut known = known.ok_or(HistoryError::Superseded)?;
+        // Whoever waits for this run is about to rely on the earlier ones, too.
+        if self.audit_due.get().is_some() && self.node.log.hold.is_wanted(id) {
+            let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
+            known = audited;
+        }
         self.clerk.ask(move |desk| Box::pin(async move { desk.admit(id.volume).await })).await?;
-        let log = self.read_log(id, known.archived).await?;
+        let log = self.read_log(id, known.archived, Lsn::MAX).await?;
         let log_bytes = log.bytes();
         let busy = self.clerk.ask(move |desk| Box::pin(async move { desk.begin(id, &log) })).await?;
         self.add_images(id, &busy, false).await?;
@@ -242,13 +377,16 @@ impl Keeper {
         let (made, bytes) = finish.await?;
         METRICS.archive_written.inc_by(bytes);
         let Some(made) = made else { return Ok(None) };
+        let is_hurried = log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id);
         // Whatever becomes of the rest.
         self.node.log.hold.archived(id, made.archived);
-        self.node.log.hold.served(id);
+        if log_bytes < RUN_BYTES {
+            self.node.log.hold.served(id);
+        }
         if id.pg == PgId(0) {
             self.clerk.ask(move |desk| Box::pin(async move { desk.follow(id).await })).await?;
         }
-        self.clerk.ask(move |desk| Box::pin(async move { desk.tend(id).await })).await
+        self.clerk.ask(move |desk| Box::pin(async move { desk.tend(id, is_hurried).await })).await
     }
 }
 

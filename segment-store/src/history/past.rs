@@ -4,13 +4,18 @@
 //! The keeper of group 0 describes the volume. Every keeper drops the runs of its group that nobody needs, by what the archive says:
 //! the window of the description, the seconds of group 0, and the marks of points that are kept.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
 use sextant_history::archive::{Archive, LocalFuture};
 use sextant_history::list::{ABOUT_FORMAT, About, DocumentError, List, newest};
 use sextant_history::name::{Group, volume_folder};
-use sextant_history::retention::{Needs, marks};
+use sextant_history::retention::{Needs, expire_holds, marks};
 use sextant_history::volume::VolumeHistory;
-use sextant_meta::{MetaClient, MetaError};
-use sextant_redo::{Lsn, PgId, SegmentId, VolumeId};
+use sextant_meta::{MetaClient, MetaError, VolumeInfo, renamed_at_ms};
+use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 /// Points are given up so many seconds after their window: who was told just before that one can be had has time to mark it.
 const GRACE_S: u64 = 3600;
@@ -26,26 +31,58 @@ pub(crate) fn asker(meta: MetaClient) -> IsEncrypted {
     })
 }
 
+/// What a volume is now.
+#[derive(Debug, Clone)]
+pub(crate) struct Described {
+    pub(crate) about: About,
+    pub(crate) epoch: VolumeEpoch,
+    /// When it got its name from another volume (Unix time in microseconds), if it did and that is known.
+    pub(crate) renamed_at: Option<u64>,
+}
+
+impl From<About> for Described {
+    fn from(about: About) -> Described {
+        Described { about, epoch: VolumeEpoch(0), renamed_at: None }
+    }
+}
+
 /// Tells what a volume is; `None` where nobody can say.
-pub(crate) type Describer = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<About>>>;
+pub(crate) type Describer = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<Described>>>;
 
 /// Asks the metadata service, and keeps so many hours of each volume's past.
 pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
+    // An exchange of names raises the epoch, so the events are read once for each epoch.
+    let renamed = Rc::new(RefCell::new(BTreeMap::<VolumeId, (VolumeEpoch, Option<u64>)>::new()));
     Box::new(move |volume| {
-        let meta = meta.clone();
+        let (meta, renamed) = (meta.clone(), renamed.clone());
         Box::pin(async move {
             let volumes = meta.cluster().await.ok()?.volumes;
-            let info = volumes.into_iter().find(|info| info.id == volume)?;
-            Some(About {
-                format: ABOUT_FORMAT,
-                name: info.name,
-                geometry: info.geometry,
-                segments: info.segments,
-                window_h,
-                origin: info.origin,
-            })
+            renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
+            let VolumeInfo { name, geometry, segments, origin, epoch, .. } =
+                volumes.into_iter().find(|info| info.id == volume)?;
+            let known = renamed.borrow().get(&volume).copied().filter(|(of, _)| *of == epoch);
+            let renamed_at = match known {
+                Some((_, at)) => at,
+                None => {
+                    renamed_at_ms(&meta.events().await.unwrap_or_default(), volume, &name).map(|ms| ms * 1000)
+                }
+            };
+            renamed.borrow_mut().insert(volume, (epoch, renamed_at));
+            let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h, origin };
+            Some(Described { about, epoch, renamed_at })
         })
     })
+}
+
+/// Has the cluster use branches as soon as every process knows them. That takes an answer from each, so the first clone or restore would
+/// be refused if it had to do this while a zone is down.
+pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
+    let feature = if encrypts { Feature::EncryptedBranches } else { Feature::Branches };
+    let mut pause = Duration::from_millis(100);
+    while meta.adopt(feature).await.is_err() {
+        tokio::time::sleep(pause).await;
+        pause = (pause * 3 / 2).min(Duration::from_secs(60));
+    }
 }
 
 /// What is needed of the volume that `group` belongs to, whose newest list is `list`. `None` as long as the archive does not say how
@@ -67,6 +104,9 @@ pub(crate) async fn needs(
         floor(&first.document, oldest)
     };
     let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
+    if pg == PgId(0) {
+        expire_holds(archive, (cluster, volume), &folder, now).await?;
+    }
     Ok(Some(Needs { floor, points: marks(&folder) }))
 }
 

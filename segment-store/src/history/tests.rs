@@ -15,7 +15,8 @@ use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, Segments};
 
 use super::clerk::Clerk;
 use super::desk::{Desk, RunLog};
-use super::{Keeper, Keeping, keep};
+use super::identity::Identity;
+use super::{Keeper, Keeping, Options, keep};
 use crate::NodeError;
 use crate::disk::Flush;
 use crate::disk::memory::MemoryDisk;
@@ -69,7 +70,34 @@ impl Copies {
         let desk = Desk::new(of, Box::new(move || Ok(archive.clone())), Box::new(|| 0), node.identity.node.0);
         let desk = desk.asking(Box::new(|_| Box::pin(std::future::ready(Ok(true)))));
         let clerk = Clerk::beside(&*node.context.host, Rc::new(desk));
-        Keeper::start(node, clerk, 1 << 30, Box::new(|| true));
+        Keeper::start(node, clerk, Options::holding(1 << 30));
+    }
+
+    /// The same with the check of the marker and with audits, as outside a simulator.
+    fn keep_audited(&self, node: &Rc<Node>) {
+        let archive: Rc<dyn Archive> = self.archive.clone();
+        let desk = Desk::new(
+            (IDENTITY.cluster, node.identity.node),
+            Box::new(move || Ok(archive.clone())),
+            Box::new(|| 100),
+            1,
+        );
+        let clerk = Clerk::beside(&*node.context.host, Rc::new(desk.identifying(Identity::default())));
+        Keeper::start(node, clerk, Options { audits: true, ..Options::holding(1 << 30) });
+    }
+
+    /// Waits until the archive has every page as of the durable point again, and gives its list.
+    async fn repaired(&self) -> List {
+        for _ in 0..20_000 {
+            tokio::task::yield_now().await;
+            if let Ok(Some(found)) = verify(&*self.archive, GROUP).await
+                && found.faults.is_empty()
+                && found.pages == PAGES
+            {
+                return self.archived().await;
+            }
+        }
+        panic!("it is not repaired: {:?}", verify(&*self.archive, GROUP).await);
     }
 
     /// Writes so many batches to all copies; each says that all before it are durable.
@@ -120,7 +148,7 @@ fn desk_of(archive: &Rc<MemoryArchive>) -> Desk {
     let about = About { format: ABOUT_FORMAT, name, geometry, segments, window_h: 24, origin: None };
     let opened: Rc<dyn Archive> = archive.clone();
     let desk = Desk::new((GROUP.cluster, NodeId(1)), Box::new(move || Ok(opened.clone())), Box::new(|| 0), 1);
-    desk.describing(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone())))))
+    desk.describing(Box::new(move |_| Box::pin(std::future::ready(Some(about.clone().into())))))
 }
 
 /// The archive as a process with these keys sees it.
@@ -298,7 +326,7 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let of = (IDENTITY.cluster, copies.nodes[0].identity.node);
         let desk = move || Desk::new(of, super::opener(address), Box::new(super::unix_time), 7);
         let clerk = Clerk::start(desk).expect("a thread");
-        Keeper::start(&copies.nodes[0], clerk, 1 << 30, Box::new(|| true));
+        Keeper::start(&copies.nodes[0], clerk, Options::holding(1 << 30));
         let archive = StoredArchive::folder(folder.path()).expect("a folder");
         let deadline = Instant::now() + Duration::from_secs(30);
         let list = loop {
@@ -312,5 +340,80 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let verified = verify(&archive, GROUP).await.expect("readable").expect("it has a list");
         assert_eq!((verified.survey.archived, verified.pages), (list.archived, PAGES), "{verified:?}");
         assert!(verified.faults.is_empty(), "{verified:?}");
+    });
+}
+
+#[test]
+fn lost_and_damaged_objects_are_made_again_from_the_log() {
+    block_on(async {
+        let mut copies = Copies::new(1).await;
+        copies.keep_audited(&copies.nodes[0]);
+        let mut points = Vec::new();
+        for _ in 0..3 {
+            copies.write(25).await;
+            points.push(copies.archived().await.archived);
+        }
+        let runs = copies.archived().await.runs;
+        copies.archive.delete(&GROUP.object(&runs[0].object)).await.expect("deleted");
+        // Damage that leaves the length as it is shows in the time of change.
+        let damaged = GROUP.object(&runs[1].object);
+        let mut bytes = copies.archive.read(&damaged, 0..runs[1].bytes).await.expect("read").to_vec();
+        bytes[100] ^= 1;
+        copies.archive.delete(&damaged).await.expect("deleted");
+        copies.archive.set_now(50);
+        copies.archive.create(&damaged, bytes.into()).await.expect("stored");
+        for list in copies.archive.names().iter().filter(|name| name.contains("/list-")) {
+            copies.archive.delete(list).await.expect("deleted");
+        }
+        let list = copies.repaired().await;
+        assert_eq!(list.gaps().count(), 0, "{list:?}");
+        for point in points {
+            copies.check(list.clone(), point).await;
+        }
+    });
+}
+
+#[test]
+fn a_lost_run_whose_log_is_freed_leaves_a_gap_and_the_present_is_restorable_again() {
+    block_on(async {
+        let mut copies = Copies::new(1).await;
+        copies.keep_audited(&copies.nodes[0]);
+        copies.write(400).await;
+        while copies.nodes[0].log.hot.borrow().first_file() == 1 {
+            copies.write(10).await;
+            copies.archived().await;
+            copies.nodes[0].materializer.run_once(true).await.expect("works");
+        }
+        let first = copies.archived().await.runs.remove(0);
+        copies.archive.delete(&GROUP.object(&first.object)).await.expect("deleted");
+        let list = copies.repaired().await;
+        assert_eq!(list.gaps().collect::<Vec<_>>(), [[Lsn::ZERO, first.to]]);
+        copies.check(list, copies.writer.vdl).await;
+    });
+}
+
+#[test]
+fn nothing_is_written_while_the_marker_is_missing() {
+    block_on(async {
+        let mut copies = Copies::new(1).await;
+        copies.keep_audited(&copies.nodes[0]);
+        copies.write(20).await;
+        copies.archived().await;
+        let marker = format!("{}/marker", GROUP.cluster);
+        let size = copies.archive.list(&GROUP.cluster.to_string()).await.expect("listed").objects[0].bytes;
+        let bytes = copies.archive.whole(&marker, size).await.expect("read");
+        copies.archive.delete(&marker).await.expect("deleted");
+        let names = copies.archive.names();
+        copies.write(20).await;
+        copies.clock.pass(Duration::from_secs(100));
+        for _ in 0..2000 {
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(copies.archive.names(), names);
+        let node = &copies.nodes[0];
+        let report = node.log.hold.report.borrow().publish(node.context.host.now()).to_string();
+        assert!(report.contains("marker is missing"), "{report}");
+        copies.archive.create(&marker, bytes).await.expect("mounted again");
+        copies.check(copies.archived().await, copies.writer.vdl).await;
     });
 }

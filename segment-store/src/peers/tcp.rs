@@ -3,7 +3,7 @@
 //! more.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
@@ -28,6 +28,9 @@ const REFRESH: Duration = Duration::from_secs(5);
 /// However often peers say that the member set is stale.
 const REFRESH_MIN: Duration = Duration::from_millis(250);
 
+/// A node that has sent no heartbeat for so long is taken to be down.
+const SILENT_MS: u64 = 3000;
+
 /// What the metadata service last told.
 #[derive(Debug, Default)]
 struct View {
@@ -35,6 +38,8 @@ struct View {
     /// Nodes that have left, by group.
     left: BTreeMap<SegmentId, Vec<NodeId>>,
     addrs: BTreeMap<NodeId, SocketAddr>,
+    /// Nodes that the metadata leader has not heard for [`SILENT_MS`].
+    silent: BTreeSet<NodeId>,
 }
 
 /// See the module.
@@ -107,7 +112,15 @@ impl TcpPeers {
                 left.insert(id, group.former.clone());
             }
         }
-        self.view.replace(View { groups, left, addrs });
+        let silent = view.nodes.iter().filter(|node| node.silent_ms.is_some_and(|ms| ms >= SILENT_MS));
+        self.view.replace(View { groups, left, addrs, silent: silent.map(|node| node.id).collect() });
+    }
+
+    /// Whether a node is down, or no full member of the segment's group any more, as the metadata service last told.
+    pub(crate) fn is_gone(&self, segment: SegmentId, node: NodeId) -> bool {
+        let view = self.view.borrow();
+        view.silent.contains(&node)
+            || view.groups.get(&segment).is_some_and(|group| !group.full.contains(&node))
     }
 
     async fn ask(&self, node: NodeId, request: &Request) -> Result<Reply, PeerError> {

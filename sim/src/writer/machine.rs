@@ -167,10 +167,10 @@ impl Host for Seam {
         self.0.host.now()
     }
 
-    fn second(&self) -> u32 {
+    fn unix_micros(&self) -> u64 {
         match self.0.calendar {
             0 => 0,
-            calendar => u32::try_from(archive::second(self.now(), calendar)).unwrap_or(0),
+            calendar => archive::second(self.now(), calendar) * 1_000_000,
         }
     }
 

@@ -220,7 +220,7 @@ impl Driver {
         let state = &mut core.nodes[node];
         let (was_ready, frames) = state.link.take().map_or((false, 0), |l| (l.ready, l.frames_received));
         state.dirty.clear();
-        if was_ready {
+        if was_ready && self.lost.reason().is_none() {
             tracing::warn!(node = %state.id, addr = %state.addr, why, "a storage node is away");
         }
         state.last_error = Some(why);

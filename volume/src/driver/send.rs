@@ -60,8 +60,8 @@ impl Driver {
         core.commits.send(now, waiting);
         shared.log.set_busy(true);
         METRICS.rounds.with_label_values(&[why.name()]).inc();
-        let second = if shared.second() > 0 { self.host.second() } else { 0 };
-        core.seal_round(self.epoch.get(), second, round, shared);
+        let micros = if shared.second() > 0 { self.host.unix_micros() } else { 0 };
+        core.seal_round(self.epoch.get(), micros, round, shared);
         let nodes = core.nodes.len();
         (0..nodes).for_each(|node| core.flush(node));
         let lagging = core.keep_to_budget(self.setup.tuning.retained_bytes);
@@ -72,14 +72,14 @@ impl Driver {
 
 impl Core {
     /// Seals the round's batches, announces them to the tracker and queues them for the members.
-    fn seal_round(&mut self, epoch: VolumeEpoch, second: u32, round: Round, shared: &Shared) {
+    fn seal_round(&mut self, epoch: VolumeEpoch, micros: u64, round: Round, shared: &Shared) {
         let Some(tracker) = &mut self.tracker else { return };
         let vdl = tracker.vdl();
         let read_floor = shared.read_floor().min(vdl);
         let mut grown = Vec::with_capacity(round.batches.len());
         let mut sealed = Vec::with_capacity(round.batches.len());
         for Filled { group, start, mut builder } in round.batches {
-            let (header, bytes) = builder.seal_in(second, vdl, read_floor);
+            let (header, bytes) = builder.seal_at(micros, vdl, read_floor);
             tracker.sealed(SealedBatch {
                 group,
                 first: start.first,

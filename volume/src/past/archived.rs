@@ -8,15 +8,19 @@ use std::sync::Arc;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use sextant_history::archive::{Archive, open as open_archive};
+use sextant_history::catalog::read_entry;
 use sextant_history::page::{PageChain, PastError, PastPage};
 use sextant_history::volume::VolumeHistory;
-use sextant_redo::{Geometry, Origin, Page, PageId, page};
+use sextant_redo::{Copying, Geometry, Origin, Page, PageId, page};
 use tokio::sync::mpsc;
 
 use super::{Past, Wanted};
 
 /// Pages that are read at once, at most.
 const AT_ONCE: usize = 32;
+/// Bytes of a run that are read with a page, and the same for a volume that copies all pages.
+pub(super) const READAHEAD: u64 = 256 << 10;
+const READAHEAD_ALL: u64 = 2 << 20;
 
 /// Gives the pages of the volume that a branch began from.
 type Before<'a> = &'a dyn Fn(Origin, Geometry) -> Arc<Past>;
@@ -85,7 +89,12 @@ fn refuse(mut wanted: mpsc::UnboundedReceiver<Wanted>, why: &str) {
 }
 
 async fn open<'a>(origin: &Origin, archive: &'a dyn Archive) -> Result<Rc<VolumeHistory<'a>>, String> {
-    VolumeHistory::open(archive, (origin.cluster, origin.volume)).await.map(Rc::new).map_err(text)
+    let history = VolumeHistory::open(archive, (origin.cluster, origin.volume)).await.map_err(text)?;
+    Ok(Rc::new(history.with_readahead(if origin.copying == Copying::All {
+        READAHEAD_ALL
+    } else {
+        READAHEAD
+    })))
 }
 
 impl<'a> Archived<'a> {
@@ -96,7 +105,15 @@ impl<'a> Archived<'a> {
     ) -> Result<Archived<'a>, String> {
         let history = open(origin, archive).await?;
         let about = history.about();
-        let before = about.origin.clone().map(|origin| before(origin, about.geometry));
+        let mut earlier = about.origin.clone();
+        // If the archive has moved, the origin's history has moved with it.
+        if let Some(earlier) = earlier.as_mut().filter(|earlier| earlier.archive != origin.archive) {
+            let of = (earlier.cluster, earlier.volume);
+            if of != (origin.cluster, origin.volume) && matches!(read_entry(archive, of).await, Ok(Some(_))) {
+                earlier.archive.clone_from(&origin.archive);
+            }
+        }
+        let before = earlier.map(|origin| before(origin, about.geometry));
         Ok(Archived { origin, archive, history: RefCell::new(history), before })
     }
 

@@ -7,6 +7,7 @@ use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_redo::{ClusterId, Lsn, Page, PageId, VolumeId};
 use tokio::sync::mpsc;
 
+use super::archived::READAHEAD;
 use crate::follow::Located;
 
 /// Pages that are read at once.
@@ -51,7 +52,7 @@ pub async fn read_pages(
     (point, above): (Lsn, Lsn),
     sender: &mpsc::Sender<Found>,
 ) -> Result<(), VolumeHistoryError> {
-    let history = VolumeHistory::open(archive, of).await?;
+    let history = VolumeHistory::open(archive, of).await?.with_readahead(READAHEAD);
     let mut wanted = history.pages(point).await?;
     wanted.drain(..wanted.partition_point(|(lsn, _)| *lsn <= above));
     let history = &history;

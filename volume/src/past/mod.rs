@@ -4,15 +4,21 @@
 //! | --- | --- |
 //! | `archived` | a volume, read from its archive, and from its origin's where it needs that |
 //! | `copied` | what a copy of the volume in another region takes |
-//! | `point` | which point a time means |
+//! | `point` | which point of which volume a name and a time mean |
+//! | `catch_up` | waits until the archive has what a volume has now |
+//! | `settle` | finds the durable point without opening the volume |
+//! | `nodes` | asks storage nodes for both |
 //! | `store` | a volume that stands still at a point: nothing can be written |
 //!
 //! The archive is read on a thread of its own, which is started when the first page is asked for. Reading unpacks chunks of log, and an
 //! archive may be slow: neither is for a thread that others wait for.
 
 mod archived;
+mod catch_up;
 mod copied;
+mod nodes;
 mod point;
+mod settle;
 mod store;
 
 use std::rc::Rc;
@@ -30,8 +36,11 @@ use crate::follow::PageSource;
 use crate::host::Host;
 use crate::{BoxFuture, VolumeError};
 
+pub use catch_up::{Live, settle_unwritten};
 pub use copied::{log_behind, pages_as_of, read_log, read_pages};
-pub use point::{VolumeHistoryError, point_at};
+pub use point::{
+    Located, PointError, VolumeHistoryError, locate, locate_live, now_micros, point_at, wait_for,
+};
 pub use store::standing_still;
 
 /// How long a page may take. Others than the one that is missing are not held up.

@@ -44,6 +44,7 @@ impl Cluster {
             ..Tuning::default()
         };
         Opener {
+            must_exist: false,
             volume: "test".to_owned(),
             geometry: Geometry { pages_per_pg: PAGES_PER_PG },
             segments: None,

@@ -190,6 +190,10 @@ impl Archive for EncryptedArchive {
         self.inner.delete(object)
     }
 
+    fn discard_uploads<'a>(&'a self, folder: &'a str, before: u64) -> Answer<'a, usize> {
+        self.inner.discard_uploads(folder, before)
+    }
+
     fn protect(&self, volume: Volume) -> Answer<'_, ()> {
         Box::pin(self.begin(volume))
     }

@@ -1,0 +1,37 @@
+//! Releases the point in the archive at which a dropped volume began.
+
+use sextant_history::archive;
+use sextant_history::catalog::read_entry;
+use sextant_history::retention::{kept, unpin};
+use sextant_meta::{ClusterView, VolumeInfo};
+
+use super::BranchError;
+use super::source::{WINDOW_H, now};
+use crate::archive_key::ArchiveKeys;
+
+/// Releases the pin of a volume that was dropped, unless a clone or a kept point of that volume still needs it. Then does the same for
+/// origins that were dropped earlier and stayed pinned for its sake. `view` is the cluster before the drop.
+pub(crate) async fn release(
+    view: &ClusterView,
+    dropped: &VolumeInfo,
+    keys: &ArchiveKeys,
+) -> Result<(), BranchError> {
+    let Some(mut origin) = dropped.origin.clone() else { return Ok(()) };
+    keys.start_for(&origin.archive).await?;
+    let (mut branch, mut name) = ((view.cluster, dropped.id), Some(&dropped.name[..]));
+    loop {
+        let (archive, of) = (archive::open(&origin.archive)?, (origin.cluster, origin.volume));
+        if !kept(&archive, branch).await?.is_empty() {
+            return Ok(());
+        }
+        let about = read_entry(&archive, of).await?.map(|entry| entry.about);
+        let until =
+            u64::from(now()) + 3600 * u64::from(about.as_ref().map_or(WINDOW_H, |about| about.window_h));
+        let was_pinned = unpin(&archive, &origin, (branch, name), until).await?;
+        let is_dropped = of.0 == view.cluster && view.volumes.iter().all(|volume| volume.id != of.1);
+        let Some(earlier) = about.and_then(|about| about.origin).filter(|_| was_pinned && is_dropped) else {
+            return Ok(());
+        };
+        (origin, branch, name) = (earlier, of, None);
+    }
+}

@@ -1,0 +1,40 @@
+//! What storage nodes say is wrong with the archive: one problem of each kind, however many nodes see it.
+
+use super::rules::warning;
+use crate::status::problems::Problem;
+use crate::status::report::Report;
+
+/// For each kind: what it means for the data, and what to do.
+const KINDS: [(&str, &str, &str); 3] = [
+    (
+        "away",
+        "Nothing is lost: storage nodes keep the log for it, up to archive_hold_bytes. Until it is back, recent commits have no backup",
+        "Make it reachable and writable for these nodes again: mount, network, credentials, space. They go on by themselves",
+    ),
+    (
+        "damaged",
+        "The volume itself is whole. Times that need the object cannot be restored without it",
+        "Storage nodes repair what they still have the log for. Find out what changed the archive; `sextant history status` shows what can be restored",
+    ),
+    (
+        "behind",
+        "The volume itself is whole. If the cluster were lost now, the commits of that time would be lost with it",
+        "Look at the log of these nodes, and at the speed of the archive",
+    ),
+];
+
+pub(super) fn find(report: &Report) -> Vec<Problem> {
+    let of_kind = |(kind, data, todo): (&str, &str, &str)| {
+        let all = report
+            .nodes
+            .iter()
+            .flat_map(|node| node.archive_problems.iter().map(move |problem| (node.id, problem)));
+        let told: Vec<_> = all.filter(|(_, problem)| problem.kind == kind).collect();
+        let (_, oldest) = told.iter().max_by_key(|(_, problem)| problem.for_s)?;
+        let nodes: Vec<String> = told.iter().map(|(node, _)| node.to_string()).collect();
+        let who = format!("the archive, as storage nodes {} see it", nodes.join(", "));
+        let problem = warning(who, format!("it is {kind}: {}", oldest.what), ["Writes go on", data, todo]);
+        Some(Problem { for_s: Some(oldest.for_s), ..problem })
+    };
+    KINDS.into_iter().filter_map(of_kind).collect()
+}

@@ -1,0 +1,46 @@
+//! Volumes whose writer changes again and again.
+
+use sextant_meta::{Event, FAILOVER_WINDOW, FAILOVERS_REPEAT, recent_failovers};
+
+use super::rules::warning;
+use crate::status::problems::Problem;
+
+pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
+    let problem = |(volume, count)| {
+        warning(
+            format!("volume \"{volume}\""),
+            format!("failovers repeat: {count} in the last {} minutes", FAILOVER_WINDOW.as_secs() / 60),
+            [
+                "Each one ends all sessions and open transactions",
+                "Nothing that was acknowledged is lost",
+                "`sextant events` shows them. Find out why engines die or stall: their logs, memory, the load of their hosts. On hosts \
+                 that stall, raise lease_ms",
+            ],
+        )
+    };
+    recent_failovers(events, now_ms)
+        .into_iter()
+        .filter(|(_, count)| *count >= FAILOVERS_REPEAT)
+        .map(problem)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn three_lapsed_leases_in_ten_minutes_are_named_and_switchovers_are_not() {
+        let event = |(minute, why): (u64, &str)| Event {
+            number: minute,
+            at_ms: minute * 60_000,
+            subject: "last takeover of volume \"main\"".to_owned(),
+            was: None,
+            now: Some(format!("b follows a after epoch {minute}: {why}")),
+        };
+        let events =
+            [(1, "lease lapsed"), (2, "switchover"), (5, "lease lapsed"), (9, "lease lapsed")].map(event);
+        assert!(find(&events, 10 * 60_000)[0].what.contains("failovers repeat: 3"));
+        assert!(find(&events, 12 * 60_000).is_empty());
+    }
+}

@@ -1,0 +1,224 @@
+//! Backups where they meet each other or a fault: exact times, names through rewinds, a lost zone, an archive that is away.
+
+use std::time::Duration;
+
+use sextant_fire::process::signal;
+use tokio_postgres::Client;
+
+use crate::branching::sextant;
+use crate::cluster::{Cluster, connect_to, wait_until};
+use crate::replicas::{run, text};
+
+const PATIENCE: Duration = Duration::from_secs(60);
+const ROWS: &str = "select coalesce(string_agg(a::text, ',' order by a), '') from t";
+
+async fn now(client: &Client) -> String {
+    text(client, "select clock_timestamp()::text").await
+}
+
+async fn rows_as_of(client: &Client, time: &str) -> String {
+    run(client, &format!("set sextant.as_of = '{time}'")).await;
+    let rows = text(client, ROWS).await;
+    run(client, "reset sextant.as_of").await;
+    rows
+}
+
+async fn rows_of(cluster: &Cluster, volume: &str) -> String {
+    let (engine, port) = cluster.engine_for(volume, volume, 1, &["--must-exist"]);
+    let rows = text(&connect_to(port).await, ROWS).await;
+    engine.stop();
+    rows
+}
+
+/// Rewinds `main`, and connects to the volume that has the name afterwards.
+async fn rewind(cluster: &Cluster, old: Client, how: &[&str]) -> Client {
+    sextant(cluster, &[&["rewind", "main", "--yes"], how].concat()).expect("rewound");
+    wait_until(PATIENCE, "the old writer is gone", || old.is_closed());
+    cluster.connect().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_time_is_exact_across_groups_and_before_it_is_archived() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--pages-per-pg", "64"]);
+    let client = cluster.connect().await;
+    run(&client, "create table filler as select g, repeat(md5(g::text), 10) from generate_series(1, 5000) g")
+        .await;
+    run(&client, "create table t (a int)").await;
+    let mut seen = Vec::new();
+    for n in 0..12 {
+        seen.push((now(&client).await, text(&client, ROWS).await));
+        tokio::time::sleep(Duration::from_millis(if n % 6 == 5 { 1200 } else { 0 })).await;
+        run(&client, &format!("insert into t values ({n})")).await;
+    }
+    seen.push((now(&client).await, text(&client, ROWS).await));
+    for (time, rows) in seen.iter().rev() {
+        assert_eq!(&rows_as_of(&client, time).await, rows, "{time}");
+    }
+    client.batch_execute("set sextant.as_of = '2099-01-01'").await.expect_err("that is the future");
+    let said = sextant(&cluster, &["restore", "main", "--to", "back", "--output", "json"]).expect("restored");
+    let made: serde_json::Value = serde_json::from_str(&said).expect("JSON");
+    let printed = format!("{}+00", made["at"].as_str().expect("a time"));
+    assert_eq!(
+        rows_as_of(&client, &printed).await,
+        rows_of(&cluster, "back").await,
+        "the printed time is true"
+    );
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_name_leads_to_its_history_through_rewinds() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    let first = now(&client).await;
+    run(&client, "insert into t values (2)").await;
+    let second = now(&client).await;
+    let client = rewind(&cluster, client, &["--to", &first]).await;
+    run(&client, "insert into t values (3)").await;
+    let third = now(&client).await;
+    assert_eq!(rows_as_of(&client, &second).await, "1,2", "a time from before the rewind");
+    let client = rewind(&cluster, client, &["--undo"]).await;
+    assert_eq!(rows_as_of(&client, &third).await, "1,3", "a time of the line that was given up");
+    sextant(&cluster, &["restore", "main", "--to", "newest"]).expect("restored");
+    assert_eq!(rows_of(&cluster, "newest").await, "1,2");
+    sextant(&cluster, &["clone", "newest", "--to", "early", "--at", &first]).expect("a time of its origin");
+    assert_eq!(rows_of(&cluster, "early").await, "1");
+    let status = sextant(&cluster, &["history", "status", "--output", "json"]).expect("a status");
+    let status: Vec<serde_json::Value> = serde_json::from_str(&status).expect("JSON");
+    let left =
+        status.iter().find(|group| group["name"].as_str().is_some_and(|name| name.contains("before-rewind")));
+    let left = left.filter(|group| group["restorable_to"].is_string()).expect("it is listed with its times");
+    sextant(&cluster, &["restore", &left["volume"].to_string(), "--to", "by-id"])
+        .expect("restored by its ID");
+    assert_eq!(rows_of(&cluster, "by-id").await, "1,3");
+    let pins = || sextant(&cluster, &["history", "kept"]).expect("a list");
+    assert!(pins().contains("\"early\""), "{}", pins());
+    sextant(&cluster, &["volume", "drop", "early", "--yes", "--no-wait"]).expect("dropped");
+    assert!(!pins().contains("\"early\"") && pins().contains("\"newest\""), "{}", pins());
+    let (mut engine, _) = cluster.engine_for("early", "early", 1, &["--must-exist"]);
+    assert_eq!(engine.ended(PATIENCE).code(), Some(2), "no empty volume is made");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_clone_has_the_last_commit_of_a_stalled_writer_and_leaves_it_the_lease() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    let (epoch, engine) =
+        (cluster.status()["volumes"][0]["epoch"].clone(), cluster.engine().pid.expect("it runs"));
+    run(&client, "insert into t values (2)").await;
+    signal(engine, libc::SIGSTOP);
+    // Longer than a lease.
+    tokio::time::sleep(Duration::from_millis(1500)).await;
+    let cloned = sextant(&cluster, &["clone", "main", "--to", "test"]);
+    signal(engine, libc::SIGCONT);
+    cloned.expect("cloned");
+    run(&client, "insert into t values (3)").await;
+    assert_eq!(cluster.status()["volumes"][0]["epoch"], epoch);
+    assert_eq!(rows_of(&cluster, "test").await, "1,2");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_clone_works_with_the_zone_down_that_archives() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart"]);
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
+    wait_until(PATIENCE, "the cluster uses branches", || {
+        sextant(&cluster, &["events"]).is_ok_and(|events| events.contains("uses level"))
+    });
+    let groups = sextant(&cluster, &["history", "status", "--output", "json"]).expect("a status");
+    let keeper = serde_json::from_str::<serde_json::Value>(&groups).expect("JSON")[0]["keeper"].clone();
+    let status = cluster.status();
+    let zone =
+        status["nodes"].as_array().expect("nodes").iter().find(|node| node["id"] == keeper).expect("a node")
+            ["az"]
+            .as_u64();
+    let nodes = cluster.role("segment").into_iter().filter(|node| node.az.map(u64::from) == zone);
+    for process in nodes.chain(cluster.role("meta").into_iter().take(1)) {
+        signal(process.pid.expect("it runs"), libc::SIGKILL);
+    }
+    run(&client, "insert into t values (2)").await;
+    sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
+    assert_eq!(rows_of(&cluster, "test").await, "1,2");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn volumes_without_an_engine_are_drained() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--nodes-per-az", "3"]);
+    run(&cluster.connect().await, "create table t as select 1 as a").await;
+    for name in ["closed", "unopened"] {
+        sextant(&cluster, &["clone", "main", "--to", name]).expect("cloned");
+    }
+    assert_eq!(rows_of(&cluster, "closed").await, "1");
+    let nodes = |volume: &str| {
+        let plan =
+            sextant(&cluster, &["volume", "drop", volume, "--dry-run", "--output", "json"]).expect("a plan");
+        serde_json::from_str::<serde_json::Value>(&plan).expect("JSON")["nodes"]
+            .as_array()
+            .expect("nodes")
+            .clone()
+    };
+    let unopened = nodes("unopened");
+    let node =
+        nodes("closed").into_iter().find(|node| unopened.contains(node)).expect("a node has copies of both");
+    sextant(&cluster, &["node", "drain", &node.to_string()]).expect("drained");
+    assert!(!nodes("closed").contains(&node) && !nodes("unopened").contains(&node));
+    assert_eq!(
+        (rows_of(&cluster, "closed").await, rows_of(&cluster, "unopened").await),
+        ("1".into(), "1".into())
+    );
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
+    // A file system with a write under way would not be unmounted.
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    let archive = cluster.data().join("archive");
+    std::fs::rename(&archive, cluster.data().join("unmounted")).expect("moved");
+    std::fs::create_dir(&archive).expect("an empty mount point");
+    run(&client, "insert into t values (2)").await;
+    let is_named = || sextant(&cluster, &["health"]).is_err_and(|said| said.contains("marker is missing"));
+    wait_until(PATIENCE, "health names the archive", is_named);
+    assert_eq!(std::fs::read_dir(&archive).expect("a folder").count(), 0, "nothing is written there");
+    sextant(&cluster, &["history", "init", "--yes"]).expect("begun anew");
+    sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
+    assert_eq!(rows_of(&cluster, "test").await, "1,2");
+    wait_until(PATIENCE, "health is content", || !is_named());
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    let first = now(&client).await;
+    run(&client, "insert into t values (2)").await;
+    let client = rewind(&cluster, client, &["--to", &first]).await;
+    sextant(&cluster, &["history", "keep", "main", "--name", "rewound"]).expect("archived");
+    let (archive, away) = (cluster.data().join("archive"), cluster.data().join("away"));
+    std::fs::rename(&archive, &away).expect("moved");
+    let client = rewind(&cluster, client, &["--undo"]).await;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    run(&client, "insert into t values (3)").await;
+    let time = now(&client).await;
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    std::fs::rename(&away, &archive).expect("moved back");
+    sextant(&cluster, &["history", "keep", "main", "--name", "undone"]).expect("archived");
+    sextant(&cluster, &["restore", "main", "--to", "back", "--at", &time]).expect("restored");
+    assert_eq!(rows_of(&cluster, "back").await, "1,2,3");
+    cluster.stop();
+}

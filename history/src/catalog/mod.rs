@@ -1,0 +1,171 @@
+//! The volumes of an archive, and which of them had a name at a given time.
+//!
+//! What must hold: a name is never resolved by guessing. If the records leave two volumes possible, both are named in the error.
+
+use std::collections::BTreeSet;
+
+use futures_util::{StreamExt, stream};
+use sextant_redo::{ClusterId, VolumeId};
+
+use crate::archive::{Archive, ArchiveError, CONCURRENT};
+use crate::list::{About, DocumentError, Names, Naming, newest_in};
+use crate::name::{hex, volume_folder};
+use crate::survey::volumes;
+
+/// Parts of the names under which a volume is set aside when another one takes its place.
+const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
+
+/// A volume that has a description in the archive.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Entry {
+    /// Its cluster and ID.
+    pub of: (ClusterId, VolumeId),
+    /// Its newest description.
+    pub about: About,
+    /// Its names, the oldest first.
+    pub names: Vec<Naming>,
+}
+
+impl Entry {
+    /// Its newest name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.names.last().map_or(&self.about.name, |last| &last.name)
+    }
+
+    /// Each of its names, with the time until which it had it.
+    pub fn periods(&self) -> impl Iterator<Item = (&Naming, Option<u64>)> {
+        self.names.iter().zip(self.names.iter().skip(1).map(|next| Some(next.since)).chain([None]))
+    }
+}
+
+/// Why a name leads to no single volume.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Unresolved<'c> {
+    /// No volume ever had it.
+    Unknown,
+    /// Each of these may be meant.
+    Ambiguous(Vec<&'c Entry>),
+}
+
+/// The volumes of an archive.
+#[derive(Debug, Clone, Default)]
+pub struct Catalog {
+    /// By cluster and ID.
+    pub volumes: Vec<Entry>,
+    /// Why some encrypted volumes are not among them.
+    pub locked: Option<ArchiveError>,
+}
+
+impl Catalog {
+    /// Reads the volumes of one cluster, or of all.
+    pub async fn read(archive: &dyn Archive, cluster: Option<ClusterId>) -> Result<Catalog, DocumentError> {
+        let mut all = volumes(archive).await?;
+        all.retain(|of| cluster.is_none_or(|cluster| cluster == of.0));
+        let mut entries = stream::iter(all).map(|of| read_entry(archive, of)).buffered(CONCURRENT);
+        let mut catalog = Catalog::default();
+        while let Some(entry) = entries.next().await {
+            match entry {
+                Err(DocumentError::Archive(error)) if error.is_locked() => catalog.locked = Some(error),
+                entry => catalog.volumes.extend(entry?),
+            }
+        }
+        Ok(catalog)
+    }
+
+    /// The volume with this ID.
+    #[must_use]
+    pub fn get(&self, of: (ClusterId, VolumeId)) -> Option<&Entry> {
+        self.volumes.iter().find(|entry| entry.of == of)
+    }
+
+    /// The volume that `text` names at a time (Unix time in microseconds), or now. A text that was never a name may be an ID.
+    pub fn resolve(&self, text: &str, at: Option<u64>) -> Result<&Entry, Unresolved<'_>> {
+        let had_name = |entry: &&Entry| entry.names.iter().any(|naming| naming.name == text);
+        let holders: Vec<&Entry> = self.volumes.iter().filter(had_name).collect();
+        if holders.is_empty() {
+            let found = self.volumes.iter().filter(|entry| Some(entry.of.1) == parse_id(text));
+            return single(found.collect());
+        }
+        if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
+            return Err(Unresolved::Ambiguous(holders));
+        }
+        // Such a name stands for one line of history, also at times when that line had the original name.
+        let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
+        let periods = || {
+            let all = holders.iter().flat_map(|entry| entry.periods().map(move |period| (*entry, period)));
+            all.filter(|(_, (naming, _))| naming.name == text)
+        };
+        let covering = || {
+            periods()
+                .filter(|(_, (naming, until))| naming.since <= at && until.is_none_or(|until| at < until))
+        };
+        // Names are unique in a cluster: a volume that was seen with the name later has replaced one that was dropped.
+        let seen = covering()
+            .filter_map(|(entry, (naming, _))| Some((naming.seen.filter(|seen| *seen <= at)?, entry)));
+        if let Some((_, entry)) = seen.max_by_key(|(seen, _)| *seen) {
+            return Ok(entry);
+        }
+        match periods().min_by_key(|(_, (naming, _))| naming.since) {
+            Some((first, (naming, _))) if at < naming.since => Ok(first),
+            _ if covering().next().is_none() => Err(Unresolved::Ambiguous(holders.clone())),
+            _ => single(covering().map(|(entry, _)| entry).collect()),
+        }
+    }
+
+    /// The volume whose history shows what clients of `live`, which has `name` now, saw at a time. It is another one only if it is a
+    /// relative that had the name then, never an unrelated volume that was dropped.
+    pub fn predecessor(
+        &self,
+        live: (ClusterId, VolumeId),
+        name: &str,
+        at: u64,
+    ) -> Result<Option<&Entry>, Unresolved<'_>> {
+        let Some(own) = self.get(live).filter(|own| own.name() == name) else { return Ok(self.get(live)) };
+        match self.resolve(name, Some(at)) {
+            Ok(then) if self.root(then) == self.root(own) => Ok(Some(then)),
+            Err(Unresolved::Ambiguous(mut candidates)) => {
+                candidates.retain(|candidate| self.root(candidate) == self.root(own));
+                if candidates.len() > 1 { Err(Unresolved::Ambiguous(candidates)) } else { Ok(Some(own)) }
+            }
+            _ => Ok(Some(own)),
+        }
+    }
+
+    /// The oldest ancestor that is known.
+    fn root(&self, entry: &Entry) -> (ClusterId, VolumeId) {
+        let origin = |of: &(ClusterId, VolumeId)| {
+            self.get(*of)?.about.origin.as_ref().map(|origin| (origin.cluster, origin.volume))
+        };
+        std::iter::successors(Some(entry.of), origin).take(self.volumes.len() + 1).last().unwrap_or(entry.of)
+    }
+}
+
+fn single(found: Vec<&Entry>) -> Result<&Entry, Unresolved<'_>> {
+    match found[..] {
+        [] => Err(Unresolved::Unknown),
+        [entry] => Ok(entry),
+        _ => Err(Unresolved::Ambiguous(found)),
+    }
+}
+
+/// Reads a volume's ID: `17`, `id:17`, or the 16 hexadecimal digits of its folder.
+#[must_use]
+pub fn parse_id(text: &str) -> Option<VolumeId> {
+    hex(text).or_else(|| text.strip_prefix("id:").unwrap_or(text).parse().ok()).map(VolumeId)
+}
+
+/// Reads one volume. `None` if it has no description.
+pub async fn read_entry(
+    archive: &dyn Archive,
+    of: (ClusterId, VolumeId),
+) -> Result<Option<Entry>, DocumentError> {
+    let folder = archive.list(&volume_folder(of.0, of.1)).await?.objects;
+    let Some(about) = newest_in::<About>(archive, &of, &folder).await? else { return Ok(None) };
+    let names = newest_in::<Names>(archive, &of, &folder).await?;
+    let names = names.map_or_else(|| vec![Naming::undated(&about.document)], |names| names.document.names);
+    Ok(Some(Entry { of, about: about.document, names }))
+}
+
+#[cfg(test)]
+mod tests;

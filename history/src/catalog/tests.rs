@@ -1,0 +1,88 @@
+//! Names through rewinds, drops and the archives of older builds.
+
+use sextant_redo::{Copying, Geometry, Lsn, Origin, Segments, VolumeEpoch};
+
+use super::*;
+use crate::archive::MemoryArchive;
+use crate::list::{ABOUT_FORMAT, Sighting, describe, publish};
+use crate::testing::block_on;
+
+const CLUSTER: ClusterId = ClusterId(9);
+const LEFT: &str = "main.before-rewind-1";
+
+fn about(name: &str, origin: Option<u64>) -> About {
+    let origin = origin.map(|volume| Origin {
+        archive: "here".into(),
+        cluster: CLUSTER,
+        volume: VolumeId(volume),
+        lsn: Lsn(5),
+        copying: Copying::All,
+    });
+    let (geometry, segments) = (Geometry::DEFAULT, Segments::Full);
+    About { format: ABOUT_FORMAT, name: name.into(), geometry, segments, window_h: 24, origin }
+}
+
+/// Records that a volume was seen at a time, which is also its epoch.
+fn see(archive: &MemoryArchive, volume: u64, about: &About, micros: u64, is_new_name: bool) {
+    let sighting = Sighting { micros, epoch: VolumeEpoch(micros), is_new_name };
+    block_on(describe(archive, (CLUSTER, VolumeId(volume)), about, sighting)).expect("recorded");
+}
+
+/// The volume that is meant, or the candidates.
+fn resolve(archive: &MemoryArchive, text: &str, at: Option<u64>) -> Result<u64, Vec<u64>> {
+    match block_on(Catalog::read(archive, None)).expect("readable").resolve(text, at) {
+        Ok(entry) => Ok(entry.of.1.0),
+        Err(Unresolved::Unknown) => Err(Vec::new()),
+        Err(Unresolved::Ambiguous(all)) => Err(all.iter().map(|entry| entry.of.1.0).collect()),
+    }
+}
+
+#[test]
+fn a_name_follows_a_rewind_and_its_undo() {
+    let archive = MemoryArchive::new();
+    see(&archive, 1, &about("main", None), 10, false);
+    see(&archive, 2, &about("main", Some(1)), 20, true);
+    see(&archive, 1, &about(LEFT, None), 20, true);
+    assert_eq!(resolve(&archive, "main", None), Ok(2));
+    see(&archive, 1, &about("main", None), 30, true);
+    see(&archive, 2, &about(LEFT, Some(1)), 30, true);
+    // A storage node that asked for the name before the undo reports it late.
+    see(&archive, 2, &about("main", Some(1)), 25, false);
+    for (at, volume) in [(Some(5), 1), (Some(19), 1), (Some(20), 2), (Some(29), 2), (Some(30), 1), (None, 1)]
+    {
+        assert_eq!(resolve(&archive, "main", at), Ok(volume), "{at:?}");
+    }
+    assert_eq!(resolve(&archive, LEFT, Some(25)), Ok(2));
+    for id in ["2", "id:2", "0000000000000002"] {
+        assert_eq!(resolve(&archive, id, None), Ok(2));
+    }
+    assert_eq!(resolve(&archive, "other", None), Err(vec![]));
+}
+
+#[test]
+fn a_name_that_is_used_again_leads_to_the_dropped_volume_only_for_a_restore() {
+    let archive = MemoryArchive::new();
+    see(&archive, 1, &about("main", None), 10, false);
+    see(&archive, 2, &about("main", None), 20, false);
+    assert_eq!((resolve(&archive, "main", Some(15)), resolve(&archive, "main", None)), (Ok(1), Ok(2)));
+    let (catalog, live) =
+        (block_on(Catalog::read(&archive, None)).expect("readable"), (CLUSTER, VolumeId(2)));
+    assert_eq!(catalog.predecessor(live, "main", 15), Ok(catalog.get(live)));
+}
+
+#[test]
+fn a_name_that_older_builds_left_with_two_volumes_is_ambiguous() {
+    let archive = MemoryArchive::new();
+    let old = |volume, about| block_on(publish(&archive, &(CLUSTER, VolumeId(volume)), 1, &about));
+    assert_eq!(old(1, about("main", None)), Ok(true));
+    assert_eq!(resolve(&archive, "main", None), Ok(1));
+    assert_eq!(old(2, about("main", Some(1))), Ok(true));
+    assert_eq!(resolve(&archive, "main", None), Err(vec![1, 2]));
+    // After the upgrade the present is known, and the past still is not.
+    see(&archive, 1, &about("main", None), 50, false);
+    see(&archive, 2, &about(LEFT, Some(1)), 50, false);
+    assert_eq!(
+        (resolve(&archive, "main", None), resolve(&archive, "main", Some(40))),
+        (Ok(1), Err(vec![1, 2]))
+    );
+}

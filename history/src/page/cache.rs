@@ -1,0 +1,102 @@
+//! Reads of runs for readers that want many pages: neighbouring chunks come with one request, and are kept for a while.
+//!
+//! A request to an object store takes about as long for a MiB as for one chunk. Readers that want the same bytes at the same time share
+//! one request.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use futures_util::lock::Mutex;
+
+use crate::archive::Archive;
+use crate::run::{Entry, ReadError, Run};
+
+/// Packed bytes that are kept.
+const PACKED_BYTES: u64 = 64 << 20;
+/// Unpacked chunks that are kept. Each has about eight pages, and 64 KiB.
+const UNPACKED_CHUNKS: u64 = 128;
+
+/// A run's object, and a range of its chunks.
+type Key = (String, usize, usize);
+
+/// Values that are loaded once. The oldest ones go when their weights exceed a limit.
+struct Loaded<T> {
+    values: BTreeMap<Key, Rc<Mutex<Option<T>>>>,
+    order: VecDeque<(Key, u64)>,
+    weight: u64,
+}
+
+impl<T> Default for Loaded<T> {
+    fn default() -> Self {
+        Loaded { values: BTreeMap::new(), order: VecDeque::new(), weight: 0 }
+    }
+}
+
+impl<T> Loaded<T> {
+    fn slot(&mut self, key: Key, weight: u64, limit: u64) -> Rc<Mutex<Option<T>>> {
+        if let Some(known) = self.values.get(&key) {
+            return known.clone();
+        }
+        self.weight += weight;
+        while self.weight > limit
+            && let Some((oldest, weight)) = self.order.pop_front()
+        {
+            self.values.remove(&oldest);
+            self.weight -= weight;
+        }
+        self.order.push_back((key.clone(), weight));
+        self.values.entry(key).or_default().clone()
+    }
+}
+
+/// Gives what a slot has, or loads it while others wait. After an error the next reader tries again.
+pub(super) async fn get_or_load<T: Clone, E>(
+    slot: &Mutex<Option<T>>,
+    load: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
+    let mut slot = slot.lock().await;
+    match &*slot {
+        Some(value) => Ok(value.clone()),
+        None => Ok(slot.insert(load.await?).clone()),
+    }
+}
+
+/// The chunks that the groups of one volume have read lately.
+pub(crate) struct ChunkCache {
+    /// Packed bytes that one request asks for, about.
+    span: u64,
+    packed: RefCell<Loaded<Bytes>>,
+    unpacked: RefCell<Loaded<Rc<[Entry]>>>,
+}
+
+impl ChunkCache {
+    pub(crate) fn new(span: u64) -> ChunkCache {
+        ChunkCache { span, packed: RefCell::default(), unpacked: RefCell::default() }
+    }
+
+    /// The entries of one chunk. Pages in order may come from each of `runs` runs in turn, so a span of each has to fit.
+    pub(super) async fn entries(
+        &self,
+        archive: &dyn Archive,
+        run: &Run,
+        chunk: usize,
+        runs: usize,
+    ) -> Result<Rc<[Entry]>, ReadError> {
+        let key = |chunks: &Range<usize>| (run.object().to_owned(), chunks.start, chunks.end);
+        let one = chunk..chunk + 1;
+        let unpack = async {
+            let chunks = run.span_of(chunk, self.span.min(PACKED_BYTES / 4 / runs.max(1) as u64).max(1));
+            let (place, own) = (run.place_of(chunks.clone()), run.place_of(one.clone()));
+            let slot = self.packed.borrow_mut().slot(key(&chunks), place.end - place.start, PACKED_BYTES);
+            let packed =
+                get_or_load(&slot, async { archive.read(run.object(), place.clone()).await }).await?;
+            let packed = packed.slice((own.start - place.start) as usize..(own.end - place.start) as usize);
+            Ok(run.decode(one.clone(), &packed)?.into())
+        };
+        let slot = self.unpacked.borrow_mut().slot(key(&one), 1, UNPACKED_CHUNKS);
+        get_or_load(&slot, unpack).await
+    }
+}

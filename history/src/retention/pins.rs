@@ -1,0 +1,110 @@
+//! Pins: the marks that keep the point at which a branch begins, and their release when the branch is dropped.
+//!
+//! A pin's name is derived from its branch, so releasing it twice does no harm. The history of a dropped branch can be restored until its
+//! window has passed, and needs the origin for that. So a released pin leaves a hold, which is a mark that expires.
+
+use bytes::Bytes;
+use sextant_redo::{ClusterId, Origin, VolumeId};
+
+use super::{Kept, keep, kept};
+use crate::archive::{Archive, ArchiveError, ObjectInfo};
+use crate::name::{ObjectName, volume_folder};
+
+/// What the text of a pin begins with. The branch's name and a quote follow.
+pub const PIN_TEXT: &str = "beginning of volume \"";
+
+fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
+    cluster.0 as u64 ^ volume.0
+}
+
+/// Pins the origin of a branch.
+pub async fn pin(
+    archive: &dyn Archive,
+    origin: &Origin,
+    branch: (ClusterId, VolumeId),
+    name: &str,
+) -> Result<(), ArchiveError> {
+    match keep(
+        archive,
+        (origin.cluster, origin.volume),
+        origin.lsn,
+        tag(branch),
+        &format!("{PIN_TEXT}{name}\""),
+    )
+    .await
+    {
+        Ok(_) | Err(ArchiveError::Exists { .. }) => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Replaces the pin of a dropped branch by a hold that ends at `until` (Unix time in seconds). Pins of older builds are found by the
+/// branch's `name`, if one is given. Returns whether there was a pin.
+pub async fn unpin(
+    archive: &dyn Archive,
+    origin: &Origin,
+    (branch, name): ((ClusterId, VolumeId), Option<&str>),
+    until: u64,
+) -> Result<bool, ArchiveError> {
+    let (folder, point) = (volume_folder(origin.cluster, origin.volume), origin.lsn);
+    let marks = kept(archive, (origin.cluster, origin.volume)).await?;
+    let own = format!("{folder}/{}", ObjectName::Keep { point, random: tag(branch) });
+    let is_named = |mark: &&Kept| {
+        mark.point == point && name.is_some_and(|name| mark.why == format!("{PIN_TEXT}{name}\""))
+    };
+    let Some(mark) = marks.iter().find(|mark| mark.object == own).or_else(|| marks.iter().find(is_named))
+    else {
+        return Ok(false);
+    };
+    match archive.create(&format!("{folder}/{}", ObjectName::Hold { point, until }), Bytes::new()).await {
+        Ok(()) | Err(ArchiveError::Exists { .. }) => archive.delete(&mark.object).await.map(|()| true),
+        Err(error) => Err(error),
+    }
+}
+
+/// Deletes the holds among a volume's objects that have ended by `now` (Unix time in seconds).
+pub async fn expire_holds(
+    archive: &dyn Archive,
+    (cluster, volume): (ClusterId, VolumeId),
+    folder: &[ObjectInfo],
+    now: u64,
+) -> Result<(), ArchiveError> {
+    for object in folder {
+        if matches!(ObjectName::parse(&object.name), Some(ObjectName::Hold { until, .. }) if until < now) {
+            archive.delete(&format!("{}/{}", volume_folder(cluster, volume), object.name)).await?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_redo::{Copying, Lsn};
+
+    use super::*;
+    use crate::archive::MemoryArchive;
+    use crate::retention::marks;
+    use crate::testing::block_on;
+
+    #[test]
+    fn a_released_pin_holds_its_point_for_a_while_and_leaves_other_pins() {
+        let (archive, cluster, volume) = (MemoryArchive::new(), ClusterId(5), VolumeId(1));
+        let origin =
+            Origin { archive: "here".into(), cluster, volume, lsn: Lsn(70), copying: Copying::OnWrite };
+        let [one, other] = [2, 3].map(|id| (cluster, VolumeId(id)));
+        block_on(async {
+            let folder =
+                async || archive.list(&volume_folder(cluster, volume)).await.expect("listed").objects;
+            pin(&archive, &origin, one, "one").await.expect("pinned");
+            pin(&archive, &origin, other, "other").await.expect("pinned");
+            for was_pinned in [true, false] {
+                assert_eq!(unpin(&archive, &origin, (one, Some("one")), 100).await, Ok(was_pinned));
+            }
+            assert_eq!(kept(&archive, (cluster, volume)).await.expect("listed").len(), 1);
+            for (now, left) in [(100, 2), (101, 1)] {
+                expire_holds(&archive, (cluster, volume), &folder().await, now).await.expect("done");
+                assert_eq!(marks(&folder().await), vec![Lsn(70); left]);
+            }
+        });
+    }
+}

@@ -1,0 +1,109 @@
+//! The seal times of a run: when the writer sealed each of its batches. A point in time is found with them.
+//!
+//! They follow the run in the same object. A list gives the length of the run without them, so builds that do not know them never
+//! read them.
+//!
+//! ```text
+//! 0..4    magic "SXT1"
+//! 4..8    bytes that follow the header, u32
+//! 8..12   CRC32C of what the run is of and of these bytes, u32
+//! 12..    varints: the LSN above which batches are covered; then for each batch, the distance of its last LSN and of its time
+//!         (zigzag) from those of the batch before
+//! ```
+
+use sextant_redo::codec::{Reader, put_varint};
+use sextant_redo::{DecodeError, Lsn};
+
+use super::{ReadError, RunFault, RunId};
+use crate::archive::{Archive, ArchiveError};
+
+/// Microseconds in a second.
+pub const MICROS: u64 = 1_000_000;
+const MAGIC: [u8; 4] = *b"SXT1";
+const HEADER: u64 = 12;
+/// The first byte of the padding that follows the last byte of an encrypted object.
+const PADDING: u8 = 0x80;
+/// The most bytes that are read: about 50 million batches.
+const BYTES_MAX: u64 = 256 << 20;
+
+/// When a batch was sealed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SealTime {
+    /// The batch's last consistency point that is not void. If it has none, the last one that was durable when it was sealed.
+    pub last: Lsn,
+    /// Unix time in microseconds, by the writer's clock.
+    pub micros: u64,
+}
+
+/// The seal times of one run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SealTimes {
+    /// Batches above this LSN are covered. Log up to it was archived by a build that kept whole seconds of group 0 only.
+    pub from: Lsn,
+    /// In log order.
+    pub batches: Vec<SealTime>,
+}
+
+impl SealTimes {
+    /// No batch above `from` yet.
+    #[must_use]
+    pub fn above(from: Lsn) -> SealTimes {
+        SealTimes { from, batches: Vec::new() }
+    }
+
+    /// The earliest and the latest second.
+    pub(super) fn seconds(&self) -> impl Iterator<Item = u32> {
+        let all =
+            || self.batches.iter().map(|batch| u32::try_from(batch.micros / MICROS).unwrap_or(u32::MAX));
+        all().min().into_iter().chain(all().max())
+    }
+
+    pub(super) fn encode(&self, id: &RunId) -> Vec<u8> {
+        let mut body = Vec::new();
+        put_varint(&mut body, self.from.0);
+        let mut before = SealTime { last: self.from, micros: 0 };
+        for batch in &self.batches {
+            let step = batch.micros.wrapping_sub(before.micros) as i64;
+            put_varint(&mut body, batch.last.0.wrapping_sub(before.last.0));
+            put_varint(&mut body, ((step << 1) ^ (step >> 63)) as u64);
+            before = *batch;
+        }
+        let crc = crc32c::crc32c_append(id.checksum(), &body);
+        [&MAGIC[..], &(body.len() as u32).to_le_bytes(), &crc.to_le_bytes(), &body].concat()
+    }
+
+    fn decode(body: &[u8]) -> Result<SealTimes, DecodeError> {
+        let mut reader = Reader::new(body);
+        let mut times = SealTimes::above(Lsn(reader.varint()?));
+        let mut batch = SealTime { last: times.from, micros: 0 };
+        while !reader.is_empty() {
+            batch.last = Lsn(batch.last.0.wrapping_add(reader.varint()?));
+            let step = reader.varint()?;
+            batch.micros = batch.micros.wrapping_add((step >> 1) ^ (step & 1).wrapping_neg());
+            times.batches.push(batch);
+        }
+        Ok(times)
+    }
+
+    /// Reads those of a run whose list gives it `size` bytes. If the run has none, they cover nothing of it.
+    pub async fn read(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Self, ReadError> {
+        let header = match archive.read(object, size..size + HEADER).await {
+            Ok(header) if header.first() != Some(&PADDING) => header,
+            Ok(_) | Err(ArchiveError::Short { .. }) => return Ok(SealTimes::above(id.to)),
+            Err(error) => return Err(error.into()),
+        };
+        let damaged = || ReadError::from(RunFault::damaged(size, "its seal times are damaged").of(object));
+        let mut reader = Reader::new(&header);
+        let (Ok(magic), Ok(bytes), Ok(crc)) = (reader.bytes(4), reader.u32(), reader.u32()) else {
+            return Err(damaged());
+        };
+        if magic != MAGIC || u64::from(bytes) > BYTES_MAX {
+            return Err(damaged());
+        }
+        let body = archive.read(object, size + HEADER..size + HEADER + u64::from(bytes)).await?;
+        if crc != crc32c::crc32c_append(id.checksum(), &body) {
+            return Err(damaged());
+        }
+        SealTimes::decode(&body).map_err(|_| damaged())
+    }
+}

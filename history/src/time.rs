@@ -1,0 +1,134 @@
+//! Which point of a volume's log a time means, and which time a point has.
+//!
+//! The writer seals all batches of a round at one time. A commit begins before its round is sealed and is acknowledged afterwards. So the
+//! end of the last round that was sealed before a time has every commit that was acknowledged before that time, and no commit that
+//! began after it.
+
+use std::cmp::Reverse;
+
+use sextant_redo::Lsn;
+
+use crate::list::RunInfo;
+use crate::page::GroupHistory;
+use crate::run::MICROS;
+use crate::volume::{VolumeHistory, VolumeHistoryError};
+
+/// Where a time lies in a volume's archived log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Position {
+    /// Before the volume's first record. A branch was then what its origin was.
+    BeforeFirst,
+    /// At this point. The archive has later log, so nothing is missing.
+    At(Lsn),
+    /// At or after the newest point, which is this one. Log that is not archived yet may be older than the time.
+    AfterLast(Lsn),
+}
+
+impl<'a> VolumeHistory<'a> {
+    fn runs(&self) -> impl Iterator<Item = (&GroupHistory<'a>, &RunInfo)> {
+        self.groups().iter().flat_map(|group| group.list().runs.iter().map(move |run| (group, run)))
+    }
+
+    /// Finds a time (Unix time in microseconds). If the writer's clock passed it several times, the last one counts.
+    ///
+    /// # Errors
+    /// [`VolumeHistoryError::NoSuchTime`] if the log of that time was deleted or never archived.
+    pub async fn position(&self, micros: u64) -> Result<Position, VolumeHistoryError> {
+        let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
+        let (mut point, is_exact) = self.last_sealed_before(micros).await?;
+        if !is_exact {
+            point = point.max(self.by_whole_seconds(micros, newest).await?);
+        }
+        let point = point.max(beginning).min(newest);
+        // A gap that follows the point may hide rounds from before the time.
+        let hides =
+            |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
+        if self.groups().iter().any(hides) {
+            return Err(self.no_such_time());
+        }
+        Ok(match point {
+            point if point == newest => Position::AfterLast(point),
+            point if point == beginning => Position::BeforeFirst,
+            point => Position::At(point),
+        })
+    }
+
+    /// The end of the last round that was sealed before the time, and whether the log that follows has seal times.
+    async fn last_sealed_before(&self, micros: u64) -> Result<(Lsn, bool), VolumeHistoryError> {
+        let begins_before =
+            |run: &RunInfo| run.seconds.is_some_and(|[first, _]| u64::from(first) * MICROS < micros);
+        let mut runs: Vec<_> = self.runs().filter(|(_, run)| begins_before(run)).collect();
+        runs.sort_by_key(|(_, run)| Reverse(run.to));
+        let (mut point, mut untimed_to) = (self.groups()[0].beginning(), Lsn::ZERO);
+        for (group, run) in runs {
+            if run.to <= point.max(untimed_to) {
+                break;
+            }
+            let times = group.seal_times(run).await?;
+            let earlier = times.batches.iter().filter(|batch| batch.micros < micros);
+            point = earlier.map(|batch| batch.last).fold(point, Lsn::max);
+            if times.from > run.from {
+                untimed_to = untimed_to.max(times.from);
+            }
+        }
+        let is_untimed =
+            |run: &RunInfo| run.seconds.is_none() && run.has_records() && run.from <= point && point < run.to;
+        Ok((point, untimed_to <= point && !self.runs().any(|(_, run)| is_untimed(run))))
+    }
+
+    /// The point by the time table of group 0, for log that older builds archived. It may include the first commit after the time.
+    async fn by_whole_seconds(&self, micros: u64, newest: Lsn) -> Result<Lsn, VolumeHistoryError> {
+        let second = u32::try_from(micros / MICROS).unwrap_or(u32::MAX).saturating_sub(1);
+        let known = self.groups()[0].points_at(second).await?;
+        Ok(match (known.into_iter().rfind(|point| *point <= newest), self.seconds()) {
+            (Some(point), _) => point,
+            (None, Some([first, _])) if second < first => Lsn::ZERO,
+            (None, Some([_, last])) if last <= second => newest,
+            _ => return Err(self.no_such_time()),
+        })
+    }
+
+    /// A time (Unix time in microseconds) at which the volume was as of `point`. `None` if the archive has no times for it.
+    pub async fn time_of(&self, point: Lsn) -> Result<Option<u64>, VolumeHistoryError> {
+        let covers = |run: &RunInfo| run.seconds.is_some() && run.from < point && point <= run.to;
+        let mut runs: Vec<_> = self.runs().filter(|(_, run)| covers(run)).collect();
+        runs.sort_by_key(|(_, run)| run.to);
+        let mut nearest = None;
+        for (group, run) in runs {
+            let times = group.seal_times(run).await?;
+            if times.from >= point {
+                let seconds = group.seconds_of(run).await?;
+                let second = seconds.iter().rfind(|second| second.cpl <= point).or(seconds.first());
+                return Ok(second.map(|second| (u64::from(second.second) + 1) * MICROS));
+            }
+            let batch = times.batches.iter().find(|batch| batch.last >= point);
+            nearest = nearest.into_iter().chain(batch.map(|batch| (batch.last, batch.micros))).min();
+            if nearest.is_some_and(|(last, _)| last == point) {
+                break;
+            }
+        }
+        Ok(nearest.map(|(_, micros)| micros + 1))
+    }
+
+    /// The first and the last time (Unix time in microseconds) between which the volume's own log can be restored.
+    pub async fn restorable(&self) -> Result<Option<[u64; 2]>, VolumeHistoryError> {
+        let (beginning, newest) = (self.groups()[0].beginning(), self.newest_point().await?);
+        let mut from = beginning;
+        for group in self.groups().iter().filter(|group| group.list().joined_from() > beginning) {
+            let Some(complete) = group.list().complete_from() else { return Ok(None) };
+            from = from.max(complete);
+        }
+        let first = self.time_of(from.max(beginning.advance(1))).await?;
+        Ok(self.time_of(newest).await?.filter(|_| from <= newest).map(|last| [first.unwrap_or(last), last]))
+    }
+
+    /// The error for a time of which the archive has nothing.
+    #[must_use]
+    pub fn no_such_time(&self) -> VolumeHistoryError {
+        let [first, last] = self.seconds().unwrap_or_default();
+        VolumeHistoryError::NoSuchTime { first, last }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,121 @@
+//! Times in a volume of two groups, of which group 0 is seldom written.
+
+use sextant_redo::patch::Patch;
+use sextant_redo::{
+    Batch, BatchBuilder, Geometry, Mtr, NodeId, PAGE_HEADER, PageId, PgId, RecordLinks, SegmentId, Segments,
+    Truncations, VolumeEpoch,
+};
+
+use super::*;
+use crate::archive::{MemoryArchive, create_own};
+use crate::fold::fold;
+use crate::list::{ABOUT_FORMAT, About, List, publish};
+use crate::name::Group;
+use crate::run::RunBuilder;
+use crate::testing::{block_on, group};
+
+/// The group and the time of each commit. Commit `n` has LSN `100 * (n + 1)`.
+const COMMITS: [(u32, u64); 6] =
+    [(0, 10_000_100), (1, 10_000_900), (1, 14_500_000), (0, 14_700_000), (1, 20_000_000), (0, 20_250_000)];
+
+fn group_of(pg: u32) -> Group {
+    Group { segment: SegmentId { pg: PgId(pg), ..group().segment }, ..group() }
+}
+
+/// Archives each commit in a run of its own. The first `untimed` runs are as older builds wrote them.
+async fn archived(archive: &MemoryArchive, untimed: usize) -> [List; 2] {
+    let mut lists = [0, 1].map(|_| List::empty(NodeId(1), Lsn::ZERO));
+    for (n, (pg, micros)) in COMMITS.into_iter().enumerate() {
+        let (group, list, lsn) = (group_of(pg), &mut lists[pg as usize], Lsn(100 * (n as u64 + 1)));
+        let mut mtr = Mtr::default();
+        let change = mtr.add_page(PageId(u64::from(pg) * 64 + n as u64), Lsn::ZERO);
+        mtr.patch(change, Patch::Set { offset: PAGE_HEADER, bytes: b"row" });
+        let mut batch = BatchBuilder::new(group.segment, VolumeEpoch(1));
+        let links = RecordLinks { lsn, prev_volume: Lsn(lsn.0 - 100), prev_pg: list.archived, is_cpl: true };
+        batch.push(links, &mtr.changes()[0]);
+        let batch = Batch::decode(&batch.seal_at(micros, Lsn::ZERO, Lsn::ZERO).1).expect("a batch");
+        let mut builder = RunBuilder::new(group, list.archived);
+        builder.batch(&batch, lsn, &Truncations::default());
+        if pg == 0 {
+            builder.second(batch.header().second, lsn);
+        }
+        if n >= untimed {
+            builder.sealed(&batch, lsn);
+        }
+        let (run, bytes) = builder.finish(lsn, PageId(0)..PageId(0)).expect("a run");
+        list.push(run.info(1, n as u64));
+        create_own(archive, &group.object(&run.info(1, n as u64).object), bytes).await.expect("stored");
+    }
+    lists
+}
+
+async fn history(archive: &MemoryArchive, lists: [List; 2]) -> VolumeHistory<'_> {
+    let (geometry, segments) = (Geometry { pages_per_pg: 64 }, Segments::Full);
+    let about =
+        About { format: ABOUT_FORMAT, name: "main".into(), geometry, segments, window_h: 24, origin: None };
+    let of = (group().cluster, group().segment.volume);
+    assert_eq!(publish(archive, &of, 1, &about).await, Ok(true));
+    for (pg, list) in (0..).zip(&lists) {
+        assert_eq!(publish(archive, &group_of(pg), 1, list).await, Ok(true));
+    }
+    VolumeHistory::open(archive, of).await.expect("it is there")
+}
+
+async fn fold_all(archive: &MemoryArchive, lists: &mut [List; 2]) {
+    for (pg, list) in (0..).zip(lists) {
+        list.runs = vec![fold(archive, group_of(pg), &list.runs, 1, 77).await.expect("folded")];
+    }
+}
+
+#[test]
+fn a_time_has_every_earlier_commit_and_no_later_one() {
+    for is_folded in [false, true] {
+        block_on(async {
+            let archive = MemoryArchive::new();
+            let mut lists = archived(&archive, 0).await;
+            if is_folded {
+                fold_all(&archive, &mut lists).await;
+            }
+            let history = history(&archive, lists).await;
+            assert_eq!(history.position(10_000_100).await, Ok(Position::BeforeFirst));
+            for (n, pair) in (1..).zip(COMMITS.windows(2)) {
+                for time in [pair[0].1 + 1, pair[0].1.midpoint(pair[1].1), pair[1].1] {
+                    assert_eq!(history.position(time).await, Ok(Position::At(Lsn(100 * n))), "{time}");
+                }
+                assert_eq!(history.time_of(Lsn(100 * n)).await, Ok(Some(pair[0].1 + 1)));
+            }
+            assert_eq!(history.position(99_000_000).await, Ok(Position::AfterLast(Lsn(600))));
+            assert_eq!(history.restorable().await, Ok(Some([10_000_101, 20_250_001])));
+        });
+    }
+}
+
+#[test]
+fn a_time_in_a_gap_is_refused() {
+    block_on(async {
+        let archive = MemoryArchive::new();
+        let mut lists = archived(&archive, 0).await;
+        lists[1].runs.remove(1);
+        lists[0].whole = Some(Lsn(600));
+        let history = history(&archive, lists).await;
+        assert_eq!(history.position(10_000_500).await, Ok(Position::At(Lsn(100))));
+        assert!(matches!(history.position(14_600_000).await, Err(VolumeHistoryError::NoSuchTime { .. })));
+    });
+}
+
+#[test]
+fn log_of_older_builds_is_found_by_whole_seconds_and_newer_log_exactly() {
+    for is_folded in [false, true] {
+        block_on(async {
+            let archive = MemoryArchive::new();
+            let mut lists = archived(&archive, 4).await;
+            if is_folded {
+                fold_all(&archive, &mut lists).await;
+            }
+            let history = history(&archive, lists).await;
+            assert_eq!(history.position(9_000_000).await, Ok(Position::BeforeFirst));
+            assert_eq!(history.position(12_000_000).await, Ok(Position::At(Lsn(400))));
+            assert_eq!(history.position(20_100_000).await, Ok(Position::At(Lsn(500))));
+        });
+    }
+}

@@ -1,0 +1,263 @@
+//! The keeper of a group checks that the archive still has what the group's list names, and repairs what is missing or damaged.
+//!
+//! | what is lost | repair |
+//! | --- | --- |
+//! | the newest list | the keeper writes it again from memory; after a restart, the list before it counts |
+//! | a run whose log is still here | the keeper makes the run again |
+//! | any other run | the list gets a gap, and a sweep makes the present restorable again |
+
+use std::collections::BTreeMap;
+
+use sextant_history::archive::{Archive, create_own};
+use sextant_history::list::{self, List, Newest, RunInfo};
+use sextant_history::name::{Group, ObjectName};
+use sextant_history::run::{ReadError, Run, RunBuilder, RunId, SealTimes};
+use sextant_redo::{Lsn, PageId, PgId, SegmentId};
+
+use super::Keeper;
+use super::desk::{Desk, HistoryError, RunLog};
+use super::duty::Known;
+use crate::metrics::METRICS;
+
+/// Chunks whose checksums are compared with one request: at most 4 MiB.
+const CHUNKS: usize = 64;
+/// Seconds after which a run that has not changed is read again.
+const SCRUB_AGAIN_S: u64 = 24 * 3600;
+/// Seconds for which a new object is left alone. Its time of change has whole seconds, and would not show a change in the same one.
+const SETTLED_S: u64 = 2;
+
+/// Seconds within which a keeper that lives writes its damaged list again.
+const KEEPER_REPAIRS_S: u64 = 30;
+
+/// How far a run was read.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Scrubbed {
+    /// The object's time of change then.
+    modified: u64,
+    /// When reading began.
+    began: u64,
+    /// The next chunk; `None` once all were read.
+    next: Option<usize>,
+}
+
+/// What the archive lacks of a group.
+struct Findings {
+    known: Known,
+    /// Runs that are missing or damaged, each with the reason.
+    lost: Vec<(RunInfo, String)>,
+    /// Bytes of runs that were read.
+    read: u64,
+}
+
+impl Desk {
+    /// Compares a group's folder with the list that this node made, and reads about `budget` bytes of runs. `None` if the node is not
+    /// the keeper.
+    async fn audit(&self, segment: SegmentId, budget: u64) -> Result<Option<Findings>, HistoryError> {
+        let Some(ours) = self.own_list(segment) else { return Ok(None) };
+        let (archive, group) = (self.archive().await?, self.group(segment));
+        let folder = archive.list(&group.folder()).await?.objects;
+        let is_newer = |name| matches!(ObjectName::parse(name), Some(ObjectName::List { number }) if number > ours.number);
+        if folder.iter().any(|object| is_newer(&object.name)) {
+            return Ok(None);
+        }
+        let is_stored = match list::newest_in::<List>(&*archive, &group, &folder).await {
+            // Another node may have made a list of this number while ours was lost.
+            Ok(Some(found))
+                if found.number == ours.number && found.document.keeper != ours.document.keeper =>
+            {
+                return Ok(None);
+            }
+            Ok(found) => found.is_some_and(|found| found.number == ours.number),
+            Err(error) if error.damaged_number().is_some() => false,
+            Err(error) => return Err(error.into()),
+        };
+        let objects: BTreeMap<_, _> = folder.iter().map(|object| (&object.name[..], object)).collect();
+        let (mut scrubbed, now) =
+            (self.scrubbed.borrow_mut().remove(&segment).unwrap_or_default(), self.now());
+        scrubbed.retain(|name, _| objects.contains_key(&name[..]));
+        let (mut lost, mut read) = (Vec::new(), 0);
+        for run in &ours.document.runs {
+            let Some(object) = objects.get(&run.object[..]).filter(|object| object.bytes >= run.bytes) else {
+                lost.push((run.clone(), format!("{} is missing or cut short", group.object(&run.object))));
+                continue;
+            };
+            let anew = Scrubbed { modified: object.modified, began: now, next: Some(0) };
+            let state = scrubbed.entry(run.object.clone()).or_insert(anew);
+            if state.modified != object.modified
+                || (state.next.is_none() && now >= state.began + SCRUB_AGAIN_S)
+            {
+                *state = anew;
+            }
+            if state.next.is_some() && read < budget && now.abs_diff(object.modified) >= SETTLED_S {
+                match scrub(&*archive, group, run, state, budget - read).await {
+                    Ok(bytes) => read += bytes,
+                    Err(error) if error.is_damage() => lost.push((run.clone(), error.to_string())),
+                    Err(error) => return Err(error.into()),
+                }
+            }
+        }
+        self.scrubbed.borrow_mut().insert(segment, scrubbed);
+        // What seems lost is lost only if the archive is still mounted.
+        if !lost.is_empty() {
+            self.archive().await?;
+        }
+        let known = if is_stored {
+            Some(self.note(segment, ours))
+        } else {
+            tracing::warn!(
+                ?segment,
+                "the newest list is missing from the archive or damaged; it is written again"
+            );
+            self.publish(segment, Newest { number: ours.number + 1, ..ours }).await?
+        };
+        Ok(known.map(|known| Findings { known, lost, read }))
+    }
+
+    /// Reads a group's newest list. If that has been damaged for so long that its keeper would have written it again, the newest one
+    /// that can be read takes its place. The log after that one is archived again.
+    pub(super) async fn read_list(
+        &self,
+        archive: &dyn Archive,
+        segment: SegmentId,
+    ) -> Result<Option<Newest<List>>, HistoryError> {
+        let group = self.group(segment);
+        let mut folder = archive.list(&group.folder()).await?.objects;
+        let mut replaced = None;
+        let readable = loop {
+            let error = match list::newest_in::<List>(archive, &group, &folder).await {
+                Ok(found) => break found,
+                Err(error) => error,
+            };
+            let Some(number) = error.damaged_number() else { return Err(error.into()) };
+            let name = ObjectName::List { number }.to_string();
+            let is_fresh = folder
+                .iter()
+                .any(|object| object.name == name && self.now() < object.modified + KEEPER_REPAIRS_S);
+            if is_fresh || self.identity.is_none() {
+                return Err(error.into());
+            }
+            tracing::warn!(?segment, %error, "an earlier list takes the place of a damaged one");
+            replaced.get_or_insert(number);
+            folder.retain(|object| object.name != name);
+        };
+        let Some(number) = replaced else { return Ok(readable) };
+        let document = readable.map_or_else(|| List::empty(self.node, Lsn::ZERO), |found| found.document);
+        list::publish(archive, &group, number + 1, &document).await?;
+        Ok(list::newest(archive, &group).await?)
+    }
+
+    /// Stores a run with the log in `(from, to]`, which no list names yet.
+    async fn rebuild(
+        &self,
+        segment: SegmentId,
+        (from, to): (Lsn, Lsn),
+        log: &RunLog,
+    ) -> Result<RunInfo, HistoryError> {
+        let number = self.own_list(segment).ok_or(HistoryError::Superseded)?.number;
+        let mut builder = RunBuilder::new(self.group(segment), from);
+        log.add_to(&mut builder, segment, |_| ())?;
+        let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0))?;
+        let run = finished.info(number + 1, self.random());
+        create_own(&*self.archive().await?, &self.group(segment).object(&run.object), bytes).await?;
+        Ok(run)
+    }
+
+    /// Makes the next list, in which each lost run is replaced by the runs beside it.
+    async fn replace_lost(
+        &self,
+        segment: SegmentId,
+        repairs: Vec<(RunInfo, Vec<RunInfo>)>,
+    ) -> Result<Option<Known>, HistoryError> {
+        let Newest { number, document: mut list } = self.own_list(segment).ok_or(HistoryError::Superseded)?;
+        repairs.into_iter().for_each(|(lost, rebuilt)| list.replace_lost(&lost, rebuilt));
+        self.publish(segment, Newest { number: number + 1, document: list }).await
+    }
+}
+
+/// Goes on reading a run for about `budget` bytes, and says how many it read.
+async fn scrub(
+    archive: &dyn Archive,
+    group: Group,
+    info: &RunInfo,
+    state: &mut Scrubbed,
+    budget: u64,
+) -> Result<u64, ReadError> {
+    let (object, id) = (group.object(&info.object), RunId { group, from: info.from, to: info.to });
+    let run = Run::open(archive, &object, id, info.bytes).await?;
+    // Each request counts as at least 64 KiB, so that many small runs cost no more than a few large ones.
+    let mut read = 64 << 10;
+    while let Some(start) = state.next {
+        let chunks = start..(start + CHUNKS).min(run.chunks());
+        run.check(archive, chunks.clone()).await?;
+        let place = run.place_of(chunks.clone());
+        read += place.end - place.start;
+        if chunks.end == run.chunks() {
+            SealTimes::read(archive, &object, id, info.bytes).await?;
+        }
+        state.next = Some(chunks.end).filter(|next| *next < run.chunks());
+        if read >= budget {
+            break;
+        }
+    }
+    Ok(read)
+}
+
+impl Keeper {
+    /// Checks and repairs the objects of a group, and takes what it reads off `budget`. `None` if another node is the keeper by now.
+    pub(super) async fn audit(&self, id: SegmentId, budget: &mut u64) -> Result<Option<Known>, HistoryError> {
+        let allowed = *budget;
+        let found =
+            self.clerk.ask(move |desk| Box::pin(async move { desk.audit(id, allowed).await })).await?;
+        let Some(Findings { known, lost, read }) = found else { return Ok(None) };
+        *budget = budget.saturating_sub(read);
+        let mut known = Some(known);
+        if let Some((_, why)) = lost.first() {
+            self.report().set_damaged(id, self.now(), Some(why.clone()));
+            let mut repairs = Vec::new();
+            for (run, why) in lost {
+                let rebuilt = match self.rebuild(id, &run).await {
+                    Err(HistoryError::Freed) => {
+                        let loss = format!(
+                            "{why}, and its log is not here any more: times that need it cannot be restored"
+                        );
+                        tracing::error!(segment = ?id, "{loss}");
+                        self.report().set_lost(self.now(), loss);
+                        Vec::new()
+                    }
+                    rebuilt => rebuilt.inspect(
+                        |_| tracing::warn!(segment = ?id, "{why}; it was made again from the log"),
+                    )?,
+                };
+                METRICS.archive_lost_runs.inc();
+                repairs.push((run, rebuilt));
+            }
+            known = self
+                .clerk
+                .ask(move |desk| Box::pin(async move { desk.replace_lost(id, repairs).await }))
+                .await?;
+        }
+        if known.is_none_or(|known| !known.needs_sweep) {
+            self.report().set_damaged(id, self.now(), None);
+        }
+        if id.pg == PgId(0) && known.is_some() {
+            self.clerk.ask(move |desk| Box::pin(async move { desk.describe(id.volume).await })).await?;
+        }
+        Ok(known)
+    }
+
+    /// Stores runs with the log that a lost one had.
+    async fn rebuild(&self, id: SegmentId, lost: &RunInfo) -> Result<Vec<RunInfo>, HistoryError> {
+        let (mut rebuilt, mut from) = (Vec::new(), lost.from);
+        while from < lost.to {
+            let log = self.read_log(id, from, lost.to).await?;
+            let to = log.batches.last().map_or(lost.to, |(_, last)| *last);
+            rebuilt.push(
+                self.clerk
+                    .ask(move |desk| Box::pin(async move { desk.rebuild(id, (from, to), &log).await }))
+                    .await?,
+            );
+            from = to;
+        }
+        Ok(rebuilt)
+    }
+}

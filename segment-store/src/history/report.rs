@@ -1,0 +1,125 @@
+//! What a storage node tells operators about its archive, on /health and /metrics.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use sextant_redo::SegmentId;
+
+use crate::metrics::METRICS;
+
+/// A failure that lasts so long is no passing one.
+const AWAY: Duration = Duration::from_secs(5);
+/// Log is archived within a minute. After twice that time the archive is behind.
+const BEHIND: Duration = Duration::from_secs(120);
+
+/// For so long it is reported that times were lost for good.
+const LOSS_REPORTED: Duration = Duration::from_secs(3600);
+
+/// The state of the archive as this node sees it. Times are the host's.
+#[derive(Debug, Default)]
+pub(crate) struct Report {
+    /// Since when, and why, work for a group fails. `None` stands for the check of the archive's marker.
+    failing: BTreeMap<Option<SegmentId>, (Duration, String)>,
+    /// Since when a group's objects are damaged or missing, and which.
+    damaged: BTreeMap<SegmentId, (Duration, String)>,
+    /// When a run was last lost that could not be made again, and which.
+    lost: Option<(Duration, String)>,
+    /// When the oldest log came that the archive lacks, for the groups that this node archives.
+    unarchived: BTreeMap<SegmentId, Duration>,
+    /// When a step for the archive last ended. `None` without an archive.
+    active: Option<Duration>,
+}
+
+fn note<K: Ord>(all: &mut BTreeMap<K, (Duration, String)>, key: K, now: Duration, what: Option<String>) {
+    match what {
+        Some(what) => all.entry(key).or_insert((now, String::new())).1 = what,
+        None => _ = all.remove(&key),
+    }
+}
+
+impl Report {
+    pub(super) fn set_active(&mut self, now: Duration) {
+        self.active = Some(now);
+    }
+
+    pub(super) fn set_failing(&mut self, segment: Option<SegmentId>, now: Duration, why: Option<String>) {
+        note(&mut self.failing, segment, now, why);
+    }
+
+    pub(super) fn set_damaged(&mut self, segment: SegmentId, now: Duration, what: Option<String>) {
+        note(&mut self.damaged, segment, now, what);
+    }
+
+    pub(super) fn set_lost(&mut self, now: Duration, what: String) {
+        self.lost = Some((now, what));
+    }
+
+    pub(super) fn set_unarchived(&mut self, segment: SegmentId, since: Option<Duration>) {
+        match since {
+            Some(since) => _ = self.unarchived.insert(segment, since),
+            None => _ = self.unarchived.remove(&segment),
+        }
+    }
+
+    /// Forgets copies that are gone.
+    pub(super) fn retain(&mut self, exists: impl Fn(&SegmentId) -> bool) {
+        self.failing.retain(|segment, _| segment.as_ref().is_none_or(&exists));
+        self.damaged.retain(|segment, _| exists(segment));
+        self.unarchived.retain(|segment, _| exists(segment));
+    }
+
+    /// Sets the gauges, and gives the problems for /health: at most one of each kind. Null without an archive.
+    pub(crate) fn publish(&self, now: Duration) -> Value {
+        let Some(active) = self.active else { return Value::Null };
+        let silent =
+            (now >= active + BEHIND).then(|| (active, "a request to it has not been answered".to_owned()));
+        let failing = self.failing.values().filter(|(since, _)| now >= *since + AWAY);
+        let away = failing.min_by_key(|(since, _)| *since).cloned().or(silent);
+        let lost = self.lost.as_ref().filter(|(at, _)| now < *at + LOSS_REPORTED);
+        let damaged = self.damaged.values().min().or(lost).cloned();
+        let oldest = self.unarchived.iter().min_by_key(|(_, since)| **since);
+        let behind = oldest.filter(|(_, since)| now >= **since + BEHIND).map(|(segment, since)| {
+            (*since, format!("it lacks log of protection group {} of volume {}", segment.pg, segment.volume))
+        });
+        let seconds = |since: Duration| now.saturating_sub(since).as_secs();
+        METRICS.archive_away_seconds.set(away.as_ref().map_or(0, |(since, _)| seconds(*since)) as i64);
+        METRICS.archive_damaged_groups.set(self.damaged.len() as i64);
+        let problems = [("away", away), ("damaged", damaged), ("behind", behind)].into_iter().filter_map(
+            |(kind, problem)| {
+                problem.map(|(since, what)| json!({ "kind": kind, "what": what, "for_s": seconds(since) }))
+            },
+        );
+        json!({ "problems": problems.collect::<Vec<_>>() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::SEGMENT;
+
+    #[test]
+    fn a_problem_is_reported_once_it_lasts_and_until_it_ends() {
+        let (mut report, at) = (Report::default(), Duration::from_secs);
+        let kinds = |report: &Report, now| {
+            let published = report.publish(at(now));
+            let problems = published["problems"].as_array().cloned().unwrap_or_default();
+            problems
+                .iter()
+                .filter_map(|problem| problem["kind"].as_str().map(str::to_owned))
+                .collect::<Vec<_>>()
+        };
+        assert!(report.publish(at(500)).is_null(), "there is no archive");
+        report.set_active(at(100));
+        report.set_unarchived(SEGMENT, Some(at(0)));
+        report.set_failing(None, at(100), Some("unmounted".into()));
+        assert!(kinds(&report, 101).is_empty());
+        report.set_damaged(SEGMENT, at(110), Some("a run is missing".into()));
+        assert_eq!(kinds(&report, 120), ["away", "damaged", "behind"]);
+        report.set_failing(None, at(121), None);
+        report.retain(|_| false);
+        assert!(kinds(&report, 121).is_empty());
+        assert_eq!(kinds(&report, 220), ["away"], "a request hangs");
+    }
+}

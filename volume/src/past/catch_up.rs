@@ -1,0 +1,99 @@
+//! Has the storage nodes archive all that a volume has now, and waits for it. The volume is only read: its writer keeps its lease.
+
+use std::time::Duration;
+
+use sextant_history::archive::Archive;
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
+use sextant_meta::{ClusterView, PgInfo, VolumeInfo};
+use sextant_redo::Lsn;
+use sextant_redo::wire::Request;
+use tokio::time::{Instant, sleep};
+
+use super::nodes::Nodes;
+use super::point::PointError;
+use super::settle::{Copies, settle};
+
+/// How long the archive may stand still although it lacks something.
+const PATIENCE: Duration = Duration::from_secs(20);
+/// A writer tells storage nodes five times a second what is durable. After this time it is found out without the writer.
+const UNTOLD: Duration = Duration::from_millis(500);
+/// Between two looks at the archive: a quarter of the time that has passed, within these.
+const LOOK: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
+
+/// A cluster that runs, and can archive what its archive lacks.
+#[derive(Clone, Copy)]
+pub struct Live<'a> {
+    /// The cluster, as of a moment after the time that is asked for.
+    pub view: &'a ClusterView,
+    /// Is told now and then how long the wait has lasted, and how many bytes of log the archive lacks.
+    pub progress: &'a dyn Fn(Duration, u64),
+}
+
+/// Tells the copies of a volume without a writer what is durable, so that they archive its last commits. False if they may still not know.
+pub async fn settle_unwritten(view: &ClusterView, volume: &VolumeInfo) -> bool {
+    let nodes = Nodes::of(view, volume);
+    let Some(end) = settle(&nodes, volume, &nodes.states().await).await else { return false };
+    nodes.states().await.values().all(|state| state.vdl >= end.min(state.scl))
+}
+
+/// Returns once the archive has every commit that was acknowledged before the call.
+pub(super) async fn catch_up(
+    archive: &dyn Archive,
+    live: Live<'_>,
+    volume: &VolumeInfo,
+) -> Result<(), PointError> {
+    let (nodes, began) = (Nodes::of(live.view, volume), Instant::now());
+    let begins = volume.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
+    let (mut goal, mut moved) = (None, (began, 0));
+    loop {
+        let states = nodes.states().await;
+        let is_known = |pg: &PgInfo| {
+            pg.members.iter().all(|member| !member.created) || Copies::of(pg, &states, None).are_read_quorum()
+        };
+        if goal.is_none() && volume.pgs.iter().all(is_known) {
+            goal = Some(states.values().map(|state| state.scl).max().unwrap_or(Lsn::ZERO));
+        }
+        let told = states.values().map(|state| state.vdl).max().unwrap_or(Lsn::ZERO);
+        let is_untold = goal.is_some_and(|goal| states.values().any(|state| state.vdl < goal.min(state.scl)));
+        if is_untold && (began.elapsed() > UNTOLD || volume.writer.is_none()) {
+            let end = settle(&nodes, volume, &states).await;
+            goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
+        }
+        let history = match VolumeHistory::open(archive, (live.view.cluster, volume.id)).await {
+            Err(VolumeHistoryError::Unknown { .. }) => None,
+            history => Some(history?),
+        };
+        let archived_of = |pg| history.as_ref().map_or(Lsn::ZERO, |history| history.archived(pg));
+        let behind = states.iter().filter(|((pg, _), state)| state.scl > archived_of(*pg));
+        let requests = behind.map(|((_, node), state)| (*node, Request::Archive { segment: state.segment }));
+        let requests: Vec<_> = requests.collect();
+        // Following the chain reads runs, which is in vain while a group plainly lacks log.
+        let lacks = |goal: Lsn| {
+            states.iter().any(|((pg, _), state)| archived_of(*pg) < state.scl && state.scl <= goal.min(told))
+        };
+        let archived = match &history {
+            Some(history) if goal.is_some_and(|goal| !lacks(goal)) => history.newest_point().await?,
+            _ => begins,
+        };
+        if goal.is_some_and(|goal| archived >= goal) {
+            return Ok(());
+        }
+        nodes.ask(requests).await;
+        // Only log below the goal counts as progress: another group may be archived on and on.
+        let reached = |pg: &PgInfo| archived_of(pg.pg).min(goal.unwrap_or(Lsn::ZERO));
+        let progress = volume.pgs.iter().map(|pg| u128::from(reached(pg).0)).sum::<u128>();
+        if progress > moved.1 {
+            moved = (Instant::now(), progress);
+        }
+        let highest = volume.pgs.iter().map(reached).max().unwrap_or(Lsn::ZERO).max(begins);
+        (live.progress)(began.elapsed(), goal.map_or(0, |goal| goal.0.saturating_sub(highest.0)));
+        if moved.0.elapsed() > PATIENCE {
+            let name = volume.name.clone();
+            return Err(match goal {
+                None => PointError::NoQuorum { name },
+                Some(_) => PointError::Behind { name, archived: highest },
+            });
+        }
+        sleep((began.elapsed() / 4).clamp(LOOK.0, LOOK.1)).await;
+    }
+}

@@ -1,0 +1,90 @@
+//! Requests to the storage nodes of a volume by a process that is not its writer: one connection for each node, and many requests on it.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use sextant_meta::{ClusterView, VolumeInfo};
+use sextant_node::inside;
+use sextant_node::net::FrameReader;
+use sextant_redo::wire::{PeerKind, Reply, Request, SegmentState};
+use sextant_redo::{ClusterId, NodeId, PgId, VolumeId, frame};
+use tokio::io::AsyncWriteExt;
+use tokio::time::timeout;
+
+/// How long a node may take to connect, and for each answer.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// The states of a volume's copies.
+pub(super) type States = BTreeMap<(PgId, NodeId), SegmentState>;
+
+/// The nodes that hold copies of a volume.
+pub(super) struct Nodes {
+    cluster: ClusterId,
+    volume: VolumeId,
+    addrs: BTreeMap<NodeId, SocketAddr>,
+}
+
+impl Nodes {
+    pub(super) fn of(view: &ClusterView, volume: &VolumeInfo) -> Nodes {
+        let members = volume.pgs.iter().flat_map(|pg| &pg.members);
+        Nodes {
+            cluster: view.cluster,
+            volume: volume.id,
+            addrs: members.map(|member| (member.node, member.addr)).collect(),
+        }
+    }
+
+    /// The states of the copies on all nodes that answer.
+    pub(super) async fn states(&self) -> States {
+        let answers = self.ask(self.addrs.keys().map(|node| (*node, Request::Status))).await;
+        let of_node = |(node, reply)| match reply {
+            Reply::Status(states) => {
+                states.into_iter().map(|state| ((state.segment.pg, node), state)).collect()
+            }
+            _ => Vec::new(),
+        };
+        answers
+            .into_iter()
+            .flat_map(of_node)
+            .filter(|(_, state)| state.segment.volume == self.volume)
+            .collect()
+    }
+
+    /// Sends the requests and gives the replies that came, in no order.
+    pub(super) async fn ask(
+        &self,
+        requests: impl IntoIterator<Item = (NodeId, Request)>,
+    ) -> Vec<(NodeId, Reply)> {
+        let mut by_node = BTreeMap::<NodeId, Vec<Request>>::new();
+        requests.into_iter().for_each(|(node, request)| by_node.entry(node).or_default().push(request));
+        let ask = async |(node, requests): (NodeId, Vec<Request>)| {
+            let replies = self.ask_node(node, &requests).await.unwrap_or_default();
+            replies.into_iter().map(|reply| (node, reply)).collect::<Vec<_>>()
+        };
+        join_all(by_node.into_iter().map(ask)).await.into_iter().flatten().collect()
+    }
+
+    async fn ask_node(&self, node: NodeId, requests: &[Request]) -> Option<Vec<Reply>> {
+        let (read, mut write) =
+            inside::connect_within(*self.addrs.get(&node)?, PATIENCE).await.ok()?.into_split();
+        let hello = Request::Hello { cluster: self.cluster, node, peer: PeerKind::Admin };
+        let mut out = Vec::new();
+        for (id, request) in (1..).zip(std::iter::once(&hello).chain(requests)) {
+            frame::encode(&mut out, request.kind(), id, &request.payload());
+        }
+        let receive = async {
+            let (mut read, mut replies) = (FrameReader::new(read), Vec::new());
+            while replies.len() <= requests.len() {
+                let answer =
+                    timeout(PATIENCE, read.expect_next()).await.ok().and_then(Result::ok).ok_or(())?;
+                replies.push(Reply::decode(answer.kind, &answer.payload).map_err(drop)?);
+            }
+            Ok::<_, ()>(replies)
+        };
+        let ((), mut replies) =
+            tokio::try_join!(async { write.write_all(&out).await.map_err(drop) }, receive).ok()?;
+        matches!(replies.remove(0), Reply::Hello { .. }).then_some(replies)
+    }
+}

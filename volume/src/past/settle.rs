@@ -1,0 +1,116 @@
+//! Finds out how far a volume's log is durable, and tells its copies, without opening the volume.
+//!
+//! Storage nodes archive only log that they were told is durable. A writer tells them several times a second; one that has died or
+//! stalls does not. Opening the volume would settle it, but would also fence a writer that only stalls.
+//!
+//! What must hold:
+//! - only copies count that have the newest epoch and its truncation range, so that they agree on what is void;
+//! - a point is called durable only if a write quorum of each group has every record up to it. Any later opening then keeps it;
+//! - no epoch, truncation list or read floor is changed, so a writer notices nothing.
+
+use sextant_meta::{PgInfo, VolumeInfo};
+use sextant_redo::points::{GroupLog, points};
+use sextant_redo::wire::{Reply, Request, SegmentState};
+use sextant_redo::{Lsn, NodeId, RecordLinks, VolumeEpoch};
+
+use super::nodes::{Nodes, States};
+use crate::quorum::{MemberSet, QuorumSet};
+
+/// Links that are asked for at a time.
+const CHAIN_RECORDS: u32 = 16_384;
+
+/// The copies of a group that count.
+pub(super) struct Copies<'s> {
+    /// By the members' places.
+    states: Vec<Option<(NodeId, &'s SegmentState)>>,
+    quorums: QuorumSet,
+}
+
+impl<'s> Copies<'s> {
+    /// Those that answered. With an `epoch`, only those that have it and its truncation range.
+    pub(super) fn of(pg: &PgInfo, states: &'s States, epoch: Option<VolumeEpoch>) -> Copies<'s> {
+        let counts = |state: &&SegmentState| {
+            let cleared = state.truncations.last().map(|range| range.epoch);
+            epoch.is_none_or(|epoch| {
+                state.epochs.volume == epoch
+                    && cleared == Some(epoch)
+                    && state.epochs.membership <= pg.membership
+            })
+        };
+        let copy = |node| states.get(&(pg.pg, node)).filter(counts).map(|state| (node, state));
+        let place =
+            |node| pg.members.iter().position(|member| member.node == node).unwrap_or(pg.members.len());
+        Copies {
+            states: pg.members.iter().map(|member| copy(member.node)).collect(),
+            quorums: QuorumSet::of_group(pg, place),
+        }
+    }
+
+    /// True when every acknowledged record of the group is on one of them.
+    pub(super) fn are_read_quorum(&self) -> bool {
+        self.quorums
+            .read
+            .met((0..self.states.len()).filter(|at| self.states[*at].is_some()).collect::<MemberSet>())
+    }
+
+    fn all(&self) -> impl Iterator<Item = (NodeId, &'s SegmentState)> {
+        self.states.iter().flatten().copied()
+    }
+
+    /// Up to here a write quorum has the group's log.
+    fn complete(&self) -> Lsn {
+        let scls: Vec<Lsn> =
+            self.states.iter().map(|copy| copy.map_or(Lsn::ZERO, |(_, state)| state.scl)).collect();
+        self.quorums.write.point(&scls)
+    }
+}
+
+/// Tells the copies what is durable. Returns a point above which no commit was acknowledged, or `None` if too few copies answer.
+pub(super) async fn settle(nodes: &Nodes, volume: &VolumeInfo, states: &States) -> Option<Lsn> {
+    let epoch = states.values().map(|state| state.epochs.volume).max()?;
+    let is_created = |pg: &&PgInfo| {
+        pg.members.iter().any(|member| member.created || states.contains_key(&(pg.pg, member.node)))
+    };
+    let groups: Vec<Copies<'_>> =
+        volume.pgs.iter().filter(is_created).map(|pg| Copies::of(pg, states, Some(epoch))).collect();
+    if !groups.iter().all(Copies::are_read_quorum) {
+        return None;
+    }
+    let begins = volume.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
+    let told = groups.iter().flat_map(Copies::all).map(|(_, state)| state.vdl).max()?.max(begins);
+    let (mut anywhere, mut on_quorum) = (Vec::new(), Vec::new());
+    for copies in &groups {
+        let links = read_chain(nodes, copies.all().max_by_key(|(_, state)| state.scl)?, told).await?;
+        let complete = links.iter().copied().filter(|links| links.lsn <= copies.complete()).collect();
+        on_quorum.push(GroupLog { links: complete, end: Lsn::ZERO });
+        anywhere.push(GroupLog { links, end: Lsn::ZERO });
+    }
+    let vdl = points(told, &on_quorum).vdl;
+    let unaware = groups.iter().flat_map(Copies::all).filter(|(_, state)| state.vdl < vdl.min(state.scl));
+    let tell = |(node, state): (NodeId, &SegmentState)| {
+        (node, Request::Advance { segment: state.segment, epochs: state.epochs, vdl, pgmrpl: Lsn::ZERO })
+    };
+    nodes.ask(unaware.map(tell).collect::<Vec<_>>()).await;
+    Some(points(told, &anywhere).vdl)
+}
+
+/// The links of a copy's records above `after`, up to its SCL.
+async fn read_chain(
+    nodes: &Nodes,
+    (node, state): (NodeId, &SegmentState),
+    mut after: Lsn,
+) -> Option<Vec<RecordLinks>> {
+    let mut all = Vec::new();
+    while after < state.scl {
+        let request = Request::ReadChain {
+            segment: state.segment,
+            epochs: state.epochs,
+            after,
+            max_records: CHAIN_RECORDS,
+        };
+        let (_, Reply::Chain { links, .. }) = nodes.ask([(node, request)]).await.pop()? else { return None };
+        after = links.last()?.lsn;
+        all.extend(links);
+    }
+    Some(all)
+}
