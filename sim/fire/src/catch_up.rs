@@ -30,9 +30,28 @@ pub(crate) async fn done(cluster: &Cluster, victims: &[usize], target: &mut Opti
         *known = (*known).max(*place);
     }
     let target = target.get_or_insert_with(|| best.clone());
+    // With backups, copies move and volumes come and go. Only an engine makes the copies that a node lacks altogether.
+    let view = match &cluster.tools {
+        Some(tools) => Some(tools.meta.with_deadline(PATIENCE).cluster().await),
+        None => None,
+    };
+    let Ok(view) = view.transpose() else { return false };
+    let is_due = |victim: usize, (volume, pg): &Segment| {
+        let Some(view) = &view else { return true };
+        let http = cluster.node_http(victim);
+        let node = view.nodes.iter().find(|node| node.http.to_string() == http).map(|node| node.id);
+        let group = view
+            .volumes
+            .iter()
+            .find(|known| known.id.0 == *volume)
+            .and_then(|known| known.pgs.get(*pg as usize));
+        group.is_some_and(|group| {
+            group.members.iter().any(|member| Some(member.node) == node && member.created)
+        })
+    };
     victims.iter().all(|victim| {
         let Some(copies) = nodes.get(victim) else { return false };
-        target.iter().all(|(segment, wanted)| {
+        target.iter().filter(|(segment, _)| is_due(*victim, segment)).all(|(segment, wanted)| {
             let needed = best.get(segment).map_or(*wanted, |now| (*now).min(*wanted));
             copies.get(segment).is_some_and(|place| *place >= needed)
         })

@@ -9,6 +9,8 @@
 //! | 31 to 36, 41 to 46 | storage nodes, their HTTP |
 //! | 2 to 7 | proxies in front of them |
 //! | 50, 51 | the engines' HTTP |
+//! | 8, 9, 52, 53 | with backups: SQL and HTTP of the operator's engines |
+//! | 37, 47 | with backups: a spare storage node, which no fault strikes alone |
 //!
 //! Everybody knows only the proxies' addresses: a member has them as its peers, a node registers its own.
 
@@ -17,8 +19,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
 
+use sextant_meta::MetaClient;
 use sextant_sim::rng::Rng;
 
+use crate::backups::Tools;
 use crate::ports::Ports;
 use crate::process::Role;
 use crate::proxy::{Fault, Proxy};
@@ -59,6 +63,10 @@ pub struct Cluster {
     pub meta_links: Vec<Proxy>,
     /// In front of the storage nodes.
     pub node_links: Vec<Proxy>,
+    /// How an operator reaches it, if it has an archive.
+    pub(crate) tools: Option<Tools>,
+    /// The flag that names the certificate, if there is one.
+    tls: Vec<String>,
     ports: Ports,
 }
 
@@ -97,7 +105,52 @@ impl Cluster {
         for n in 0..NODES {
             node_links.push(Proxy::start(at.node_proxy(n), at.node(n), rng.bits()).await?);
         }
-        Ok(Cluster { meta, nodes, engines, writer: 0, meta_links, node_links, ports })
+        Ok(Cluster {
+            meta,
+            nodes,
+            engines,
+            writer: 0,
+            meta_links,
+            node_links,
+            tools: None,
+            tls: Vec::new(),
+            ports,
+        })
+    }
+
+    /// Has all processes use the certificate in a folder.
+    pub(crate) fn use_tls(&mut self, folder: &Path) {
+        let tls = vec!["--tls-dir".to_owned(), folder.display().to_string()];
+        self.roles().for_each(|role| role.add_arguments(&tls));
+        self.tls = tls;
+    }
+
+    /// Adds an archive in `dir`, and a third storage node in the first zone, so that a node there can be drained.
+    pub(crate) fn use_archive(&mut self, sextant: &Path, dir: &Path) -> io::Result<()> {
+        let (at, archive, logs) = (self.addresses(), dir.join("archive"), dir.join("logs"));
+        std::fs::create_dir(&archive)?;
+        let mut spare = line("segment", at.node(NODES), at.node_http(NODES));
+        let (data, log_file) = (dir.join("spare").display().to_string(), LOG_FILE_BYTES.to_string());
+        spare.extend(["--az", "0", "--data", &data, "--log-file-bytes", &log_file].map(str::to_owned));
+        spare.extend(self.flags());
+        self.nodes.push(Role::new(
+            "segment-spare".to_owned(),
+            sextant,
+            spare,
+            logs.join("segment-spare.log"),
+        ));
+        let flag = ["--archive".to_owned(), archive.display().to_string()];
+        self.nodes.iter_mut().for_each(|node| node.add_arguments(&flag));
+        let ports = [0, 1].map(|place| (at.port(8, place).port(), at.port(52, place).port()));
+        let meta = MetaClient::new(self.meta_addresses());
+        self.tools =
+            Some(Tools { sextant: sextant.to_owned(), flags: self.flags(), meta, archive, logs, ports });
+        Ok(())
+    }
+
+    /// The flags with which a command reaches the cluster.
+    pub(crate) fn flags(&self) -> Vec<String> {
+        self.addresses().meta_flags().chain(self.tls.iter().cloned()).collect()
     }
 
     /// Starts what does not run: metadata, storage, the writer.

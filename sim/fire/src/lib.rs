@@ -12,11 +12,13 @@
 //! | [`storm`] | faults strike and end; what must hold meanwhile |
 //! | [`catch_up`] | whether a storage node has what its peers have |
 //! | [`full_disk`], [`replace`] | the two faults that take several steps |
+//! | [`backups`] | an operator clones, restores and rewinds meanwhile |
 //! | [`run`] | the whole run: start, storm, heal, verify, kill everything, verify again |
 //! | [`report`] | the oracle's verdict |
 //!
 //! What must hold: a run is bounded in time, ends by itself, and leaves no process, mount or file behind, however it ends.
 
+mod backups;
 pub mod bank;
 mod catch_up;
 pub mod cluster;
@@ -32,4 +34,4 @@ pub mod run;
 pub mod storm;
 
 pub use report::Report;
-pub use run::{FireError, Limit, Wish, run};
+pub use run::{Extras, FireError, Limit, Wish, run, run_with};

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use sextant_fire::{Limit, Wish};
+use sextant_fire::{Extras, Limit, Wish};
 
 /// Runs a cluster of real processes under fire while a bank works on it, and tells what was lost
 #[derive(Debug, Parser)]
@@ -21,6 +21,12 @@ struct Arguments {
     /// What faults are drawn from. Timing is the machine's, so a seed gives the same kinds of faults, not the same run
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// An operator clones, restores, rewinds, looks back, drains nodes and unmounts the archive meanwhile
+    #[arg(long)]
+    backups: bool,
+    /// The processes speak TLS to each other
+    #[arg(long)]
+    tls: bool,
     /// The program under test. Default: the one built beside this program
     #[arg(long, value_name = "PATH")]
     sextant: Option<PathBuf>,
@@ -33,7 +39,7 @@ fn main() -> ExitCode {
         None => Limit::Time(Duration::from_secs(arguments.seconds)),
     };
     let wish = Wish { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
-    match sextant_fire::run(&wish) {
+    match sextant_fire::run_with(&wish, Extras { backups: arguments.backups, tls: arguments.tls }) {
         Ok(report) => {
             println!("\n{report}");
             if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::FAILURE }

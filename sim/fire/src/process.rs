@@ -51,6 +51,11 @@ impl Role {
         Role { name, program: program.to_owned(), arguments, log, child: None, paused: false }
     }
 
+    /// Adds to its command line, from the next start on.
+    pub(crate) fn add_arguments(&mut self, more: &[String]) {
+        self.arguments.extend_from_slice(more);
+    }
+
     /// Starts it, unless it runs.
     pub fn start(&mut self) -> io::Result<()> {
         if self.child.is_some() {

@@ -1,14 +1,16 @@
 //! A whole run: a cluster starts, a bank works on it, faults strike; then all is healed, the bank is compared with what its
 //! clients know and the cluster with its invariants; then everything is killed, and compared again.
 
+use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use sextant_node::shutdown;
+use sextant_node::{inside, shutdown};
 use sextant_sim::rng::Rng;
 use tempfile::TempDir;
 
+use crate::backups::Operator;
 use crate::bank::{self, Crew, Load, Outcome};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
@@ -46,6 +48,15 @@ pub struct Wish {
     pub seed: u64,
 }
 
+/// What a run has beside the bank and the faults.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Extras {
+    /// An archive, a spare storage node, and an operator who uses both.
+    pub backups: bool,
+    /// TLS between the processes. The calling process uses that certificate from then on, so it can make only one such run.
+    pub tls: bool,
+}
+
 /// Why there is no verdict. Everything was cleaned up.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -79,6 +90,11 @@ impl From<tokio_postgres::Error> for FireError {
 
 /// Runs it, on the calling thread, which must live until this returns: the kernel ends the cluster's processes with it.
 pub fn run(wish: &Wish) -> Result<Report, FireError> {
+    run_with(wish, Extras::default())
+}
+
+/// The same with extras.
+pub fn run_with(wish: &Wish, extras: Extras) -> Result<Report, FireError> {
     if !wish.sextant.is_file() {
         return Err(FireError::NoSextant { path: wish.sextant.clone() });
     }
@@ -101,6 +117,12 @@ pub fn run(wish: &Wish) -> Result<Report, FireError> {
         let mut rng = Rng::new(wish.seed).fork();
         let mut cluster =
             Cluster::new(&wish.sextant, folder.path(), place, Ports::reserve(), &mut rng).await?;
+        if extras.tls {
+            cluster.use_tls(&certificate(&wish.sextant, folder.path())?);
+        }
+        if extras.backups {
+            cluster.use_archive(&wish.sextant, folder.path())?;
+        }
         tokio::select! {
             outcome = under_fire(wish, &mut cluster, disk.as_ref(), &mut report) => outcome,
             () = shutdown::signal() => Err(FireError::Interrupted),
@@ -113,6 +135,19 @@ pub fn run(wish: &Wish) -> Result<Report, FireError> {
         keep_logs(folder.path());
     }
     outcome.map(|()| report)
+}
+
+/// Makes the certificate that all processes share, this one too, and gives its folder.
+fn certificate(sextant: &Path, folder: &Path) -> std::io::Result<PathBuf> {
+    let authority = folder.join("certs");
+    for words in [&["init"][..], &["issue", "--name", "all"]] {
+        let made = Command::new(sextant).arg("certs").args(words).arg("--dir").arg(&authority).output()?;
+        if !made.status.success() {
+            return Err(std::io::Error::other(String::from_utf8_lossy(&made.stderr).into_owned()));
+        }
+    }
+    inside::start(&authority.join("all"), inside::Mode::Require).map_err(std::io::Error::other)?;
+    Ok(authority.join("all"))
 }
 
 /// What the processes said is worth more than a clean temporary folder when something was found.
@@ -137,12 +172,28 @@ async fn under_fire(
     let client = client.ok_or_else(|| FireError::Bank(format!("no SQL within {START_LIMIT:?}")))?;
     bank::create(&client).await?;
     drop(client);
+    let mut operator = match cluster.tools.clone() {
+        Some(tools) => Some(Operator::start(tools, Rng::new(!wish.seed)).await.map_err(FireError::Bank)?),
+        None => None,
+    };
     let load = Load::start(&ports, CREW);
     let mut storm = Storm::new(cluster, disk, report, load.pace().clone());
-    strike(wish, disk.is_some(), &mut storm).await?;
-    let lasted = storm.elapsed();
-    storm.say("no more faults; waiting until all is well");
-    storm.calm().await?;
+    let is_over = Cell::new(false);
+    let faults = async {
+        strike(wish, disk.is_some(), &mut storm).await?;
+        is_over.set(true);
+        let lasted = storm.elapsed();
+        storm.say("no more faults; waiting until all is well");
+        storm.calm().await?;
+        Ok::<_, FireError>(lasted)
+    };
+    let operate = async {
+        if let Some(operator) = &mut operator {
+            operator.work(&is_over).await;
+        }
+        Ok(())
+    };
+    let (lasted, ()) = tokio::try_join!(faults, operate)?;
     if !load.wait_for(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
         let what = format!(
             "fewer than {} commits in {:?} after everything was healed",
@@ -155,6 +206,9 @@ async fn under_fire(
     storm.report.lasted = lasted;
     storm.report.refused = outcome.refused();
     storm.report.reads = std::mem::take(&mut outcome.reads);
+    if let Some(operator) = operator {
+        operator.finish(storm.report).await;
+    }
     verify(wish, &mut storm, &outcome).await?;
     storm.say("killing everything once more");
     storm.kill_everything(Duration::ZERO).await?;
@@ -225,9 +279,7 @@ async fn verify(wish: &Wish, storm: &mut Storm<'_>, outcome: &Outcome) -> Result
 fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, String)> {
     let mut command = Command::new(sextant);
     command.args(["verify", "--output", "json", "--pages", "1000"]);
-    cluster.meta_addresses().iter().for_each(|member| {
-        command.arg("--meta").arg(member.to_string());
-    });
+    command.args(cluster.flags());
     let said = tempfile::tempfile()?;
     let mut child =
         command.stdin(Stdio::null()).stdout(said.try_clone()?).stderr(said.try_clone()?).spawn()?;
@@ -261,7 +313,7 @@ fn sextant_verify(sextant: &Path, cluster: &Cluster) -> std::io::Result<(bool, S
     Ok((status.success() && report["ok"] == true, parts.join(", ")))
 }
 
-fn read_from_start(mut file: std::fs::File) -> std::io::Result<String> {
+pub(crate) fn read_from_start(mut file: std::fs::File) -> std::io::Result<String> {
     use std::io::{Read, Seek};
     let mut text = String::new();
     file.rewind()?;

@@ -1,0 +1,306 @@
+//! An operator uses backups while faults strike: clones, restores, rewinds and their undo, `sextant.as_of`, drains, and outages of the
+//! archive. It works on a volume of its own, the ledger, whose client records which rows there were at which time.
+//!
+//! | module | idea |
+//! | --- | --- |
+//! | `ledger` | what a point in time must have |
+//! | `tools` | commands, engines and SQL |
+//!
+//! What must hold: under faults an action may be refused, but never gives wrong rows. Once all is healed, each action works, and every
+//! recorded time can be seen.
+
+mod ledger;
+mod tools;
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use sextant_sim::rng::Rng;
+use tokio::time::sleep;
+use tokio_postgres::Client;
+
+use crate::bank;
+use crate::process::Role;
+use crate::report::Report;
+use ledger::{Moment, Rows};
+pub(crate) use tools::Tools;
+use tools::{query, rows};
+
+const VOLUME: &str = "ledger";
+/// How long an engine may take until it answers.
+const START_LIMIT: Duration = Duration::from_secs(30);
+/// Recorded times that are looked at in the end, at most.
+const FINAL_MOMENTS: usize = 40;
+/// Tries of an action after all is healed: processes find each other again within seconds.
+const FINAL_TRIES: usize = 3;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Action {
+    AsOf,
+    CloneNow,
+    ClonePast,
+    CloneStalled,
+    RestorePast,
+    Rewind,
+    Undo,
+    RestoreNewest,
+    Drain,
+    ArchiveOutage,
+    KillEngine,
+}
+
+const ACTIONS: [Action; 11] = {
+    use Action::*;
+    [
+        AsOf,
+        CloneNow,
+        ClonePast,
+        CloneStalled,
+        RestorePast,
+        Rewind,
+        Undo,
+        RestoreNewest,
+        Drain,
+        ArchiveOutage,
+        KillEngine,
+    ]
+};
+
+/// The operator, and the client of the ledger.
+pub(crate) struct Operator {
+    tools: Tools,
+    rng: Rng,
+    engine: Role,
+    rows: Rows,
+    /// The rows of the volume that an undo would bring back.
+    left: Option<Rows>,
+    moments: Vec<Moment>,
+    /// Numbers rows and volumes.
+    counter: i64,
+    /// Its events and findings.
+    report: Report,
+}
+
+impl Operator {
+    /// Makes the ledger in a cluster that is well.
+    pub(crate) async fn start(tools: Tools, rng: Rng) -> Result<Operator, String> {
+        let (engine, rows, report) = (tools.engine(0, VOLUME), Rows::default(), Report::default());
+        let mut operator =
+            Operator { tools, rng, engine, rows, left: None, moments: Vec::new(), counter: 0, report };
+        let create = "create table filler as select repeat(md5(n::text), 30) from generate_series(1, 600) n; \
+                      create table ledger (n bigint, filler text)";
+        query(&operator.connect().await?, create).await?;
+        operator.write().await?;
+        Ok(operator)
+    }
+
+    /// Draws actions until `is_over`.
+    pub(crate) async fn work(&mut self, is_over: &Cell<bool>) {
+        while !is_over.get() {
+            let action = ACTIONS[self.rng.index(ACTIONS.len())];
+            if self.attempt(action).await.is_err() {
+                sleep(Duration::from_millis(200)).await;
+            }
+        }
+    }
+
+    /// Does each action once in the healed cluster, looks at the recorded times, and adds all that was found to the report.
+    pub(crate) async fn finish(mut self, report: &mut Report) {
+        for action in ACTIONS {
+            let mut outcome = Ok(());
+            for _ in 0..FINAL_TRIES {
+                outcome = self.attempt(action).await;
+                if outcome.is_ok() {
+                    break;
+                }
+            }
+            if let Err(why) = outcome {
+                self.report.finding(format!("{action:?} fails in the healed cluster: {why}"));
+            }
+        }
+        for moment in self.moments.clone().iter().step_by(self.moments.len().div_ceil(FINAL_MOMENTS).max(1)) {
+            if let Err(why) = self.look_back(moment).await {
+                self.report.finding(format!("{} cannot be seen in the healed cluster: {why}", moment.time));
+            }
+        }
+        self.report.events.iter().for_each(|(what, times)| report.events(what, *times));
+        report.findings.append(&mut self.report.findings);
+    }
+
+    async fn attempt(&mut self, action: Action) -> Result<(), String> {
+        let outcome = async {
+            self.write().await?;
+            self.act(action).await
+        };
+        let outcome = outcome.await;
+        self.report.event(&format!("{action:?} {}", if outcome.is_ok() { "done" } else { "refused" }));
+        println!("           operator: {action:?} {}", outcome.as_ref().err().map_or("done", String::as_str));
+        outcome
+    }
+
+    async fn act(&mut self, action: Action) -> Result<(), String> {
+        let Moment { time, rows: then } = self.moments[self.rng.index(self.moments.len())].clone();
+        match action {
+            Action::AsOf => self.look_back(&Moment { time, rows: then }).await,
+            Action::CloneNow => self.branch(&["clone"], &self.rows.clone()).await,
+            Action::ClonePast => self.branch(&["clone", "--copy", "--at", &time], &then).await,
+            Action::CloneStalled => self.clone_stalled().await,
+            Action::RestorePast | Action::RestoreNewest => {
+                // A restore takes what is archived, and a kept point has everything archived.
+                self.counter += 1;
+                self.tools
+                    .with_archive(&["history", "keep", VOLUME, "--name", &self.counter.to_string()])
+                    .await?;
+                match action {
+                    Action::RestorePast => self.branch(&["restore", "--at", &time], &then).await,
+                    _ => self.branch(&["restore"], &self.rows.clone()).await,
+                }
+            }
+            Action::Rewind => self.rewind(&["--to", &time], then).await,
+            Action::Undo => match self.left.clone() {
+                Some(left) => self.rewind(&["--undo"], left).await,
+                None => Ok(()),
+            },
+            Action::Drain => self.drain().await,
+            Action::ArchiveOutage => self.unmount_archive().await,
+            Action::KillEngine => {
+                self.engine.kill();
+                self.branch(&["clone"], &self.rows.clone()).await
+            }
+        }
+    }
+
+    /// Connects to the ledger's engine, which is started if it does not run.
+    async fn connect(&mut self) -> Result<Client, String> {
+        self.engine.ended();
+        self.engine.start().map_err(|error| error.to_string())?;
+        Ok(bank::connect_within(&[self.tools.ports[0].0], START_LIMIT)
+            .await
+            .ok_or("the ledger's engine does not answer")?)
+    }
+
+    /// Commits a few rows, and records the time before each. Sometimes the volume is quiet in between.
+    async fn write(&mut self) -> Result<(), String> {
+        let client = self.connect().await?;
+        for _ in 0..self.rng.between(1, 4) {
+            let time = query(&client, "select clock_timestamp()").await?.pop().ok_or("no time")?;
+            self.moments.push(Moment { time, rows: self.rows.clone() });
+            if self.rng.percent(10) {
+                sleep(Duration::from_millis(1500)).await;
+            }
+            self.counter += 1;
+            let inserted =
+                query(&client, &format!("insert into ledger values ({}, repeat('x', 1500))", self.counter))
+                    .await;
+            self.rows.add(self.counter, inserted.is_ok());
+            inserted?;
+        }
+        Ok(())
+    }
+
+    fn compare(&mut self, what: &str, wanted: &Rows, found: &BTreeSet<i64>) {
+        self.report.event("points in time compared");
+        if let Some(wrong) = wanted.judge(found) {
+            self.report.finding(format!("{what}: {wrong}"));
+        }
+    }
+
+    async fn look_back(&mut self, moment: &Moment) -> Result<(), String> {
+        let client = self.connect().await?;
+        query(&client, &format!("set sextant.as_of = '{}'", moment.time)).await?;
+        self.compare(&format!("as of {}", moment.time), &moment.rows, &rows(&client).await?);
+        Ok(())
+    }
+
+    /// Makes a volume with a command, and compares its rows.
+    async fn branch(&mut self, command: &[&str], wanted: &Rows) -> Result<(), String> {
+        let name = self.make(command).await?;
+        self.inspect(&name, command, wanted).await
+    }
+
+    async fn make(&mut self, command: &[&str]) -> Result<String, String> {
+        self.counter += 1;
+        let name = format!("branch-{}", self.counter);
+        self.tools.with_archive(&[command, &[VOLUME, "--to", &name]].concat()).await.map(|()| name)
+    }
+
+    async fn inspect(&mut self, name: &str, command: &[&str], wanted: &Rows) -> Result<(), String> {
+        let mut engine = self.tools.engine(1, name);
+        engine.start().map_err(|error| error.to_string())?;
+        let client = bank::connect_within(&[self.tools.ports[1].0], START_LIMIT).await;
+        let found = rows(&client.ok_or("the new volume's engine does not answer")?).await?;
+        self.compare(&format!("{name}, made by {command:?}"), wanted, &found);
+        engine.kill();
+        // Once the lease has lapsed. A volume that stays is one more without an engine.
+        sleep(Duration::from_secs(1)).await;
+        let _ = self.tools.command(&["volume", "drop", name, "--yes", "--no-wait"]).await;
+        Ok(())
+    }
+
+    /// Clones the ledger while its writer stalls, which must keep the volume.
+    async fn clone_stalled(&mut self) -> Result<(), String> {
+        self.engine.pause();
+        let (before, made) = (self.tools.volume(VOLUME).await, self.make(&["clone"]).await);
+        let after = self.tools.volume(VOLUME).await;
+        self.engine.resume();
+        let (before, after) = (before?, after?);
+        // A volume with a replacement under way is opened for that once its engine has been silent for long.
+        if before.epoch != after.epoch && before.pgs.iter().all(|pg| pg.replacements.is_empty()) {
+            self.report
+                .finding(format!("a clone took its source from epoch {} to {}", before.epoch, after.epoch));
+        }
+        self.inspect(&made?, &["clone"], &self.rows.clone()).await
+    }
+
+    /// Rewinds the ledger or undoes that, after which it has the rows `wanted`.
+    async fn rewind(&mut self, how: &[&str], wanted: Rows) -> Result<(), String> {
+        let before = self.tools.volume(VOLUME).await?.id;
+        let outcome = self.tools.with_archive(&[&["rewind", VOLUME, "--yes"], how].concat()).await;
+        // A command that fails may have exchanged the names all the same, or have left a volume that an undo would take.
+        self.left = None;
+        let after = loop {
+            if let Ok(volume) = self.tools.volume(VOLUME).await {
+                break volume.id;
+            }
+            sleep(Duration::from_secs(1)).await;
+        };
+        if after != before {
+            self.engine.kill();
+            self.left = Some(std::mem::replace(&mut self.rows, wanted));
+            let found = rows(&self.connect().await?).await?;
+            self.compare(&format!("after rewind {how:?}"), &self.rows.clone(), &found);
+        }
+        outcome
+    }
+
+    /// Drains a node of the zone that has one to spare, and lets it have copies again.
+    async fn drain(&mut self) -> Result<(), String> {
+        let view = self.tools.meta.cluster().await.map_err(|error| error.to_string())?;
+        let nodes: Vec<_> = view.nodes.iter().filter(|node| node.az.0 == 0).collect();
+        // One that an earlier try left draining goes first: two would leave the zone without room.
+        let node = nodes.iter().find(|node| node.draining).or(nodes.get(self.rng.index(nodes.len().max(1))));
+        let node = node.ok_or("there is no node")?.id.to_string();
+        let drained = self.tools.command(&["node", "drain", &node]).await;
+        self.tools.command(&["node", "resume", &node]).await.and(drained)
+    }
+
+    /// Leaves an empty mount point in the archive's place while the ledger is written, and nodes are asked to archive.
+    async fn unmount_archive(&mut self) -> Result<(), String> {
+        let (archive, away) = (self.tools.archive.clone(), self.tools.archive.with_extension("unmounted"));
+        std::fs::rename(&archive, &away)
+            .and_then(|()| std::fs::create_dir_all(&archive))
+            .map_err(|error| error.to_string())?;
+        let written = self.write().await;
+        let client = self.connect().await;
+        if let Ok(client) = client {
+            let _ = tokio::time::timeout(Duration::from_secs(3), query(&client, "set sextant.as_of = 'now'"))
+                .await;
+        }
+        if let Err(error) = std::fs::remove_dir_all(&archive).and_then(|()| std::fs::rename(&away, &archive))
+        {
+            self.report.finding(format!("the archive cannot be put back: {error}"));
+        }
+        written
+    }
+}
