@@ -374,6 +374,24 @@ async fn a_data_folder_of_format_12_has_its_large_objects() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_13_has_its_exact_times_and_names() {
+    let mut cluster = unpacked("format-13.tar.gz", 22900);
+    cluster.start(&[]);
+    let client = cluster.connect().await;
+    let rows = "select string_agg(id::text, ',' order by id) from ledger";
+    check(&client, &[(rows, "1,4")]).await;
+    let moments =
+        client.query_one("select first::text, second::text from moments", &[]).await.expect("two times");
+    // Both are from before the rewind, and within one second.
+    for (column, seen) in [(0, "1"), (1, "1,2")] {
+        let time: String = moments.get(column);
+        client.batch_execute(&format!("set sextant.as_of = '{time}'")).await.expect("it is archived");
+        check(&client, &[(rows, seen)]).await;
+    }
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);
