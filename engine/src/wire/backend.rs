@@ -153,6 +153,19 @@ pub fn parameter_description(out: &mut BytesMut, types: impl ExactSizeIterator<I
     });
 }
 
+/// FunctionCallResponse; `value` writes what the function gave, `None` for NULL.
+#[deprecated(note = "the session writes this message itself, because encoding a value can fail")]
+pub fn function_result(out: &mut BytesMut, value: Option<impl FnOnce(&mut BytesMut)>) {
+    message(out, b'V', |out| {
+        let Some(value) = value else { return out.put_i32(-1) };
+        let start = out.len();
+        out.put_u32(0);
+        value(out);
+        let len = (out.len() - start - 4) as u32;
+        out[start..start + 4].copy_from_slice(&len.to_be_bytes());
+    });
+}
+
 /// NotificationResponse.
 pub fn notification(out: &mut BytesMut, process: i32, channel: &str, payload: &str) {
     message(out, b'A', |out| {

@@ -58,6 +58,17 @@ impl Active {
     }
 }
 
+/// Tells whether a transaction's commit record is in the log.
+pub struct CommitSign(pub(super) Option<Arc<Active>>);
+
+impl CommitSign {
+    /// True once the record is in the log. Whether it is durable is for storage to say.
+    #[must_use]
+    pub fn is_logged(&self) -> bool {
+        self.0.as_ref().is_some_and(|active| active.commit_lsn().is_some())
+    }
+}
+
 /// All of them.
 #[derive(Debug, Default)]
 pub(crate) struct ActiveSet {

@@ -63,6 +63,7 @@ pub(crate) mod undo;
 pub mod version;
 pub(crate) mod visibility;
 
+pub use active::CommitSign;
 pub use advisory::{Advisory, Scope, SessionLocks};
 pub use attached::Attached;
 pub use error::TxnError;

@@ -9,7 +9,7 @@ use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
 use sextant_volume::OpenTransaction;
 
-use super::active::Active;
+use super::active::{Active, CommitSign};
 use super::in_flight;
 use super::lock::{Mode, Taken};
 use super::savepoint::Savepoint;
@@ -503,6 +503,13 @@ impl Transaction {
             let any: &mut dyn Any = &mut **one;
             any.downcast_mut()
         })
+    }
+
+    /// Tells later whether the commit got as far as the log.
+    #[deprecated(note = "`poll_noting_commit` also covers commits inside a statement")]
+    #[must_use]
+    pub fn commit_sign(&self) -> CommitSign {
+        CommitSign(self.active.clone())
     }
 
     /// Commits. Returns when the commit is durable, with the LSN of its record; `Lsn::ZERO` when nothing was written.
