@@ -576,6 +576,12 @@ impl Transaction {
         if let Some(lsn) = commit {
             system.unlock_behind(lsn);
         }
+        // Before the end is announced: a transaction that waited for it must find the new catalog.
+        for mut attached in self.attached.drain(..) {
+            if let Some(lsn) = commit {
+                attached.committed(lsn);
+            }
+        }
         // The last first: whoever finds a transaction ended finds its subtransactions ended, too.
         for sub in self.subs.drain(..).rev() {
             system.commits.end(&sub);
@@ -592,11 +598,6 @@ impl Transaction {
             (None, _) => {}
         }
         self.pin = None;
-        for mut attached in self.attached.drain(..) {
-            if let Some(lsn) = commit {
-                attached.committed(lsn);
-            }
-        }
         system.locks.release(self.owner, self.locks.drain(..).map(|taken| taken.key));
         if let Some(session) = self.session.take() {
             session.end_transaction();
