@@ -77,6 +77,7 @@ fn cloud(_: &Url, _: impl Iterator<Item = (String, String)>) -> Result<StoredArc
 }
 
 /// Deletes the files in which the library gathers an object, `NAME#NUMBER`, that were last written before a time.
+#[expect(clippy::disallowed_methods, reason = "the library neither lists nor deletes these files")]
 fn discard_staged(folder: &std::path::Path, before: u64) -> std::io::Result<usize> {
     use std::os::unix::fs::MetadataExt;
 
