@@ -211,7 +211,8 @@ impl Binder<'_> {
         if !scope.left_out.iter().any(|left_out| left_out == table) {
             return Some(Typed::new(row, ty));
         }
-        let is_there = columns.iter().map(|(n, _)| Expr::IsNull(true, Box::new(Expr::Column(*n))));
+        let witnesses = columns.iter().map(|(n, _)| *n).chain(scope.presence_of(table));
+        let is_there = witnesses.map(|n| Expr::IsNull(true, Box::new(Expr::Column(n))));
         let there = vec![(Expr::Or(is_there.collect()), row)];
         Some(Typed::new(Expr::Case(there, Box::new(Expr::Const(Datum::Null))), ty))
     }

@@ -4,8 +4,9 @@ use sextant_parser::ast::{FunctionCall, Spelling};
 use sextant_tables::txn::TableLock;
 use sextant_values::functions::is_of_extension;
 use sextant_values::functions::resolve::{Resolved, Unresolved};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
 
+use super::coerce::convert;
 use super::operator::is_integer;
 use super::routine::Called;
 use super::rows::{SPREAD, spread};
@@ -203,19 +204,25 @@ impl Binder<'_> {
     }
 
     pub(super) fn nullif(&mut self, a: Typed, b: Typed) -> SqlResult<Typed> {
-        let (own, integers) = (a.ty, is_integer(a.ty) && is_integer(b.ty));
+        let is_moment = |ty: SqlType| matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ);
+        // The result has the left type of the `=` that PostgreSQL uses: the first argument's if there is one for mixed types.
+        let keeps_type = is_integer(a.ty) && is_integer(b.ty)
+            || is_moment(a.ty) && is_moment(b.ty)
+            || a.ty.oid == oids::FLOAT4;
         let collated = self.together([&a, &b])?;
-        // The value is the comparison's left side, in the type that it is compared in.
-        let (a, b, ty) = self.comparable("=", a, b)?;
+        let given = a.clone();
+        let (compared, b, ty) = self.comparable("=", a, b)?;
+        let value = if keeps_type { given } else { Typed::new(compared.clone(), ty) };
         let null = Expr::Const(Datum::Null);
-        let expr = if a.is_volatile() {
-            let arms = vec![Arm { converted: Expr::Column(0), ty, when: b, then: null }];
-            Expr::Switch(Box::new(Switch { operand: a, arms, otherwise: None }))
+        let expr = if compared.is_volatile() {
+            let converted = convert(Typed::new(Expr::Column(0), value.ty), ty, false).expr;
+            let arms = vec![Arm { converted, ty, when: b, then: null }];
+            Expr::Switch(Box::new(Switch { operand: value.expr, arms, otherwise: None }))
         } else {
-            let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((a.clone(), b)));
-            Expr::Case(vec![(equal, null)], Box::new(a))
+            let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((compared, b)));
+            Expr::Case(vec![(equal, null)], Box::new(value.expr))
         };
-        Ok(Typed::new(expr, if integers { own } else { ty }).collated(collated))
+        Ok(Typed::new(expr, value.ty).collated(collated))
     }
 
     fn pg_typeof(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {

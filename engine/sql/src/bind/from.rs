@@ -222,6 +222,8 @@ impl Binder<'_> {
             ast::JoinKind::Right => (JoinKind::Left, true),
             ast::JoinKind::Full => (JoinKind::Full, false),
         };
+        let left = if swap || kind == JoinKind::Full { self.with_presence(left) } else { left };
+        let right = if !swap && kind != JoinKind::Inner { self.with_presence(right) } else { right };
         let mut left_out = Vec::new();
         if kind != JoinKind::Inner {
             let lacking = [(swap || kind == JoinKind::Full, &left.1), (!swap, &right.1)];
@@ -305,21 +307,19 @@ impl Binder<'_> {
             let equal = self.compare(Comparison::Eq, left_column.clone(), right_column.clone())?;
             parts.push(equal.expr);
             [a, b].into_iter().for_each(|n| self.note_column(&scope.columns[n]));
-            if kind != JoinKind::Full && alias.is_none() {
-                // The side that a left join keeps gives the value.
-                scope.columns[if swap { a } else { b }].merged = true;
-                first.push(if swap { b } else { a });
+            // The joined column has the common type of both. The side that an outer join keeps gives its value.
+            let either = self.coalesce(vec![left_column, right_column])?;
+            let has_type = |n: usize| scope.columns[n].ty.oid == either.ty.oid;
+            let is_right = swap || kind == JoinKind::Inner && !has_type(a) && has_type(b);
+            let (kept, other) = if is_right { (b, a) } else { (a, b) };
+            if kind != JoinKind::Full && alias.is_none() && has_type(kept) {
+                scope.columns[other].merged = true;
+                first.push(kept);
                 continue;
             }
             let value = match kind {
-                JoinKind::Full => self.coalesce(vec![left_column, right_column])?,
-                _ => {
-                    if swap {
-                        right_column
-                    } else {
-                        left_column
-                    }
-                }
+                JoinKind::Full => either,
+                _ => self.coerce(scope.typed(kept), either.ty.plain(), Context::Implicit)?,
             };
             [a, b].into_iter().for_each(|n| scope.columns[n].merged = true);
             first.push(scope.columns.len());

@@ -10,6 +10,7 @@
 //! | `from`, `select`, `query`, `set`, `with`, `recursive` | queries |
 //! | `subquery` | sub-queries in expressions, comparisons of rows |
 //! | `around` | names that mean columns of a query around |
+//! | `presence` | whole rows on the nullable side of outer joins |
 //! | `rows` | functions that give rows |
 //! | `routine`, `variables` | calls of routines that users made; what can be named within one |
 //! | `aggregate`, `grouping`, `window`, `frame` | what is computed over many rows |
@@ -62,6 +63,7 @@ mod operator;
 mod partition;
 mod policy;
 mod predicate;
+mod presence;
 mod query;
 mod recursive;
 mod rel;
@@ -86,7 +88,7 @@ mod window;
 mod with;
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, At};
@@ -220,6 +222,8 @@ pub(crate) struct Binder<'a> {
     /// Queries around the one that is being bound, the innermost last; and where the items of its FROM begin among them.
     around: Vec<around::Around>,
     from_base: usize,
+    /// The names that may stand for whole rows in queries with outer joins.
+    whole_rows: HashSet<String>,
     /// How many sub-queries of expressions are around.
     within_expressions: usize,
     /// What is bound now lies in CASE or COALESCE, and may never be evaluated.
@@ -308,6 +312,7 @@ impl<'a> Binder<'a> {
             tables: Vec::new(),
             around: Vec::new(),
             from_base: 0,
+            whole_rows: HashSet::new(),
             within_expressions: 0,
             is_conditional: false,
             changes: Vec::new(),

@@ -19,6 +19,7 @@ impl Binder<'_> {
     /// The query of a cursor: behind the columns of a result come the ids of the rows that each is made of, where there are such.
     pub(crate) fn query_with_places(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         let QueryBody::Select(select) = &query.body else { return self.query(query) };
+        self.note_whole_rows(query);
         self.with(query.with.as_ref(), |binder| {
             let tail = Tail::of(query)?;
             let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
@@ -38,6 +39,7 @@ impl Binder<'_> {
     fn open_body(&mut self, query: &ast::Query, open: bool) -> SqlResult<BoundQuery> {
         let tail = Tail { open, ..Tail::of(query)? };
         if let QueryBody::Select(select) = &query.body {
+            self.note_whole_rows(query);
             let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
             return self.select(select, &tail, &locks);
         }

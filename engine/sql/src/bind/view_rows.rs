@@ -17,6 +17,7 @@ use super::{Binder, BoundQuery, Scope, undefined_table};
 use crate::Column;
 use crate::catalog::{Relation, ViewInfo};
 use crate::expr::Expr;
+use crate::expr::cast::Context;
 
 impl Binder<'_> {
     /// A view in FROM.
@@ -33,7 +34,7 @@ impl Binder<'_> {
         let (rel, found) =
             self.inside(view, |binder| binder.rows_to_lock(view.definition.query()?, &alias, locks))?;
         let mut scope = Scope::of_columns(&view.columns, &alias, view.oid);
-        let ids = found.columns.into_iter().skip_while(|column| !is_hidden(column));
+        let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
         scope.columns.extend(ids);
         if rel.width() != scope.columns.len() {
             let message = format!("view \"{}\" has other columns than its query gives now", view.name);
@@ -41,8 +42,24 @@ impl Binder<'_> {
                 "A type or function that it uses was changed. Make the view again: CREATE OR REPLACE VIEW.";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message).hint(hint));
         }
+        let rel = self.with_column_types(rel, &found, &scope);
         let shown = Expr::Const(Datum::Bool(true));
         Ok((if view.is_barrier() { Rel::Secured(Box::new(rel), shown) } else { rel }, scope))
+    }
+
+    /// Converts a view's rows to the types that its columns were created with. An earlier release may have inferred other types.
+    fn with_column_types(&mut self, rel: Rel, found: &Scope, declared: &Scope) -> Rel {
+        let differs =
+            |n: usize| found.columns.get(n).is_some_and(|column| column.ty.oid != declared.columns[n].ty.oid);
+        if !(0..declared.columns.len()).any(differs) {
+            return rel;
+        }
+        let column = |n: usize| {
+            let converted = differs(n)
+                .then(|| self.coerce(found.typed(n), declared.columns[n].ty, Context::Assignment).ok());
+            converted.flatten().map_or(Expr::Column(n), |typed| typed.expr)
+        };
+        Rel::Project(Box::new(rel), (0..declared.columns.len()).map(column).collect())
     }
 
     /// The rows of a view, as they are now.

@@ -63,6 +63,7 @@ select * from t order by a;
 --> 12
 --> 13
 
+-- Also run with partitions.
 create table n (a int);
 --> CREATE TABLE
 
@@ -92,6 +93,7 @@ insert into n values (next_number()), (next_number()), (9), (next_number()) retu
 --> 9
 --> 10
 
+-- Also run with partitions.
 create table numbered (a int default next_number(), b int);
 --> CREATE TABLE
 

@@ -1,6 +1,8 @@
+-- Also run with partitions.
 create table parent (id int primary key);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table child (parent int references parent);
 --> CREATE TABLE
 
@@ -31,6 +33,7 @@ with one as (delete from parent where id = 2) delete from child where parent = 5
 --! 23503 update or delete on table "parent" violates foreign key constraint "child_parent_fkey" on table "child"
 --. DETAIL: Key (id)=(2) is still referenced from table "child".
 
+-- Also run with partitions.
 create table places (a int unique deferrable, b text);
 --> CREATE TABLE
 
@@ -40,6 +43,7 @@ insert into places values (1, 'one'), (2, 'two');
 with one as (update places set a = 2 where a = 1) update places set a = 1 where a = 2 returning b;
 --> two
 
+-- Also run with partitions.
 create table total (n int);
 --> CREATE TABLE
 
@@ -58,6 +62,7 @@ with made as (insert into parent values (9) returning id), more as (insert into 
 select * from total;
 --> 104
 
+-- Also run with partitions.
 create table log (n serial, said text);
 --> CREATE TABLE
 
@@ -70,9 +75,11 @@ create function begun() returns trigger language plpgsql as $$ begin insert into
 create function ended() returns trigger language plpgsql as $$ begin insert into log (said) select concat_ws(' ', tg_table_name, tg_level, tg_op, string_agg(o::text, '' order by o::text)) from olds o; return null; end $$;
 --> CREATE FUNCTION
 
+-- Also run with partitions.
 create table a (id int primary key, above int references a on delete cascade);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table b (name text primary key, a int references a on delete cascade on update cascade);
 --> CREATE TABLE
 
