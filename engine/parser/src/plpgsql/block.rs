@@ -153,9 +153,9 @@ impl Reader<'_> {
 
     fn variable(&mut self) -> Parse<Declared> {
         let constant = self.eat("constant");
-        let ty = self.data_type(|r| r.p.is_sign(Sign::Semicolon))?;
+        let mut ty = self.data_type(|r| r.p.is_sign(Sign::Semicolon))?;
         if self.eat("collate") {
-            self.p.object_name()?;
+            ty = DataType::Collated(Box::new(ty), self.p.object_name()?);
         }
         let not_null = self.eat("not");
         if not_null {

@@ -1,6 +1,6 @@
 //! What a function's body is made of.
 
-use crate::ast::{ColumnTarget, TypeName};
+use crate::ast::{ColumnTarget, ObjectName, TypeName};
 
 /// A function.
 #[derive(Debug, Clone, PartialEq)]
@@ -98,6 +98,8 @@ pub enum DataType {
     RowOf(Vec<String>),
     /// A row of any shape.
     Record,
+    /// A variable's type with COLLATE.
+    Collated(Box<DataType>, ObjectName),
 }
 
 /// WHEN a OR b THEN.

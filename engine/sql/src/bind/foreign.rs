@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sextant_tables::txn::TableLock;
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, oids};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, TextOrder, oids};
 
 use super::{Binder, Rules, Triggers};
 use crate::catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, Partitions, TableInfo};
@@ -90,6 +90,11 @@ impl Link {
         below.links.get(&leaf.oid).map(|link| &**link)
     }
 
+    /// The same key as it refers to each partition of the parent.
+    pub(crate) fn to_partitions(&self) -> impl Iterator<Item = &Arc<Link>> {
+        self.below.iter().flat_map(|below| below.links.values())
+    }
+
     fn actions(&self) -> [ForeignAction; 2] {
         [self.key.on_delete, self.key.on_update]
     }
@@ -102,12 +107,15 @@ pub(crate) fn same_keys(a: SqlType, b: SqlType) -> bool {
     a.oid == b.oid || (integer(a) && integer(b)) || (string(a) && string(b))
 }
 
-/// One of the table's indexes that leads to all rows with the same values in `columns`.
-fn index_over(table: &TableInfo, columns: &[usize]) -> Option<Arc<IndexInfo>> {
+/// One of the table's indexes that leads to all rows with the same values in `columns`, where `orders` say which texts are the same.
+fn index_over(table: &TableInfo, columns: &[usize], orders: &[TextOrder]) -> Option<Arc<IndexInfo>> {
     let leads = |index: &&Arc<IndexInfo>| {
         let leading = index.columns.get(..columns.len());
-        let has = |n: &usize| leading.is_some_and(|parts| parts.iter().any(|p| p.column() == Some(*n)));
-        index.is_read() && index.predicate.is_none() && columns.iter().all(has)
+        let has = |(n, order): (&usize, &TextOrder)| {
+            let mut parts = leading.into_iter().flatten();
+            parts.any(|part| part.column() == Some(*n) && part.ty.collation.order.has_equality_of(*order))
+        };
+        index.is_read() && index.predicate.is_none() && columns.iter().zip(orders).all(has)
     };
     table.indexes.iter().find(leads).cloned()
 }
@@ -203,7 +211,9 @@ impl Binder<'_> {
         let pairs = key.columns.iter().zip(&key.parent_columns);
         let mut types = pairs.map(|(own, other)| (child.columns[*own].ty, parent.columns[*other].ty));
         let comparable = types.all(|(own, other)| same_keys(own, other));
-        let child_index = comparable.then(|| index_over(&child, &key.columns)).flatten();
+        let orders: Vec<_> =
+            key.parent_columns.iter().map(|n| parent.columns[*n].ty.collation.order).collect();
+        let child_index = comparable.then(|| index_over(&child, &key.columns, &orders)).flatten();
         Ok(Arc::new(Link { key: key.clone(), child, owner, parent, index, child_index, defaults, below }))
     }
 

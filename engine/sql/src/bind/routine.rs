@@ -602,6 +602,10 @@ impl Binder<'_> {
         };
         let declared = match ty {
             DataType::Record => return Ok((SqlType::RECORD, None)),
+            DataType::Collated(ty, collation) => {
+                let (ty, rules) = self.variable_type(ty)?;
+                return Ok((self.collated_variable(ty, collation)?, rules));
+            }
             DataType::Named(name) => self.type_or_row(name)?,
             DataType::RowOf(names) => {
                 let row = relation(self, names)?.oid() + sextant_values::types::ROW_OF;
@@ -625,6 +629,14 @@ impl Binder<'_> {
         let of = declared.user.filter(|user| !user.is_element_of(declared.ty));
         let rules = of.map(|info| self.domain_rules(&info)).transpose()?.flatten();
         Ok((declared.ty, rules.filter(|rules| !rules.is_empty())))
+    }
+
+    /// A variable's type with the collation that its declaration names.
+    pub(crate) fn collated_variable(&self, ty: SqlType, collation: &ObjectName) -> SqlResult<SqlType> {
+        if !ty.is_collatable() {
+            return Err(self.not_collatable(ty));
+        }
+        Ok(ty.with_collation(super::collation::find_collation(&self.view, self.ctx, collation)?))
     }
 
     /// A variable with a new value in a part of it.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Query};
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
 use super::Ddl;
 use super::collation::refuse_indeterminate;
@@ -110,7 +110,7 @@ impl Ddl<'_> {
                 let message = format!("column \"{name}\" specified more than once");
                 return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
             }
-            if matches!(column.ty, SqlType::RECORD | SqlType::VOID) {
+            if matches!(column.ty.element().unwrap_or(column.ty).oid, oids::RECORD | oids::VOID) {
                 let message = format!("column \"{name}\" has pseudo-type {}", column.ty.name());
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }

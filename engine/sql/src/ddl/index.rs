@@ -223,8 +223,12 @@ fn refuse_partial(
     columns: &[IndexColumn],
     primary: bool,
 ) -> SqlResult<()> {
-    let is_in =
-        |key: &&IndexColumn| key.column().is_some() && columns.iter().any(|own| own.column() == key.column());
+    // Texts that the index calls equal must go to the same partition.
+    let covers = |own: &IndexColumn, key: &IndexColumn| {
+        let order = own.ty.collation.order;
+        own.column() == key.column() && (order.is_deterministic() || order == key.ty.collation.order)
+    };
+    let is_in = |key: &&IndexColumn| key.column().is_some() && columns.iter().any(|own| covers(own, key));
     let Some(missing) = by.keys.iter().find(|key| !is_in(key)) else { return Ok(()) };
     let message = "unique constraint on partitioned table must include all partitioning columns";
     let kind = if primary { "PRIMARY KEY" } else { "UNIQUE" };

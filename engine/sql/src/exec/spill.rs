@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use foldhash::quality::FixedState;
 use sextant_tables::spill::{Budget, Payload, Run, RunReader, RunWriter, Spill, SpillFile};
+use sextant_values::collation::{Collation, TextOrder};
 use sextant_values::large::LargeRef;
 use sextant_values::row::{from_stored, stored};
 use sextant_values::{
@@ -171,7 +172,8 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
             put_bytes(bits.bytes(), out);
         }
         Datum::Array(array) => {
-            fixed(17, &array.element.oid.to_le_bytes());
+            out.push(17);
+            put_type(array.element, out);
             out.push(array.dims.len() as u8);
             for n in array.dims.iter().flat_map(|dim| [dim.len, dim.lower]) {
                 out.extend_from_slice(&n.to_le_bytes());
@@ -179,11 +181,12 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
             array.items.iter().for_each(|item| put(item, out));
         }
         Datum::Record(record) => {
-            fixed(18, &record.shape.ty.oid.to_le_bytes());
+            out.push(18);
+            put_type(record.shape.ty, out);
             out.extend_from_slice(&(record.values.len() as u32).to_le_bytes());
             for (value, field) in record.values.iter().zip(&record.shape.fields) {
                 put_bytes(field.name.as_bytes(), out);
-                out.extend_from_slice(&field.ty.oid.to_le_bytes());
+                put_type(field.ty, out);
                 put(value, out);
             }
         }
@@ -193,6 +196,14 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
             out.extend_from_slice(&at.len.to_le_bytes());
         }
     }
+}
+
+/// Elements and fields are compared by the type that their value carries, so its collation must come back too.
+fn put_type(ty: SqlType, out: &mut Vec<u8>) {
+    out.extend_from_slice(&ty.oid.to_le_bytes());
+    out.extend_from_slice(&ty.typmod.to_le_bytes());
+    out.extend_from_slice(&ty.collation.oid.to_le_bytes());
+    out.extend_from_slice(&ty.collation.order.number().to_le_bytes());
 }
 
 fn put_string(kind: u8, bytes: &[u8], out: &mut Vec<u8>) {
@@ -298,8 +309,19 @@ impl<'b> Rest<'b> {
         })
     }
 
+    fn ty(&mut self) -> SqlResult<SqlType> {
+        Ok(SqlType {
+            oid: u32::from_le_bytes(self.fixed()?),
+            typmod: i32::from_le_bytes(self.fixed()?),
+            collation: Collation {
+                oid: u32::from_le_bytes(self.fixed()?),
+                order: TextOrder::from_number(u16::from_le_bytes(self.fixed()?)),
+            },
+        })
+    }
+
     fn array(&mut self) -> SqlResult<Datum> {
-        let element = SqlType::of(u32::from_le_bytes(self.fixed()?));
+        let element = self.ty()?;
         let mut dims = Vec::new();
         for _ in 0..self.fixed::<1>()?[0] {
             let (len, lower) = (i32::from_le_bytes(self.fixed()?), i32::from_le_bytes(self.fixed()?));
@@ -311,11 +333,11 @@ impl<'b> Rest<'b> {
     }
 
     fn record(&mut self) -> SqlResult<Datum> {
-        let ty = SqlType::of(u32::from_le_bytes(self.fixed()?));
+        let ty = self.ty()?;
         let (mut fields, mut values) = (Vec::new(), Vec::new());
         for _ in 0..u32::from_le_bytes(self.fixed()?) {
             let name = self.text()?.to_owned();
-            fields.push(RowField { name, ty: SqlType::of(u32::from_le_bytes(self.fixed()?)) });
+            fields.push(RowField { name, ty: self.ty()? });
             values.push(self.datum()?);
         }
         Ok(Datum::record(Arc::new(RowShape { ty, fields }), values))

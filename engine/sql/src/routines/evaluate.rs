@@ -375,6 +375,15 @@ impl Runner<'_> {
         {
             return Ok(holds.clone());
         }
+        // The type of another variable is known only here, not to the binder.
+        if let DataType::Collated(of, collation) = ty
+            && let DataType::Of(names) = &**of
+            && self.frame.variables().find(names).is_some()
+            && let Holds::Value(ty, rules) = self.declared(id, of)?
+        {
+            let binder = self.binder(Arc::new(self.frame.variables()))?;
+            return Ok(Holds::Value(binder.collated_variable(ty, collation)?, rules));
+        }
         let variables = self.frame.variables();
         if let DataType::Of(names) = ty
             && let Some((place, rest)) = variables.find(names)

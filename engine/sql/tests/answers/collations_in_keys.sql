@@ -1,36 +1,78 @@
-create collation any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+-- Nondeterministic collations inside rows and arrays, in foreign keys, and in unique keys of partitioned tables.
+create collation ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 --> CREATE COLLATION
 
-create table t (a int, b int, loose text collate any_case, plain text);
+create type pair as (n numeric, t text collate ci);
+--> CREATE TYPE
+
+-- Also run with partitions.
+create table pairs (id int, p pair, t text collate ci, a text[] collate ci);
 --> CREATE TABLE
 
-insert into t values (1, 2, 'a', 'a'), (2, 1, 'A', 'A'), (3, 1, 'i', 'i'), (1, 1, 'a', 'a');
+insert into pairs
+select i, (array['(1.0,a)', '(1.00,A)', '(,)', null, '(2,b)']::pair[])[i % 5 + 1], (array['a', 'A', 'b'])[i % 3 + 1], array[(array['a', 'A', 'b'])[i % 3 + 1]]
+from generate_series(1, 90) i;
+--> INSERT 0 90
+
+select count(*) from pairs a join pairs b using (p);
+--> 1944
+
+select r, count(*) from (select rank() over (order by p desc) r from pairs) q group by r order by r;
+--> 1|18
+--> 19|18
+--> 37|18
+--> 55|36
+
+select count(*) from (select row(t, 1) v from pairs offset 0) q group by v order by 1;
+--> 30
+--> 60
+
+select count(*) from (select array[row(t, 1)] v from pairs offset 0) q group by v order by 1;
+--> 30
+--> 60
+
+select count(*) from (select p from pairs order by 1 offset 0) q where p = row(1, 'A')::pair;
+--> 36
+
+with kept as materialized (select p from pairs) select count(*) from kept where p = row(1, 'A')::pair;
+--> 36
+
+select count(*) filter (where a @> array['A']), count(*) filter (where array['A'] <@ a), count(*) filter (where array['A'] && a) from pairs;
+--> 60|60|60
+
+-- Also run with partitions.
+create table parent (t text collate ci primary key);
+--> CREATE TABLE
+
+-- Also run with partitions.
+create table child (t text references parent on delete cascade on update cascade);
+--> CREATE TABLE
+
+create index on child (t);
+--> CREATE INDEX
+
+insert into parent values ('a'), ('b');
+--> INSERT 0 2
+
+insert into child values ('a'), ('A'), ('b'), ('B');
 --> INSERT 0 4
 
--- One column under two collations is two keys.
-select count(*) from t group by loose, loose collate "C" order by 1;
---> 1
---> 1
---> 2
+delete from parent where t = 'a';
+--> DELETE 1
 
-select count(*) from t group by plain collate any_case, plain order by 1;
---> 1
---> 1
---> 2
+select t from child order by t;
+--> B
+--> b
 
-select count(*) from (select distinct on (loose collate "C") loose from t) x;
---> 3
+create table listed (t text) partition by list (t);
+--> CREATE TABLE
 
-select count(*) from (select distinct on (plain collate any_case) plain from t) x;
---> 2
+create unique index on listed (t collate ci);
+--! 0A000 unique constraint on partitioned table must include all partitioning columns
+--. DETAIL: UNIQUE constraint on table "listed" lacks column "t" which is part of the partition key.
 
--- Keys of DISTINCT ON that ORDER BY does not name are sorted after those that it names.
-select distinct on (a, b) a, b from t order by a desc;
---> 3|1
---> 2|1
---> 1|1
---> 1|2
+create table of_rows as select row('x'::text, 1) r;
+--! 42P16 column "r" has pseudo-type record
 
--- Aggregates that differ in the sign of a zero are different.
-select max(a * '-0'::float8), max(a * '0'::float8) from t;
---> -0|0
+create materialized view of_arrays as select array[row(1, 2)] r;
+--! 42P16 column "r" has pseudo-type record[]

@@ -61,6 +61,18 @@ impl TextOrder {
         Ok(order)
     }
 
+    /// Its number, which means something only in this process.
+    #[must_use]
+    pub fn number(self) -> u16 {
+        self.0
+    }
+
+    /// The order that has this [`TextOrder::number`].
+    #[must_use]
+    pub fn from_number(number: u16) -> TextOrder {
+        TextOrder(number)
+    }
+
     /// Whether text is ordered by its bytes.
     #[inline]
     #[must_use]
@@ -73,6 +85,12 @@ impl TextOrder {
     #[must_use]
     pub fn is_deterministic(self) -> bool {
         self.rules().is_none_or(|rules| rules.deterministic)
+    }
+
+    /// Whether both orders call the same texts equal.
+    #[must_use]
+    pub fn has_equality_of(self, other: TextOrder) -> bool {
+        self == other || self.is_deterministic() && other.is_deterministic()
     }
 
     #[inline]

@@ -313,7 +313,10 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
         (true, [], Family::Same) => None,
         // As for UNION, literals alone are text.
         (true, [], Family::Compatible) => Some(Some(SqlType::TEXT)),
-        (true, [first, rest @ ..], Family::Same) => rest.iter().all(|ty| ty == first).then_some(Some(*first)),
+        (true, all @ [first, ..], Family::Same) => {
+            let collated = all.iter().find(|ty| !ty.collation.is_default()).unwrap_or(first);
+            all.iter().all(|ty| ty.oid == first.oid).then_some(Some(*collated))
+        }
         (true, all, Family::Compatible) => {
             common_type(all).filter(|common| fixed.is_none_or(|fixed| fixed == *common)).map(Some)
         }
