@@ -124,6 +124,11 @@ impl Formula {
         &self.expr
     }
 
+    /// Whether it is the placeholder for a text that could not be bound.
+    pub(crate) fn is_broken(&self) -> bool {
+        self.failure.is_some()
+    }
+
     /// Its value for a row of the table.
     pub fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
         if let Some(failure) = &self.failure {

@@ -1,5 +1,7 @@
 //! SELECT: where, groups, the select list, DISTINCT, ORDER BY, LIMIT.
 
+use std::borrow::Cow;
+
 use sextant_parser::ast::{self, Distinct, ExprKind, Literal, SortBy, Target};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
@@ -65,9 +67,16 @@ impl Binder<'_> {
         self.aggregates = Some(Vec::new());
         self.sets = Some(Vec::new());
         self.windows = Some(self.named_windows(&select.windows, &scope)?);
+        let mut targets = Cow::from(&select.targets[..]);
+        if scope.columns.is_empty() && !select.from.is_empty() {
+            // `*` of tables without columns stands for nothing.
+            targets
+                .to_mut()
+                .retain(|target| !matches!(&target.value.kind, ExprKind::Star(of) if of.is_empty()));
+        }
         let mut outputs = match tail.open && select.distinct.is_none() {
-            true => self.open_outputs(&select.targets, &scope)?,
-            false => self.outputs(&select.targets, &scope)?,
+            true => self.open_outputs(&targets, &scope)?,
+            false => self.outputs(&targets, &scope)?,
         };
         let mut having = match &select.having {
             Some(condition) => {

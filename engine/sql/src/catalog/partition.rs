@@ -191,10 +191,14 @@ impl PartitionBound {
     pub(crate) fn shown(&self, by: &Partitioning) -> String {
         let value = |(value, key): (&Datum, &IndexColumn)| match value {
             Datum::Null => "NULL".to_owned(),
+            Datum::Bool(value) => value.to_string(),
             value => {
                 let text = text_of(value, key.ty, &Formatting::default());
-                let is_bare =
-                    matches!(value, Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Bool(_));
+                let is_bare = match value {
+                    Datum::Int4(n) => *n >= 0 && text == n.to_string(),
+                    Datum::Numeric(_) => text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('.'),
+                    _ => false,
+                };
                 if is_bare { text } else { format!("'{}'", text.replace('\'', "''")) }
             }
         };

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_parser::ast::{AlterTableAction as Action, ObjectName, TableConstraint, TableConstraintKind};
+use sextant_parser::ast::{
+    AlterTableAction as Action, ColumnConstraintKind, ColumnDefinition, ConstraintTiming, ObjectName,
+    TableConstraint, TableConstraintKind,
+};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
@@ -135,16 +138,20 @@ impl Ddl<'_> {
                 {
                     Vec::new()
                 }
+                Action::AddColumn { column, .. } if table.column(&column.name).is_some() => Vec::new(),
                 action if is_inherited(action) && !self.alone => self.view().followers_of(table.oid),
                 _ => Vec::new(),
             };
             if !below {
                 self.keep_heirs_own(&table, action).await?;
             }
-            self.alter_table_by(name, action).await?;
             if followers.is_empty() {
-                return Ok(());
+                return self.alter_table_by(name, action).await;
             }
+            if let Action::AddColumn { column, .. } = action {
+                return self.add_column_with_parts(name, column, &followers).await;
+            }
+            self.alter_table_by(name, action).await?;
             let named = self.with_name(&table, action);
             for follower in followers {
                 // A foreign key gets another name where a constraint of the partition has that.
@@ -155,6 +162,36 @@ impl Ddl<'_> {
             }
             Ok(())
         })
+    }
+
+    /// Adds a column to a table and its followers. Its constraints reach them as those of ADD CONSTRAINT do.
+    async fn add_column_with_parts(
+        &mut self,
+        name: &ObjectName,
+        column: &ColumnDefinition,
+        followers: &[Arc<TableInfo>],
+    ) -> SqlResult<()> {
+        let (mut column, constraints) = without_table_constraints(column);
+        self.alter_table_by(name, &Action::AddColumn { if_not_exists: false, column: column.clone() })
+            .await?;
+        // Heirs get no keys, only the NOT NULL of a primary key.
+        column
+            .constraints
+            .retain(|constraint| !matches!(constraint.kind, ColumnConstraintKind::Unique { .. }));
+        for constraint in &mut column.constraints {
+            if matches!(constraint.kind, ColumnConstraintKind::PrimaryKey(_)) {
+                (constraint.kind, constraint.timing) =
+                    (ColumnConstraintKind::NotNull, ConstraintTiming::default());
+            }
+        }
+        let inherited = Action::AddColumn { if_not_exists: false, column };
+        for follower in followers {
+            self.alter_with_parts(&name_of(follower), &inherited, true).await?;
+        }
+        for constraint in constraints {
+            self.alter_with_parts(name, &Action::AddConstraint(constraint), false).await?;
+        }
+        Ok(())
     }
 
     /// What heirs have defined before their parent does stays their own, and so does what is dropped of ONLY the parent.
@@ -241,6 +278,33 @@ impl Ddl<'_> {
         let name = names.find(|name| !before.has_constraint(name)).cloned();
         Some(Action::AddConstraint(TableConstraint { name: Some(name?), ..constraint.clone() }))
     }
+}
+
+/// Splits a column's CHECK and REFERENCES off as constraints of its table.
+fn without_table_constraints(column: &ColumnDefinition) -> (ColumnDefinition, Vec<TableConstraint>) {
+    let mut bare = ColumnDefinition { constraints: Vec::new(), ..column.clone() };
+    let mut split = Vec::new();
+    for constraint in column.constraints.iter().cloned() {
+        let kind = match constraint.kind {
+            ColumnConstraintKind::Check { condition, no_inherit } => {
+                TableConstraintKind::Check { condition, no_inherit }
+            }
+            ColumnConstraintKind::References(references) => {
+                TableConstraintKind::ForeignKey { columns: vec![column.name.clone()], references }
+            }
+            _ => {
+                bare.constraints.push(constraint);
+                continue;
+            }
+        };
+        split.push(TableConstraint {
+            name: constraint.name,
+            kind,
+            timing: constraint.timing,
+            at: constraint.at,
+        });
+    }
+    (bare, split)
 }
 
 /// An action on a foreign key, by the name that a partition has for it.

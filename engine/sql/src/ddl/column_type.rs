@@ -139,7 +139,10 @@ impl Ddl<'_> {
                 refuse_types(&key.name, changed, *own, parent, *other)?;
             }
         }
-        for (child, key) in view.referring(changed.oid) {
+        // Keys to a table above this partition were checked there, with that table's column numbers.
+        for (child, key) in
+            view.referring(changed.oid).into_iter().filter(|(_, key)| key.parent == changed.oid)
+        {
             let child = if child.oid == changed.oid { changed } else { &child };
             for (own, other) in key.columns.iter().zip(&key.parent_columns) {
                 refuse_types(&key.name, child, *own, changed, *other)?;
@@ -154,8 +157,13 @@ impl Ddl<'_> {
             self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
             self.ask_keys(table, key).await?;
         }
-        for (child, key) in self.view().referring(table.oid) {
-            if key.valid && child.oid != table.oid && key.parent_columns.contains(&n) {
+        let view = self.view();
+        for (child, key) in view.referring(table.oid) {
+            let referred = view.table(key.parent).and_then(|parent| parent.column(&table.columns[n].name));
+            if key.valid
+                && child.oid != table.oid
+                && referred.is_some_and(|n| key.parent_columns.contains(&n))
+            {
                 self.lock_oid(child.oid, TableLock::ShareRowExclusive).await?;
                 self.ask_keys(&child, &key).await?;
             }

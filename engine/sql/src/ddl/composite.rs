@@ -8,10 +8,10 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::create_table::twice;
-use super::partition::name_of;
-use crate::Notice;
+use super::partition::{name_of, refuse_of_partition_key};
 use crate::bind::undefined_type;
 use crate::catalog::{ColumnInfo, Relation, TypeInfo, TypeKind};
+use crate::{Notice, kept};
 
 impl Ddl<'_> {
     pub(super) async fn create_composite(
@@ -87,7 +87,28 @@ impl Ddl<'_> {
             }
         }
         let changed = TypeInfo { kind: TypeKind::Composite(fields.into()), ..(*info).clone() };
-        self.db.catalog.alter_type(self.txn, &info, changed).await
+        self.db.catalog.alter_type(self.txn, &info, changed).await?;
+        self.refuse_stale_defaults(&info)
+    }
+
+    /// A default that spells out the fields of a type no longer fits it when it has more.
+    fn refuse_stale_defaults(&mut self, info: &TypeInfo) -> SqlResult<()> {
+        for relation in self.view().relations() {
+            let Relation::Table(table) = relation else { continue };
+            for (_, column) in table.live_columns().filter(|(_, column)| !column.generated) {
+                if column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
+                    && self.binder()?.default_of(column).is_err()
+                {
+                    let message = format!(
+                        "cannot alter type \"{}\" because the default of column \"{}.{}\" would not fit it",
+                        info.name, table.name, column.name
+                    );
+                    return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                        .hint("Drop the default first, and set a new one afterwards."));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// RENAME ATTRIBUTE.
@@ -98,6 +119,7 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let info = self.composite(name).await?;
+        self.refuse_selected(&info, from)?;
         for table in self.typed_tables(&info, cascade)? {
             self.rename_column(&name_of(&table), (from, to), false).await?;
         }
@@ -115,6 +137,25 @@ impl Ddl<'_> {
         self.db.catalog.alter_type(self.txn, &info, changed).await
     }
 
+    /// A table's stored expressions name fields, and could not be loaded again after the name has changed.
+    fn refuse_selected(&mut self, info: &TypeInfo, field: &str) -> SqlResult<()> {
+        for relation in self.view().relations() {
+            let Relation::Table(table) = relation else { continue };
+            let uses = |column: &ColumnInfo| {
+                column.declared.as_ref().is_some_and(|declared| declared.uses(info.oid))
+            };
+            if table.live_columns().any(|(_, column)| uses(column))
+                && let Some(text) = table.texts().find(|text| kept::selects_field(text, field))
+            {
+                let message =
+                    format!("renaming attribute \"{field}\", which table \"{}\" uses in {text},", table.name);
+                return Err(SqlError::unsupported(message)
+                    .hint("Drop the index or constraint first, and create it again afterwards."));
+            }
+        }
+        Ok(())
+    }
+
     async fn composite(&mut self, name: &ObjectName) -> SqlResult<Arc<TypeInfo>> {
         let info = self.lock_own_type(name, TableLock::AccessExclusive).await?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
@@ -128,7 +169,7 @@ impl Ddl<'_> {
     }
 
     /// Rows that are there keep the fields that they have: a type of which there are any gets new ones at most. Those are NULL there,
-    /// which the keys of an index do not know.
+    /// which index keys, partition bounds and the values of added columns do not know.
     fn refuse_used(&mut self, info: &TypeInfo, only_adds: bool) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
@@ -139,6 +180,8 @@ impl Ddl<'_> {
                 only_adds
                     && column.declared.as_ref().is_some_and(|declared| declared.oid == info.oid)
                     && !table.indexes.iter().any(|index| index.inputs.contains(n))
+                    && refuse_of_partition_key(table, *n, "alter").is_ok()
+                    && column.missing.is_null()
             };
             if let Some((_, column)) = table.live_columns().filter(|one| !may_grow(one)).find(uses) {
                 let message = format!(

@@ -9,7 +9,10 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
 use crate::bind::{Scope, undefined_table};
-use crate::catalog::{Commented, IndexInfo, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo};
+use crate::catalog::{
+    Commented, IndexInfo, KeySource, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
+};
+use crate::formula::Formula;
 use crate::kept::{self, Renaming, rename};
 
 impl Ddl<'_> {
@@ -239,6 +242,15 @@ impl Ddl<'_> {
             column.default.as_mut().map_or(Ok(()), &mut write)?;
         }
         changed.checks.iter_mut().try_for_each(|check| write(&mut check.condition))?;
+        for key in changed.partitioning.iter_mut().flat_map(|by| &mut Arc::make_mut(by).keys) {
+            if let KeySource::Expr(formula) = &mut key.source
+                && !formula.is_broken()
+            {
+                let mut text = formula.text().to_owned();
+                write(&mut text)?;
+                *formula = Arc::new(Formula::of_text(&text, &changed.name, &changed.columns, &view)?);
+            }
+        }
         for index in &mut changed.indexes {
             let again = index.rebound(&changed.name, &changed.columns, &view, &|text| rename(text, what))?;
             if !same_expressions(index, &again) {

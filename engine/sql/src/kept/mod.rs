@@ -68,6 +68,18 @@ pub(crate) fn column_names(text: &str) -> Vec<String> {
     found
 }
 
+/// Whether a stored expression selects a field of this name from a composite value.
+pub(crate) fn selects_field(text: &str, name: &str) -> bool {
+    let mut found = false;
+    if let Ok(mut expr) = expression(text) {
+        walk_expression(&mut expr, &mut |node| {
+            found |=
+                matches!(node, Node::Expr(Expr { kind: ExprKind::Field { field, .. }, .. }) if field == name);
+        });
+    }
+    found
+}
+
 /// The name of a routine in a kept text.
 pub(crate) fn name_of_routine(oid: u32) -> Vec<String> {
     vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]

@@ -40,7 +40,7 @@ pub(super) use check::must_be_there_if_needed;
 pub(crate) use check::must_not_be_needed;
 pub(crate) use check::{is_there, key_to_ask};
 use followers::Followers;
-use rows::{encoded, same_key};
+use rows::{encoded, same_key, same_text};
 use waiting::Waiting;
 
 /// Something that is left to see to.
@@ -174,7 +174,11 @@ impl Changes {
     ) {
         for link in &linked.referred {
             let (before, after) = (link.key_of(old), new_key(link));
-            let stays = after.as_ref().is_some_and(|after| same_key(link, &before, after));
+            // An action also follows a key that is equal but written differently, such as 1.0 and 1.00.
+            let stays = after.as_ref().is_some_and(|after| {
+                same_key(link, &before, after)
+                    && (link.key.on_update == ForeignAction::NoAction || same_text(link, &before, after))
+            });
             if stays || before.iter().any(Datum::is_null) {
                 continue;
             }

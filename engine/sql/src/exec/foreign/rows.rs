@@ -2,7 +2,7 @@
 
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
-use sextant_values::{Datum, SqlResult, SqlType, compare, key, oids};
+use sextant_values::{Datum, Formatting, SqlResult, SqlType, compare, key, oids, text_of};
 
 use crate::bind::Link;
 use crate::catalog::{IndexInfo, relation, stored};
@@ -74,6 +74,13 @@ pub(super) fn same_key(link: &Link, a: &[Datum], b: &[Datum]) -> bool {
     let ty = |n: &usize| link.parent.columns[*n].ty;
     let mut pairs = a.iter().zip(b).zip(link.key.parent_columns.iter().map(ty));
     pairs.all(|((a, b), ty)| compare(a, b, ty) == Some(std::cmp::Ordering::Equal))
+}
+
+/// Whether two equal keys are also written the same.
+pub(super) fn same_text(link: &Link, a: &[Datum], b: &[Datum]) -> bool {
+    let text = |value: &Datum, n: usize| text_of(value, link.parent.columns[n].ty, &Formatting::default());
+    let mut pairs = a.iter().zip(b).zip(&link.key.parent_columns);
+    pairs.all(|((a, b), n)| a.as_i64().is_some() || text(a, *n) == text(b, *n))
 }
 
 pub(super) fn encoded(link: &Link, values: &[Datum]) -> Vec<u8> {
