@@ -10,6 +10,8 @@
 //! The engine does the checking, in the functions `sextant_check_definitions` and `sextant_check_rows`. What must hold: the command
 //! changes nothing, holds no snapshot for longer than one batch of rows, and reports what it could not check.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
@@ -92,7 +94,7 @@ pub(crate) async fn run(check: Check) -> Result<bool, CheckError> {
     let engine = Engine::find(&check.server, &check.ask.target).await?;
     let databases = match check.database.is_empty() {
         true => engine.databases().await?,
-        false => check.database.clone(),
+        false => check.database.iter().cloned().collect::<BTreeSet<_>>().into_iter().collect(),
     };
     let mut run = Run {
         report: Report::default(),

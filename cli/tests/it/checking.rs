@@ -46,7 +46,11 @@ async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
     let bound = "select pg_get_expr(relpartbound, oid) from pg_class where relname = 'wide_1'";
     expect_rows(
         &postgres,
-        &[january, (bound, "FOR VALUES FROM (0) TO (200)"), ("insert into big values (2) returning id", "2")],
+        &[
+            january,
+            (bound, "FOR VALUES FROM ('0') TO ('200')"),
+            ("insert into big values (2) returning id", "2"),
+        ],
     )
     .await;
     let rows =
@@ -95,5 +99,28 @@ async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
     let writes =
         [("insert into words values ('two') returning word", "two"), ("select n from halves_0", "2")];
     expect_rows(&database(&cluster, "shop").await, &writes).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repair_deletes_no_row_that_the_check_has_not_named() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    let damage = "create table owners (id int primary key);
+        create table orders (id int primary key, owner int references owners);
+        create table lines (id int references orders on delete cascade);
+        set session_replication_role = replica;
+        insert into orders values (1, 7);
+        insert into lines values (1);
+        reset session_replication_role";
+    client.batch_execute(damage).await.expect(damage);
+    for (table, lines_left) in [("table public.orders", "1"), ("table public.lines", "0")] {
+        let found = findings(&cluster);
+        assert_eq!(texts(&found, "object"), [table]);
+        client.batch_execute(texts(&found, "repair")[0]).await.expect("a repair");
+        expect_rows(&client, &[("select count(*) from lines", lines_left)]).await;
+    }
+    assert_eq!(findings(&cluster), Vec::<Value>::new());
+    drop(client);
     cluster.stop();
 }

@@ -132,7 +132,14 @@ impl CheckedTable {
 
     /// A finding whose repair is to delete the row.
     pub(super) fn bad_row(&self, kind: &'static str, id: RowId, problem: String) -> Finding {
-        let repair = format!("DELETE FROM ONLY {} WHERE ctid = '{}';", self.table.qualified_name(), ctid(id));
+        let name = self.table.qualified_name();
+        let delete = format!("DELETE FROM ONLY {name} WHERE ctid = '{}';", ctid(id));
+        let repair = match self.table.materialized {
+            Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
+            None if self.view.referring(self.table.oid).is_empty() => delete,
+            // ON DELETE actions would also take the rows that refer to another row with the same key.
+            None => format!("BEGIN; SET LOCAL session_replication_role = replica; {delete} COMMIT;"),
+        };
         self.finding(kind, id, problem, repair)
     }
 

@@ -92,13 +92,16 @@ async fn a_misplaced_row_is_moved_without_losing_the_rows_that_refer_to_it() {
         "create table t (id int primary key) partition by range (id)",
         "create table low partition of t for values from (0) to (10)",
         "create table high partition of t for values from (10) to (20)",
-        "create table child (id int references t on delete cascade)",
     ])
     .await;
-    c.smuggle("low", "15", true).await;
+    let low = "sextant_check_rows('low', 0, 100)";
     c.smuggle("low", "25", true).await;
+    c.repair(low, &["wrong_partition"]).await;
+    c.run(&["create table child (id int references t on delete cascade)"]).await;
+    c.smuggle("low", "15", true).await;
     c.smuggle("child", "15", true).await;
-    c.repair("sextant_check_rows('low', 0, 100)", &["wrong_partition", "wrong_partition"]).await;
+    c.repair("sextant_check_rows('child', 0, 100)", &[]).await;
+    c.repair(low, &["wrong_partition"]).await;
     c.check(&[("select tableoid::regclass, id from t", "high|15"), ("select id from child", "15")]).await;
 }
 
@@ -161,4 +164,22 @@ async fn definitions_that_lost_their_function_or_type_fail_alone_and_can_be_drop
     c.db.reload_catalog().await.unwrap();
     c.check(&[("insert into t values (2, 4)", "INSERT 0 1"), ("select * from moods", "7")]).await;
     assert_eq!(c.db.broken_definitions(), []);
+}
+
+#[tokio::test]
+async fn attributes_do_not_change_under_definitions_that_would_break() {
+    let mut c = fresh().await;
+    c.run(&["create type pair as (a int)"]).await;
+    let (add, rename) = ("alter type pair add attribute b int", "alter type pair rename attribute a to z");
+    for (table, change) in [
+        ("create table t (v pair) partition by list (v)", add),
+        ("create table t (v pair default '(1)')", add),
+        ("create table t (v pair) partition by list (((v).a))", rename),
+        ("create table t (v pair check ((v).a > 0))", rename),
+    ] {
+        c.run(&[table]).await;
+        assert_eq!(c.err(change).await.sqlstate, "0A000", "{table}");
+        c.run(&["drop table t"]).await;
+    }
+    c.run(&["create table t (v pair)", add, rename]).await;
 }

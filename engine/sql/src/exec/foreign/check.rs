@@ -22,10 +22,15 @@ pub(crate) fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Dat
 
 /// `23503` if a snapshot sees no row for a key. Nothing is locked.
 pub(crate) async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
-    match link.holder(key) {
-        Some(holder) if !parent_rows(holder, key, snapshot).await?.is_empty() => Ok(()),
-        _ => Err(not_there(link, key)),
+    // A key in the wrong partition is a fault of its own row, not of those that refer to it.
+    let mut holders: Vec<&Link> = link.holder(key).into_iter().collect();
+    holders.extend(link.to_partitions().map(|other| &**other));
+    for holder in holders {
+        if !parent_rows(holder, key, snapshot).await?.is_empty() {
+            return Ok(());
+        }
     }
+    Err(not_there(link, key))
 }
 
 /// `23503` if there is no row for a key. The row is locked.
