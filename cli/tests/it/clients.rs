@@ -4,7 +4,8 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::cluster::{Cluster, connect_to, output};
+use crate::cluster::{Cluster, output, signal};
+use crate::replicas::{any_engine, until};
 
 pub(crate) fn installed(program: &str) -> bool {
     let found = Command::new(program).arg("--version").output().is_ok_and(|output| output.status.success());
@@ -15,8 +16,12 @@ pub(crate) fn installed(program: &str) -> bool {
 }
 
 fn client(cluster: &Cluster, program: &str, arguments: &[&str]) -> String {
+    client_at(cluster.port(), program, arguments)
+}
+
+fn client_at(port: u16, program: &str, arguments: &[&str]) -> String {
     let mut command = Command::new(program);
-    command.args(["-h", "127.0.0.1", "-p", &cluster.port().to_string(), "-U", "postgres"]);
+    command.args(["-h", "127.0.0.1", "-p", &port.to_string(), "-U", "postgres"]);
     // Nothing of the tester's own configuration.
     command.env("PGCONNECT_TIMEOUT", "10").env("PSQLRC", "/dev/null").args(arguments).arg("postgres");
     let (status, said) = output(&mut command, Duration::from_secs(300));
@@ -133,7 +138,42 @@ async fn pgbench_runs_in_every_mode() {
             assert!(said.contains("number of failed transactions: 0 (0.000%)"), "{mode} {script}: {said}");
         }
     }
-    let client = connect_to(cluster.port()).await;
+    expect_balanced(cluster.port(), 3 * 4 * 50).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pgbench_on_partitions_survives_a_restart_and_a_failover() {
+    if !installed("pgbench") {
+        return;
+    }
+    let options = ["--replicas", "1", "--no-restart"];
+    let load = |port| client_at(port, "pgbench", &["-n", "-c", "4", "-j", "2", "-t", "50"]);
+    let mut cluster = Cluster::alone();
+    cluster.start(&options);
+    client(&cluster, "pgbench", &["-i", "-s", "1", "-q", "--partitions", "8"]);
+    load(cluster.port());
+
+    cluster.stop();
+    cluster.start(&options);
+    load(cluster.port());
+    expect_balanced(cluster.port(), 2 * 200).await;
+
+    let replica = cluster.port() + 1;
+    let watcher = any_engine(replica).await;
+    until(&watcher, "SELECT count(*) FROM pgbench_history", "400").await;
+    signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
+    // The promotion ends this session.
+    let _ = watcher.simple_query("SELECT pg_sleep(60)").await;
+    until(&any_engine(replica).await, "SELECT pg_is_in_recovery()", "f").await;
+    load(replica);
+    expect_balanced(replica, 3 * 200).await;
+    cluster.stop();
+}
+
+/// Checks that pgbench's four tables have the same sum, and that the history has a row for each transaction.
+async fn expect_balanced(port: u16, transactions: i64) {
+    let client = any_engine(port).await;
     let mut sums = Vec::new();
     for (table, column) in
         [("accounts", "abalance"), ("tellers", "tbalance"), ("branches", "bbalance"), ("history", "delta")]
@@ -144,7 +184,5 @@ async fn pgbench_runs_in_every_mode() {
     }
     assert!(sums.iter().all(|(sum, _)| *sum == sums[0].0), "{sums:?}");
     let rows: Vec<i64> = sums.iter().map(|(_, rows)| *rows).collect();
-    assert_eq!(rows, [100_000, 10, 1, 3 * 4 * 50]);
-    drop(client);
-    cluster.stop();
+    assert_eq!(rows, [100_000, 10, 1, transactions]);
 }
