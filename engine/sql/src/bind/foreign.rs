@@ -90,9 +90,9 @@ impl Link {
         below.links.get(&leaf.oid).map(|link| &**link)
     }
 
-    /// The same key as it refers to each partition of the parent.
-    pub(crate) fn to_partitions(&self) -> impl Iterator<Item = &Arc<Link>> {
-        self.below.iter().flat_map(|below| below.links.values())
+    /// The same for every partition of the parent. A row may be in any of them where an earlier release lost a bound.
+    pub(crate) fn all_holders(&self) -> Vec<&Link> {
+        self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link).collect()
     }
 
     fn actions(&self) -> [ForeignAction; 2] {

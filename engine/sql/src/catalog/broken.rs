@@ -110,17 +110,7 @@ impl CatalogView {
 
     /// Fails if a definition that is needed to look up the rows that a foreign key refers to could not be loaded.
     pub(crate) fn require_referenced(&self, key: &ForeignKeyInfo) -> SqlResult<()> {
-        self.require(Definition::Index(key.index))?;
-        self.require_routable(key.parent)
-    }
-
-    /// Fails unless the partition key and every bound below a table are known.
-    fn require_routable(&self, table: u32) -> SqlResult<()> {
-        self.require(Definition::PartitionKey(table))?;
-        self.parts_of(table).iter().try_for_each(|part| {
-            self.require(Definition::PartitionBound(part.oid))?;
-            self.require_routable(part.oid)
-        })
+        self.require(Definition::Index(key.index))
     }
 
     /// Forgets the failures of definitions that a change has just dropped or replaced.

@@ -1,5 +1,6 @@
 //! Whether a key is there, and whether one is still referred to.
 
+use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
 
@@ -8,6 +9,8 @@ use crate::bind::{Link, RowLocking};
 use crate::catalog::{ForeignAction, TableInfo, stored};
 use crate::exec::Cx;
 use crate::exec::lock::lock_row;
+
+type Rows = Vec<(RowId, Vec<Datum>)>;
 
 /// The key that must be there for a row of the child's; NULLs refer to nothing.
 pub(crate) fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
@@ -22,23 +25,38 @@ pub(crate) fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Dat
 
 /// `23503` if a snapshot sees no row for a key. Nothing is locked.
 pub(crate) async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
-    // A key in the wrong partition is a fault of its own row, not of those that refer to it.
-    let mut holders: Vec<&Link> = link.holder(key).into_iter().collect();
-    holders.extend(link.to_partitions().map(|other| &**other));
-    for holder in holders {
-        if !parent_rows(holder, key, snapshot).await?.is_empty() {
-            return Ok(());
+    match find_parent(link, key, snapshot).await? {
+        Some(_) => Ok(()),
+        None => Err(not_there(link, key)),
+    }
+}
+
+/// The parent's row with a key, and the link to its table. Other partitions are searched only if the expected one lacks the key.
+async fn find_parent<'l>(
+    link: &'l Link,
+    key: &[Datum],
+    snapshot: &Snapshot,
+) -> SqlResult<Option<(&'l Link, Rows)>> {
+    if let Some(holder) = link.holder(key) {
+        let rows = parent_rows(holder, key, snapshot).await?;
+        if !rows.is_empty() {
+            return Ok(Some((holder, rows)));
         }
     }
-    Err(not_there(link, key))
+    for holder in link.all_holders() {
+        let rows = parent_rows(holder, key, snapshot).await?;
+        if !rows.is_empty() {
+            return Ok(Some((holder, rows)));
+        }
+    }
+    Ok(None)
 }
 
 /// `23503` if there is no row for a key. The row is locked.
 pub(super) async fn must_be_there(of: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
-    let Some(link) = of.holder(key) else { return Err(not_there(of, key)) };
     // A snapshot that is kept counts here, as in PostgreSQL: what it does not see cannot be referred to.
     let snapshot = if cx.txn.isolation().keeps_snapshot() { cx.txn.snapshot() } else { cx.txn.newest() };
-    let found = parent_rows(link, key, &snapshot).await?;
+    let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
     let parent = &link.parent;
     let locking = RowLocking { lock: RowLock::KeyShare, wait: LockWait::Block, skip_locked: false };
     let mut bytes = Vec::new();
