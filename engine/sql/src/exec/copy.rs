@@ -259,7 +259,12 @@ impl CopyIn {
         row: &mut [Datum],
     ) -> SqlResult<()> {
         self.place = CopyPlace::Row;
-        if fields.len() > self.columns.len() {
+        let has_extra = match self.columns.len() {
+            // An empty line is split into one empty field, also where no column is copied.
+            0 => fields.len() > 1 || !fields.all(|field| field.is_none_or(str::is_empty)),
+            columns => fields.len() > columns,
+        };
+        if has_extra {
             return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, "extra data after last expected column"));
         }
         for n in 0..self.columns.len() {

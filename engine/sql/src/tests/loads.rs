@@ -315,3 +315,12 @@ async fn rows_of_partitions_are_found_by_the_keys_of_theirs() {
     let error = c.err("insert into p select 5000 - i, i from generate_series(1, 2500) i").await;
     assert_eq!(error.detail.as_deref(), Some("Key (id)=(3000) already exists."));
 }
+
+#[tokio::test]
+async fn a_table_without_columns_is_loaded_from_empty_lines() {
+    let mut c = fresh().await;
+    c.run(&["create table t ()"]).await;
+    assert_eq!(c.copy("copy t from stdin", &[&[Some("")], &[None]]).await.unwrap(), 2);
+    assert_eq!(c.copy("copy t from stdin", &[&[Some("x")]]).await.unwrap_err().sqlstate, "22P04");
+    c.check(&[("select count(*) from t", "2")]).await;
+}
