@@ -95,7 +95,7 @@ impl PlannedSubquery {
                 list.add(&row[0], self.ty).await?;
             }
         }
-        Ok(Answer::List(list.finish().await?))
+        Ok(Answer::List(Box::new(list.finish().await?)))
     }
 
     /// Whether the statement can go on although this has failed so: by its values or their number, and with nothing half done, as a query

@@ -356,6 +356,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::disallowed_methods, reason = "the archive does not list staged files")]
     fn the_parts_that_a_dead_process_left_in_a_folder_are_discarded() {
         let folder = tempfile::tempdir().expect("a folder");
         let archive = StoredArchive::folder(folder.path()).expect("a folder is an archive");

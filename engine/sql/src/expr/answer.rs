@@ -14,7 +14,7 @@ const OVERHEAD: usize = size_of::<Datum>();
 #[derive(Debug)]
 pub(crate) enum Answer {
     Value(Datum),
-    List(ValueList),
+    List(Box<ValueList>),
     /// For who asks for it: a CASE may guard against just this.
     Failed(Box<SqlError>),
 }
