@@ -158,6 +158,7 @@ async fn definitions_that_lost_their_function_or_type_fail_alone_and_can_be_drop
     assert!(c.err("select n from moods").await.message.contains("column m of table public.moods"));
     assert_eq!(c.err("alter table moods rename m to other").await.sqlstate, "55000");
     assert_eq!(c.err("reindex index by_f").await.sqlstate, "55000");
+    c.rollback();
     c.repair("sextant_check_definitions()", &["broken_definition"; 8]).await;
 
     assert_eq!(c.db.broken_definitions(), []);
