@@ -78,7 +78,7 @@ impl Formula {
         let types = Arc::new(view.types_alone());
         let mut binder = Binder::detached(&NOBODY, types.clone());
         let (expr, ty) = binder.over_row(&kept::expression(text)?, &Scope::of_columns(columns, table, 0))?;
-        let ty = binder.ordered(ty)?;
+        let ty = binder.with_default_collation(ty)?;
         let mut inputs = Vec::new();
         expr.columns(&mut inputs);
         inputs.sort_unstable();

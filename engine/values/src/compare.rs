@@ -35,7 +35,7 @@ pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
         (Datum::Bits(a), Datum::Bits(b)) => a.cmp(b),
         (Datum::Numeric(a), Datum::Numeric(b)) => a.compare(b),
         (Datum::Uuid(a), Datum::Uuid(b)) => a.cmp(b),
-        (Datum::Jsonb(a), Datum::Jsonb(b)) => json::compare(a.root(), b.root()),
+        (Datum::Jsonb(a), Datum::Jsonb(b)) => json::compare(a.root(), b.root(), ty.text_order()),
         (Datum::Inet(a), Datum::Inet(b)) => a.compare(b),
         (Datum::TsVector(a), Datum::TsVector(b)) => a.compare(b),
         (Datum::TsQuery(a), Datum::TsQuery(b)) => a.compare(b),

@@ -100,7 +100,7 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         }
         Datum::TsVector(vector) => encode_bytes(&vector.order(), out),
         Datum::TsQuery(query) => encode_bytes(&query.order(), out),
-        Datum::Jsonb(value) => json::encode_key(value.root(), out),
+        Datum::Jsonb(value) => json::encode_key(value.root(), ty.text_order(), out),
         Datum::Array(array) => {
             let element = SqlType { collation: ty.collation, ..array.element };
             array.items.iter().for_each(|item| encode(item, element, KeyOrder::default(), out));

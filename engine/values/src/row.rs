@@ -150,7 +150,7 @@ impl RowLayout {
     #[must_use]
     pub fn bytes_of<'d>(&self, column: usize, datum: &'d Datum) -> Cow<'d, [u8]> {
         match datum {
-            Datum::Text(s) if self.types[column].oid == oids::BPCHAR => trim_blanks(s).as_bytes().into(),
+            Datum::Text(s) if self.types[column].is_padded() => trim_blanks(s).as_bytes().into(),
             Datum::Text(s) => s.as_bytes().into(),
             Datum::Bytea(b) => (&**b).into(),
             Datum::Jsonb(json) => json.bytes().into(),
@@ -389,7 +389,7 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
 
 pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     match datum {
-        Datum::Text(s) if ty.oid == oids::BPCHAR => out.extend_from_slice(trim_blanks(s).as_bytes()),
+        Datum::Text(s) if ty.is_padded() => out.extend_from_slice(trim_blanks(s).as_bytes()),
         Datum::Text(s) => out.extend_from_slice(s.as_bytes()),
         Datum::Bytea(b) => out.extend_from_slice(b),
         // A place of a row.

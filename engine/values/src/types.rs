@@ -393,6 +393,13 @@ impl SqlType {
         }
     }
 
+    /// Whether this is `char(n)`, whose values are stored without their padding. `bpchar` without a length keeps its trailing blanks.
+    #[inline]
+    #[must_use]
+    pub fn is_padded(self) -> bool {
+        self.oid == oids::BPCHAR && self.typmod >= 0
+    }
+
     /// Precision and scale of `numeric(p, s)`.
     #[must_use]
     pub fn precision(self) -> Option<(u16, i16)> {

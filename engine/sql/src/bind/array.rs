@@ -184,7 +184,8 @@ impl Binder<'_> {
         for field in self.fields(fields, scope)? {
             values.push(self.known(field)?);
         }
-        let types: Vec<SqlType> = values.iter().map(|of| self.ordered(of.ty).unwrap_or(of.ty)).collect();
+        let types: Vec<SqlType> =
+            values.iter().map(|of| self.with_default_collation(of.ty).unwrap_or(of.ty)).collect();
         let shape = Arc::new(RowShape::anonymous(&types));
         Ok(Typed::new(
             Expr::Row(shape, values.into_iter().map(|value| value.expr).collect()),

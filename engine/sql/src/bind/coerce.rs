@@ -129,7 +129,8 @@ impl Binder<'_> {
 
     /// A conversion, with what it takes to make values of an enum type.
     pub(super) fn converted(&self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
-        let mut typed = convert(typed, to, explicit);
+        let ty = typed.ty.with_collation(self.implicit_collation(typed.ty));
+        let mut typed = convert(Typed { ty, ..typed }, to, explicit);
         if let Expr::Cast(cast) = &mut typed.expr
             && cast.to.is_enum()
             && cast.of.is_none()

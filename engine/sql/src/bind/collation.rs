@@ -5,7 +5,7 @@
 
 use sextant_parser::ast::{self, At};
 use sextant_values::collation::{DEFAULT_COLLATION, known};
-use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
 use super::expr::constant;
 use super::{Binder, Scope, Typed};
@@ -134,7 +134,7 @@ impl Binder<'_> {
     pub(super) fn together<'t>(&self, all: impl IntoIterator<Item = &'t Typed>) -> SqlResult<Collated> {
         let mut found = Collated::default();
         for typed in all {
-            let (own, collation) = (typed.ty.collation, found.collation);
+            let (own, collation) = (self.implicit_collation(typed.ty), found.collation);
             match (found.explicit, typed.explicit) {
                 (Some(_), Some(at)) if own.oid != collation.oid => {
                     let name = |oid| self.view.collation_name(oid).map_or_else(String::new, |(_, name)| name);
@@ -163,8 +163,29 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    /// The type as which text is put in order: with the database's collation where nothing says another. 42P22 where there is none.
+    /// The collation that a value passes on to what is computed from it. The type `name` has "C" in every database.
+    ///
+    /// Index expressions and partition keys, which are bound without a database, keep the order in which their keys were written.
+    pub(super) fn implicit_collation(&self, ty: SqlType) -> Collation {
+        let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_bytes();
+        if ty.collation.oid == 0 && is_name(ty) && is_linguistic() { Collation::C } else { ty.collation }
+    }
+
+    /// The type as which values are compared and sorted. 42P22 for text without a collation.
+    ///
+    /// Strings in `jsonb` follow the database's collation, and `"char"` is ordered by its byte. Index keys of both types are ordered
+    /// by their text's bytes, so the planner uses such an index for equality only.
     pub(crate) fn ordered(&self, ty: SqlType) -> SqlResult<SqlType> {
+        let order = match ty.element().unwrap_or(ty).oid {
+            oids::JSONB => self.view.default_collation().order,
+            oids::CHAR => TextOrder::SINGLE_BYTE,
+            _ => return self.with_default_collation(ty),
+        };
+        Ok(SqlType { collation: Collation { oid: 0, order }, ..ty })
+    }
+
+    /// Gives text the database's collation unless it has another. 42P22 where its collation is indeterminate.
+    pub(crate) fn with_default_collation(&self, ty: SqlType) -> SqlResult<SqlType> {
         if ty.collation.oid == 0 {
             let default = self.view.default_collation();
             let is_its = !default.order.is_bytes() && ty.is_collatable() && !is_name(ty);

@@ -223,8 +223,8 @@ impl Binder<'_> {
         let may_be_padded = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::VARCHAR);
         let ty = if (is_padded(a) && may_be_padded(b)) || (may_be_padded(a) && is_padded(b)) {
             SqlType::BPCHAR
-        } else if a.oid == oids::CITEXT && b.oid == oids::CITEXT {
-            SqlType::CITEXT
+        } else if a.oid == b.oid && matches!(a.oid, oids::CITEXT | oids::CHAR) {
+            SqlType::of(a.oid)
         } else if a.is_string() && b.is_string() {
             SqlType::TEXT
         } else {

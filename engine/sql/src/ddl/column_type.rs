@@ -60,7 +60,11 @@ impl Ddl<'_> {
         for new in all {
             self.refuse_key_types(&changed, new.n)?;
         }
-        let changed = if values.iter().all(|(n, value)| self.is_stored_alike(*n, value)) {
+        // The cast from char(n) to bpchar changes no value, but only bpchar stores the padding.
+        let is_padded = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).is_padded();
+        let keeps_padding = |n: usize| is_padded(&table.columns[n]) == is_padded(&changed.columns[n]);
+        let changed = if values.iter().all(|(n, value)| keeps_padding(*n) && self.is_stored_alike(*n, value))
+        {
             self.retype(table, changed, &values).await?
         } else {
             self.rewrite(table, changed, &values).await?

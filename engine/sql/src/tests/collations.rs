@@ -193,3 +193,24 @@ async fn much_text_is_sorted_and_grouped_on_disk() {
     assert_eq!(client.sql("select count(*) from (select distinct a from t) x").await, "10000");
     assert_eq!(client.sql("select count(*) from t x join t y using (a)").await, "10000");
 }
+
+/// The expected values are those of PostgreSQL 15.
+#[tokio::test]
+async fn jsonb_follows_the_collation_of_the_database_and_name_does_not() {
+    let store = MemoryStore::new();
+    let mut first = open(&store).await;
+    first.run(&["create database german locale_provider icu icu_locale 'de' template template0"]).await;
+    let (mut client, _entered) = connect(&first, "german").await;
+    let rows = r#"insert into w values ('a', '"a"'), ('B', '"B"'), ('ä', '{"ä": 1}'), ('Z', '{"Z": 1}')"#;
+    client.run(&["create table w (n name, j jsonb)", rows, "create index on w (j)"]).await;
+
+    let sorted = client.sql("select string_agg(j::text, ' ' order by j) from w").await;
+    assert_eq!(sorted, r#""a" "B" {"ä": 1} {"Z": 1}"#);
+    assert_eq!(client.sql(r#"select j from w where j < '"B"'"#).await, r#""a""#);
+    assert_eq!(client.sql("select j from w order by j limit 1").await, r#""a""#);
+    assert_eq!(client.sql(r#"select n from w where j = '"B"'"#).await, "B");
+
+    let names = "select count(*) filter (where n < 'b'), max(n), string_agg(n, '' order by n::text), \
+                 string_agg(n, '' order by n || 'x') from w";
+    assert_eq!(client.sql(names).await, "3|ä|BZaä|BZaä");
+}

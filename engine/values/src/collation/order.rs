@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 
 use super::locale;
 use crate::key::encode_bytes;
+use crate::text::char_byte;
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The version of ICU's rules and data, which every index keeps that is ordered by them: another version may order otherwise. A test has
@@ -36,6 +37,9 @@ static MADE: LazyLock<Mutex<HashMap<(String, bool), TextOrder>>> = LazyLock::new
 impl TextOrder {
     /// By bytes, which for UTF-8 is by code points.
     pub const BYTES: TextOrder = TextOrder(0);
+
+    /// By the byte that a value of type `"char"` stands for. A byte above 127 is held as its octal escape, which sorts elsewhere.
+    pub const SINGLE_BYTE: TextOrder = TextOrder(u16::MAX);
 
     /// ICU's order for a locale such as `de` or `de-u-co-phonebk`. One that is not deterministic calls equal what the rules call so.
     ///
@@ -103,6 +107,7 @@ impl TextOrder {
     #[must_use]
     pub fn compare(self, a: &str, b: &str) -> Ordering {
         match self.rules() {
+            None if self == TextOrder::SINGLE_BYTE => char_byte(a).cmp(&char_byte(b)),
             None => a.as_bytes().cmp(b.as_bytes()),
             Some(rules) => rules.compare(a, b),
         }
@@ -110,6 +115,9 @@ impl TextOrder {
 
     /// Appends bytes whose order is that of the texts, and which are equal for equal ones; none begin with all of another's.
     pub(crate) fn encode(self, text: &str, out: &mut Vec<u8>) {
+        if self == TextOrder::SINGLE_BYTE {
+            return out.push(char_byte(text));
+        }
         let Some(rules) = self.rules() else { return encode_bytes(text.as_bytes(), out) };
         let start = out.len();
         let Ok(()) = rules.collator.write_sort_key_to(text, out);

@@ -58,7 +58,7 @@ impl Jsonb {
 
 impl PartialEq for Jsonb {
     fn eq(&self, other: &Jsonb) -> bool {
-        compare(self.root(), other.root()).is_eq()
+        compare(self.root(), other.root(), crate::TextOrder::BYTES).is_eq()
     }
 }
 

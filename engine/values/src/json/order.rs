@@ -4,7 +4,8 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use super::{Elements, Json, Number};
-use crate::key::{encode_bytes, encode_numeric};
+use crate::TextOrder;
+use crate::key::encode_numeric;
 
 /// From so many scalars on that are looked for in an array, it is put in order first.
 const MANY: usize = 16;
@@ -26,28 +27,36 @@ fn is_least(json: Json<'_>) -> bool {
     matches!(json, Json::Array(items) if items.len() == 0)
 }
 
-/// The order of two values.
-pub(crate) fn compare(a: Json<'_>, b: Json<'_>) -> Ordering {
-    is_least(b).cmp(&is_least(a)).then_with(|| compare_inner(a, b))
+/// The order of two values. Strings and keys are compared in the order `text`.
+pub(crate) fn compare(a: Json<'_>, b: Json<'_>, text: TextOrder) -> Ordering {
+    is_least(b).cmp(&is_least(a)).then_with(|| compare_inner(a, b, text))
 }
 
-fn compare_inner(a: Json<'_>, b: Json<'_>) -> Ordering {
+fn compare_inner(a: Json<'_>, b: Json<'_>, text: TextOrder) -> Ordering {
     match (a, b) {
-        (Json::String(a), Json::String(b)) => a.cmp(b),
+        (Json::String(a), Json::String(b)) => text.compare(a, b),
         (Json::Number(a), Json::Number(b)) => compare_numbers(a, b),
         (Json::Bool(a), Json::Bool(b)) => a.cmp(&b),
         (Json::Array(a), Json::Array(b)) => a.len().cmp(&b.len()).then_with(|| {
             let pairs = a.iter().zip(b.iter());
-            pairs.map(|(a, b)| compare_inner(a, b)).find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
+            pairs
+                .map(|(a, b)| compare_inner(a, b, text))
+                .find(|order| order.is_ne())
+                .unwrap_or(Ordering::Equal)
         }),
         (Json::Object(a), Json::Object(b)) => a.len().cmp(&b.len()).then_with(|| {
             let pairs = a.iter().zip(b.iter());
-            let compare =
-                |((a, x), (b, y)): ((&str, _), (&str, _))| a.cmp(b).then_with(|| compare_inner(x, y));
+            let compare = |((a, x), (b, y)): ((&str, _), (&str, _))| {
+                text.compare(a, b).then_with(|| compare_inner(x, y, text))
+            };
             pairs.map(compare).find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
         }),
         _ => rank(a).cmp(&rank(b)),
     }
+}
+
+fn are_equal(a: Json<'_>, b: Json<'_>) -> bool {
+    compare_inner(a, b, TextOrder::BYTES).is_eq()
 }
 
 pub(crate) fn compare_numbers(a: Number<'_>, b: Number<'_>) -> Ordering {
@@ -58,30 +67,30 @@ pub(crate) fn compare_numbers(a: Number<'_>, b: Number<'_>) -> Ordering {
 }
 
 /// Appends bytes whose order is that of [`compare`].
-pub(crate) fn encode_key(json: Json<'_>, out: &mut Vec<u8>) {
+pub(crate) fn encode_key(json: Json<'_>, text: TextOrder, out: &mut Vec<u8>) {
     if is_least(json) {
         out.push(0);
     } else {
-        encode_inner(json, out);
+        encode_inner(json, text, out);
     }
 }
 
-fn encode_inner(json: Json<'_>, out: &mut Vec<u8>) {
+fn encode_inner(json: Json<'_>, text: TextOrder, out: &mut Vec<u8>) {
     out.push(rank(json));
     match json {
         Json::Null => {}
         Json::Bool(b) => out.push(u8::from(b)),
         Json::Number(n) => encode_numeric(&n.numeric(), out),
-        Json::String(text) => encode_bytes(text.as_bytes(), out),
+        Json::String(string) => text.encode(string, out),
         Json::Array(items) => {
             out.extend_from_slice(&(items.len() as u32).to_be_bytes());
-            items.iter().for_each(|item| encode_inner(item, out));
+            items.iter().for_each(|item| encode_inner(item, text, out));
         }
         Json::Object(members) => {
             out.extend_from_slice(&(members.len() as u32).to_be_bytes());
             for (key, value) in members.iter() {
-                encode_bytes(key.as_bytes(), out);
-                encode_inner(value, out);
+                text.encode(key, out);
+                encode_inner(value, text, out);
             }
         }
     }
@@ -91,7 +100,7 @@ fn encode_inner(json: Json<'_>, out: &mut Vec<u8>) {
 pub(crate) fn contains(whole: Json<'_>, part: Json<'_>) -> bool {
     match whole {
         Json::Array(items) if !part.is_container() => {
-            items.iter().any(|item| !item.is_container() && compare_inner(item, part).is_eq())
+            items.iter().any(|item| !item.is_container() && are_equal(item, part))
         }
         _ => contains_inner(whole, part),
     }
@@ -112,7 +121,7 @@ fn contains_inner(whole: Json<'_>, part: Json<'_>) -> bool {
         (Json::Array(whole), Json::Array(part)) => {
             let key = |json: Json<'_>| {
                 let mut key = Vec::new();
-                encode_inner(json, &mut key);
+                encode_inner(json, TextOrder::BYTES, &mut key);
                 key
             };
             let known: Option<BTreeSet<Vec<u8>>> =
@@ -122,7 +131,7 @@ fn contains_inner(whole: Json<'_>, part: Json<'_>) -> bool {
                 _ => whole.iter().any(|own| contains_inner(own, item)),
             })
         }
-        _ => !whole.is_container() && !part.is_container() && compare_inner(whole, part).is_eq(),
+        _ => !whole.is_container() && !part.is_container() && are_equal(whole, part),
     }
 }
 
@@ -162,17 +171,20 @@ mod tests {
         let values: Vec<_> = ascending.iter().map(|text| Node::parse(text).unwrap()).collect();
         let key = |json| {
             let mut key = Vec::new();
-            encode_key(json, &mut key);
+            encode_key(json, TextOrder::BYTES, &mut key);
             key
         };
         for (m, a) in values.iter().enumerate() {
             for (n, b) in values.iter().enumerate() {
-                assert_eq!(compare(a.root(), b.root()), m.cmp(&n), "{a:?} {b:?}");
+                assert_eq!(compare(a.root(), b.root(), TextOrder::BYTES), m.cmp(&n), "{a:?} {b:?}");
                 assert_eq!(key(a.root()).cmp(&key(b.root())), m.cmp(&n), "{a:?} {b:?}");
             }
         }
         let (a, b) = (Node::parse("1.0").unwrap(), Node::parse("1.00").unwrap());
-        assert_eq!((compare(a.root(), b.root()), key(a.root())), (Ordering::Equal, key(b.root())));
+        assert_eq!(
+            (compare(a.root(), b.root(), TextOrder::BYTES), key(a.root())),
+            (Ordering::Equal, key(b.root()))
+        );
     }
 
     #[test]

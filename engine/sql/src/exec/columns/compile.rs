@@ -56,7 +56,7 @@ impl Compiler<'_> {
 
     fn any(&self, expr: &Expr) -> Option<Compiled> {
         match expr {
-            Expr::Column(n) => self.ty(*n).and_then(|ty| Some((Code::Column(*n, Kind::of(ty)?), ty))),
+            Expr::Column(n) => self.ty(*n).and_then(|ty| Some((Code::Column(*n, Kind::of_column(ty)?), ty))),
             Expr::Binary(f, pair) if !expr.is_stable() => self.calculation(f, pair),
             Expr::Compare(op, ty, pair) => self.comparison(*op, *ty, pair),
             Expr::And(parts) => Some((Code::All(self.conditions(parts)?), SqlType::BOOL)),

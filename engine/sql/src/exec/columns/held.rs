@@ -7,7 +7,7 @@ use std::hash::BuildHasher;
 
 use bytes::BytesMut;
 use foldhash::fast::FixedState;
-use sextant_values::{Datum, SqlType, encode_binary, oids};
+use sextant_values::{Datum, SqlType, encode_binary};
 
 use super::decimal::Decimals;
 use super::load::bare;
@@ -72,8 +72,7 @@ impl Key<'_> {
 
 impl Column {
     fn new(ty: SqlType) -> Option<Column> {
-        // Padding is dropped here, and only a declared length can restore it.
-        let kind = Kind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.typmod >= 0)?;
+        let kind = Kind::of_column(ty)?;
         let values = match kind {
             Kind::Int => Values::Ints(Vec::new()),
             Kind::Float => Values::Floats(Vec::new()),

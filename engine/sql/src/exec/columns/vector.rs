@@ -33,6 +33,11 @@ impl Kind {
             _ => return None,
         })
     }
+
+    /// The same for a column. Vectors hold `bpchar` without trailing blanks, which only a declared length can restore.
+    pub(super) fn of_column(ty: SqlType) -> Option<Kind> {
+        Kind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_padded())
+    }
 }
 
 /// The values, one a row; or one alone, which all rows have.
