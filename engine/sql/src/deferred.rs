@@ -124,14 +124,7 @@ impl Deferred {
 
     /// What waits and is not to wait any longer, by the settings of now; of COMMIT, all. It counts as asked.
     pub(crate) fn due(&mut self, at_commit: bool) -> Vec<Check> {
-        let asked: BTreeSet<usize> = self
-            .entries
-            .iter()
-            .filter_map(|entry| match entry {
-                Entry::Asked(at) => Some(*at),
-                _ => None,
-            })
-            .collect();
+        let asked = self.asked();
         let mut due = Vec::new();
         let mut places = Vec::new();
         for (at, entry) in self.entries.iter().enumerate() {
@@ -150,9 +143,19 @@ impl Deferred {
 
     /// Whether a change of the table is still to be asked about.
     pub(crate) fn concerns(&self, table: u32) -> bool {
-        let asked = |n: usize| self.entries.iter().any(|entry| matches!(entry, Entry::Asked(at) if *at == n));
+        let asked = self.asked();
         let mut entries = self.entries.iter().enumerate();
-        entries
-            .any(|(at, entry)| matches!(entry, Entry::Ask(check, _) if check.table() == table) && !asked(at))
+        entries.any(|(at, entry)| {
+            matches!(entry, Entry::Ask(check, _) if check.table() == table) && !asked.contains(&at)
+        })
+    }
+
+    /// The positions of the checks that have run.
+    fn asked(&self) -> BTreeSet<usize> {
+        let position = |entry: &Entry| match entry {
+            Entry::Asked(at) => Some(*at),
+            _ => None,
+        };
+        self.entries.iter().filter_map(position).collect()
     }
 }

@@ -48,6 +48,8 @@ pub(crate) struct Link {
     pub(crate) defaults: Vec<Expr>,
     /// Of a partitioned parent.
     below: Option<Below>,
+    /// The version of the catalog that describes the tables.
+    pub(crate) catalog_version: u64,
 }
 
 /// Where the rows of a partitioned parent are, and the same key as it refers to each of these tables.
@@ -61,16 +63,19 @@ impl Link {
     /// A key as the parent has it; `row` is the child's.
     pub(crate) fn parent_key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let pairs = self.key.columns.iter().zip(&self.key.parent_columns);
-        let value = |(own, other): (&usize, &usize)| {
-            let (from, to) = (self.child.columns[*own].ty, self.parent.columns[*other].ty);
-            let plain = SqlType { typmod: -1, ..to };
-            match &row[*own] {
-                Datum::Null => Ok(Datum::Null),
-                value if same_keys(from, to) => Ok(value.clone()),
-                value => cast(value, from, plain, false, &Formatting::default()),
-            }
-        };
-        pairs.map(value).collect()
+        pairs
+            .map(|(own, other)| {
+                as_key(&row[*own], self.child.columns[*own].ty, self.parent.columns[*other].ty)
+            })
+            .collect()
+    }
+
+    /// Converts a key of `old`, an earlier link of the same constraint, to the types that the parent's columns have now.
+    pub(crate) fn retyped_key(&self, old: &Link, key: &[Datum]) -> SqlResult<Vec<Datum>> {
+        let pairs = old.key.parent_columns.iter().zip(&self.key.parent_columns).zip(key);
+        pairs
+            .map(|((was, is), value)| as_key(value, old.parent.columns[*was].ty, self.parent.columns[*is].ty))
+            .collect()
     }
 
     /// The key of a row of the parent's.
@@ -91,13 +96,21 @@ impl Link {
     }
 
     /// The same for every partition of the parent. A row may be in any of them where an earlier release lost a bound.
-    pub(crate) fn all_holders(&self) -> Vec<&Link> {
-        self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link).collect()
+    pub(crate) fn all_holders(&self) -> impl Iterator<Item = &Link> + Send {
+        self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link)
     }
 
     fn actions(&self) -> [ForeignAction; 2] {
         [self.key.on_delete, self.key.on_update]
     }
+}
+
+/// Converts a value for comparison with a referenced column of type `to`.
+fn as_key(value: &Datum, from: SqlType, to: SqlType) -> SqlResult<Datum> {
+    if value.is_null() || same_keys(from, to) {
+        return Ok(value.clone());
+    }
+    cast(value, from, to.plain(), false, &Formatting::default())
 }
 
 /// Whether values of two types are compared as they are, so that an index of one finds the other.
@@ -214,7 +227,21 @@ impl Binder<'_> {
         let orders: Vec<_> =
             key.parent_columns.iter().map(|n| parent.columns[*n].ty.collation.order).collect();
         let child_index = comparable.then(|| index_over(&child, &key.columns, &orders)).flatten();
-        Ok(Arc::new(Link { key: key.clone(), child, owner, parent, index, child_index, defaults, below }))
+        let (key, catalog_version) = (key.clone(), self.view.version);
+        Ok(Arc::new(Link { key, child, owner, parent, index, child_index, defaults, below, catalog_version }))
+    }
+
+    /// Binds a foreign key again after the catalog has changed. Returns `None` if the key or one of its tables is gone.
+    pub(crate) fn relink(&mut self, old: &Link) -> SqlResult<Option<Arc<Link>>> {
+        let Some(child) = self.view.table(old.child.oid).cloned() else { return Ok(None) };
+        let Some(key) = child.foreign_keys.iter().find(|key| key.oid == old.key.oid).cloned() else {
+            return Ok(None);
+        };
+        let link = self.link(child, &key)?;
+        Ok(match &link.below {
+            Some(below) if link.parent.oid != old.parent.oid => below.links.get(&old.parent.oid).cloned(),
+            _ => Some(link),
+        })
     }
 
     /// The table that a key was made for: its partitions have it from there, and SET DEFAULT means that one's defaults.

@@ -1,5 +1,7 @@
 //! Asking deferrable constraints: at the end of a statement, at COMMIT, by SET CONSTRAINTS.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use sextant_tables::turn;
@@ -9,6 +11,7 @@ use sextant_volume::BoxFuture;
 
 use super::Cx;
 use super::foreign::{must_be_there_if_needed, must_not_be_needed};
+use crate::bind::{Binder, Link};
 use crate::catalog::{CatalogView, ForeignAction, Relation, relation};
 use crate::ddl::before_commit;
 use crate::deferred::{Check, Deferred};
@@ -97,6 +100,7 @@ async fn ask_due(
 }
 
 async fn ask(checks: Vec<Check>, cx: &mut Cx<'_>) -> SqlResult<()> {
+    let mut links = CurrentLinks::default();
     for check in checks {
         turn::give_way().await;
         // What was changed so far is seen.
@@ -109,12 +113,44 @@ async fn ask(checks: Vec<Check>, cx: &mut Cx<'_>) -> SqlResult<()> {
                 let Some(index) = table.indexes.iter().find(|i| i.oid == index) else { continue };
                 relation::ask_unique(cx.txn, table, index, row).await?;
             }
-            Check::Refers(link, key) => must_be_there_if_needed(&link, &key, cx).await?,
-            Check::Gone(link, key) => must_not_be_needed(&link, &key, ForeignAction::NoAction, cx).await?,
+            Check::Refers(link, key) => {
+                let Some(current) = links.get(&link, cx)? else { continue };
+                must_be_there_if_needed(&current, &current.retyped_key(&link, &key)?, cx).await?;
+            }
+            Check::Gone(link, key) => {
+                let Some(current) = links.get(&link, cx)? else { continue };
+                must_not_be_needed(&current, &key, ForeignAction::NoAction, cx).await?;
+            }
             Check::Fire(row, n) => row.fire_deferred(n, cx).await?,
         }
     }
     Ok(())
+}
+
+/// Foreign keys as the catalog defines them now. The transaction may have altered, truncated or dropped the table at the other end of
+/// a key since it queued a check.
+#[derive(Default)]
+struct CurrentLinks {
+    catalog_version: u64,
+    /// By constraint, referencing table and referenced table.
+    rebound: BTreeMap<(u32, u32, u32), Option<Arc<Link>>>,
+}
+
+impl CurrentLinks {
+    /// Returns `None` if the constraint no longer exists.
+    fn get(&mut self, queued: &Arc<Link>, cx: &mut Cx<'_>) -> SqlResult<Option<Arc<Link>>> {
+        let view = cx.db.catalog.view(Some(cx.txn));
+        if view.version == queued.catalog_version {
+            return Ok(Some(queued.clone()));
+        }
+        if view.version != self.catalog_version {
+            *self = CurrentLinks { catalog_version: view.version, rebound: BTreeMap::new() };
+        }
+        Ok(match self.rebound.entry((queued.key.oid, queued.child.oid, queued.parent.oid)) {
+            Entry::Occupied(known) => known.get().clone(),
+            Entry::Vacant(new) => new.insert(Binder::new(cx.db, cx.ctx, view, &[])?.relink(queued)?).clone(),
+        })
+    }
 }
 
 /// The constraints of a name, and whether each is deferrable: those of the first schema of the path that has any.

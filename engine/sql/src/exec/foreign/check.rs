@@ -37,13 +37,10 @@ async fn find_parent<'l>(
     key: &[Datum],
     snapshot: &Snapshot,
 ) -> SqlResult<Option<(&'l Link, Rows)>> {
-    if let Some(holder) = link.holder(key) {
-        let rows = parent_rows(holder, key, snapshot).await?;
-        if !rows.is_empty() {
-            return Ok(Some((holder, rows)));
-        }
-    }
-    for holder in link.all_holders() {
+    let expected = link.holder(key);
+    let others =
+        link.all_holders().filter(move |other| !expected.is_some_and(|own| std::ptr::eq(own, *other)));
+    for holder in expected.into_iter().chain(others) {
         let rows = parent_rows(holder, key, snapshot).await?;
         if !rows.is_empty() {
             return Ok(Some((holder, rows)));
