@@ -3,17 +3,19 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::{
-    AlterTableAction as Action, ColumnConstraintKind, ColumnDefinition, ConstraintTiming, ObjectName,
-    TableConstraint, TableConstraintKind,
+    AlterTableAction as Action, ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming,
+    ObjectName, TableConstraint, TableConstraintKind,
 };
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::Ddl;
+use super::create_table::serial;
 use super::partition::name_of;
 use crate::Notice;
 use crate::catalog::{Relation, TableInfo};
+use crate::kept;
 
 impl Ddl<'_> {
     /// ALTER TABLE ONLY: partitions have the columns and conditions of their table, and heirs nearly so.
@@ -171,9 +173,14 @@ impl Ddl<'_> {
         column: &ColumnDefinition,
         followers: &[Arc<TableInfo>],
     ) -> SqlResult<()> {
+        if column.constraints.iter().any(|of| matches!(of.kind, ColumnConstraintKind::Identity { .. })) {
+            let message = "cannot recursively add identity column to table that has child tables";
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
         let (mut column, constraints) = without_table_constraints(column);
         self.alter_table_by(name, &Action::AddColumn { if_not_exists: false, column: column.clone() })
             .await?;
+        self.share_sequence(name, &mut column).await?;
         // Heirs get no keys, only the NOT NULL of a primary key.
         column
             .constraints
@@ -190,6 +197,20 @@ impl Ddl<'_> {
         }
         for constraint in constraints {
             self.alter_with_parts(name, &Action::AddConstraint(constraint), false).await?;
+        }
+        Ok(())
+    }
+
+    /// Rewrites a serial column that was just added to a table, so that its child tables draw from the same sequence.
+    async fn share_sequence(&mut self, name: &ObjectName, column: &mut ColumnDefinition) -> SqlResult<()> {
+        let Some(ty) = &mut column.ty else { return Ok(()) };
+        let Some(integer) = serial(ty) else { return Ok(()) };
+        ty.name.parts = vec!["pg_catalog".to_owned(), integer.catalog_name().to_owned()];
+        let (table, n) = self.lock_column(name, &column.name).await?;
+        let default = kept::expression(table.columns[n].default.as_deref().unwrap_or("NULL"))?;
+        for kind in [ColumnConstraintKind::NotNull, ColumnConstraintKind::Default(default)] {
+            let timing = ConstraintTiming::default();
+            column.constraints.push(ColumnConstraint { name: None, kind, timing, at: column.at });
         }
         Ok(())
     }

@@ -484,7 +484,7 @@ impl Ddl<'_> {
 }
 
 /// serial and its sizes.
-fn serial(ty: &TypeName) -> Option<SqlType> {
+pub(super) fn serial(ty: &TypeName) -> Option<SqlType> {
     if !ty.modifiers.is_empty() || !ty.array_bounds.is_empty() {
         return None;
     }

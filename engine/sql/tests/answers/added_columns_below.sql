@@ -85,3 +85,74 @@ select relname, pg_get_expr(relpartbound, oid) from pg_class where relname like 
 --> by_bool_1|FOR VALUES IN (true, NULL)
 --> by_lsn_1|FOR VALUES IN ('0/1')
 --> by_numbers_1|FOR VALUES FROM ('-1', '0', '1') TO (1, '2', 1.5)
+
+-- A serial column has one sequence for the whole tree.
+create table drawn (id int) partition by range (id);
+--> CREATE TABLE
+
+create table drawn_1 partition of drawn for values from (0) to (10);
+--> CREATE TABLE
+
+create table drawn_2 partition of drawn for values from (10) to (30) partition by range (id);
+--> CREATE TABLE
+
+create table drawn_21 partition of drawn_2 for values from (10) to (20);
+--> CREATE TABLE
+
+insert into drawn values (1), (2), (11);
+--> INSERT 0 3
+
+alter table drawn add z bigserial;
+--> ALTER TABLE
+
+create table drawn_22 partition of drawn_2 for values from (20) to (30);
+--> CREATE TABLE
+
+insert into drawn values (12), (25);
+--> INSERT 0 2
+
+insert into drawn_1 values (3);
+--> INSERT 0 1
+
+select id, z from drawn order by id;
+--> 1|1
+--> 2|2
+--> 3|6
+--> 11|3
+--> 12|4
+--> 25|5
+
+select relname from pg_class where relkind = 'S' and relname like 'drawn%';
+--> drawn_z_seq
+
+alter table drawn add y int generated always as identity;
+--! 42P16 cannot recursively add identity column to table that has child tables
+
+create table drawn_parent (id int);
+--> CREATE TABLE
+
+create table drawn_child () inherits (drawn_parent);
+--> CREATE TABLE
+
+insert into drawn_parent values (1);
+--> INSERT 0 1
+
+insert into drawn_child values (2);
+--> INSERT 0 1
+
+alter table drawn_parent add z serial primary key;
+--> ALTER TABLE
+
+insert into drawn_child values (3);
+--> INSERT 0 1
+
+select id, z from drawn_parent order by id;
+--> 1|1
+--> 2|2
+--> 3|3
+
+alter table drawn_parent drop z;
+--> ALTER TABLE
+
+drop table drawn, drawn_child, drawn_parent;
+--> DROP TABLE
