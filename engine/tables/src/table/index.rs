@@ -235,6 +235,8 @@ impl Index {
             match self.unique_conflict(txn, table, key, row).await? {
                 None => return Ok((gate, before)),
                 Some(Conflict::Live(other)) => {
+                    // A serializable transaction that has checked for the key fails with 40001, so that its client retries.
+                    txn.wrote(self.oid, || KeyRange::key(&entry_key(key, row)))?;
                     return Err(TxnError::UniqueViolation { index: self.oid, row: other.0 });
                 }
                 Some(Conflict::Undecided(by)) => {
