@@ -235,6 +235,7 @@ impl StatementKind {
             StatementKind::DropIndexConcurrently => Some("DROP INDEX CONCURRENTLY"),
             StatementKind::CreateDatabase => Some("CREATE DATABASE"),
             StatementKind::DropDatabase => Some("DROP DATABASE"),
+            StatementKind::Reindex(spec) => spec.own_transactions(),
             _ => None,
         }
     }
@@ -302,6 +303,19 @@ pub struct ReindexSpec {
     pub concurrently: bool,
     /// (schema, name)
     pub name: (Option<String>, String),
+}
+
+impl ReindexSpec {
+    /// The statement's name if it has transactions of its own, and so cannot be part of another.
+    #[must_use]
+    pub fn own_transactions(&self) -> Option<&'static str> {
+        match self.of {
+            Reindexed::Schema => Some("REINDEX SCHEMA"),
+            Reindexed::Database => Some("REINDEX DATABASE"),
+            Reindexed::System => Some("REINDEX SYSTEM"),
+            Reindexed::Index | Reindexed::Table => self.concurrently.then_some("REINDEX CONCURRENTLY"),
+        }
+    }
 }
 
 /// The format of COPY data.

@@ -438,13 +438,7 @@ impl Session {
     }
 
     async fn reindex(&mut self, spec: &sextant_sql::ReindexSpec, wire: &mut Wire) -> Result<Tag, Failure> {
-        let alone = match spec.of {
-            Reindexed::Schema => Some("REINDEX SCHEMA"),
-            Reindexed::Database => Some("REINDEX DATABASE"),
-            Reindexed::System => Some("REINDEX SYSTEM"),
-            _ => spec.concurrently.then_some("REINDEX CONCURRENTLY"),
-        };
-        if let Some(what) = alone {
+        if let Some(what) = spec.own_transactions() {
             if self.block.is_explicit() {
                 return Err(not_in_block(what).into());
             }

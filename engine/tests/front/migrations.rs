@@ -37,3 +37,14 @@ async fn the_locks_of_parse_do_not_hold_up_a_statement_with_its_own_transactions
     let all = [parse("s", "insert into t values (1)"), index, bind("", "", &[]), execute("", 0), sync()];
     assert_eq!(in_time(raw.ask(&all.concat())).await.0, "112CZ");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_statement_with_its_own_transactions_cannot_share_a_query_string() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client.batch_execute("create table t (id int primary key); insert into t values (1)").await.unwrap();
+    for statement in ["reindex index concurrently t_pkey", "reindex schema public", "vacuum t"] {
+        let error = in_time(client.batch_execute(&format!("delete from t; {statement}"))).await.unwrap_err();
+        assert_eq!(error.code().unwrap().code(), "25001", "{statement}");
+    }
+}
