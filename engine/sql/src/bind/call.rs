@@ -94,6 +94,7 @@ impl Binder<'_> {
         match (name, call.spelled) {
             (_, Some(spelling)) if !functions::exists(name) => Err(SqlError::unsupported(words(spelling))),
             ("nextval", _) => self.next_value(args),
+            ("setval", _) => self.set_value(args),
             ("pg_typeof", _) => self.pg_typeof(args),
             ("pg_collation_for", _) => self.collation_for(args),
             ("enum_first" | "enum_last", _) => self.enum_end(name, args),
@@ -228,6 +229,18 @@ impl Binder<'_> {
     fn pg_typeof(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
         let Some(arg) = args.first() else { return Err(self.undefined_function("pg_typeof", &[])) };
         Ok(Typed::new(Expr::Const(Datum::Oid(arg.ty.oid)), SqlType::REGTYPE))
+    }
+
+    /// setval() of a sequence that is named by a literal waits for ALTER SEQUENCE, which would otherwise undo it.
+    fn set_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let typed = self.call("setval", args)?;
+        if let Expr::Call(call) = &typed.expr
+            && let Some(Expr::Const(Datum::Oid(oid))) = call.args.first()
+            && matches!(self.view.relation(*oid), Some(Relation::Sequence(_)))
+        {
+            self.tables.push((*oid, TableLock::AccessShare));
+        }
+        Ok(typed)
     }
 
     /// nextval() of a sequence that is named by a literal knows it; of others it is a function like any.

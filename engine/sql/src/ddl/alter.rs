@@ -140,7 +140,9 @@ impl Ddl<'_> {
             Action::AttachPartition { name: part, bound } => {
                 self.attach_partition(name, part, bound.as_ref()).await
             }
-            Action::DetachPartition { name: part, .. } => self.detach_partition(name, part).await,
+            Action::DetachPartition { name: part, finalize, .. } => {
+                self.detach_partition(name, part, *finalize).await
+            }
             Action::SetOptions(options) => self.set_options(name, options, &[]).await,
             Action::ResetOptions(names) => self.set_options(name, &[], names).await,
             Action::SetRule { name: rule, state } => self.set_rule(name, rule, *state).await,

@@ -462,8 +462,13 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::DUPLICATE_TABLE, "circular inheritance not allowed").detail(detail))
     }
 
-    /// DETACH PARTITION: the table stays, with its rows and indexes.
-    pub(super) async fn detach_partition(&mut self, name: &ObjectName, part: &ObjectName) -> SqlResult<()> {
+    /// DETACH PARTITION: the table stays, with its rows and indexes. CONCURRENTLY is atomic too, so there is never one to `finalize`.
+    pub(super) async fn detach_partition(
+        &mut self,
+        name: &ObjectName,
+        part: &ObjectName,
+        finalize: bool,
+    ) -> SqlResult<()> {
         let (parent, _) = self.lock_partitioned(name, TableLock::AccessExclusive).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
         self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
@@ -471,6 +476,11 @@ impl Ddl<'_> {
             let message =
                 format!("relation \"{}\" is not a partition of relation \"{}\"", table.name, parent.name);
             return Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message));
+        }
+        if finalize {
+            let message = format!("cannot complete detaching partition \"{}\"", table.name);
+            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+                .detail("There's no pending concurrent detach."));
         }
         self.refuse_referred(&table).await?;
         let changed = TableInfo { partition_of: None, ..(*table).clone() };

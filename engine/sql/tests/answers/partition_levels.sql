@@ -286,3 +286,16 @@ alter table g1 add constraint positive check (k > 0) not valid;
 
 alter table g attach partition g1 default;
 --! 42P17 constraint "positive" conflicts with NOT VALID constraint on child table "g1"
+
+create table undetached (id int) partition by list (id);
+--> CREATE TABLE
+
+create table undetached_1 partition of undetached for values in (1);
+--> CREATE TABLE
+
+alter table undetached detach partition undetached_1 finalize;
+--! 55000 cannot complete detaching partition "undetached_1"
+--. DETAIL: There's no pending concurrent detach.
+
+insert into undetached values (1);
+--> INSERT 0 1
