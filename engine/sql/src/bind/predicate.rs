@@ -101,7 +101,7 @@ impl Binder<'_> {
         {
             needle = self.coerce(needle, known, Context::Implicit)?;
         }
-        let simple = items.iter().all(|item| {
+        let mut simple = items.iter().all(|item| {
             item.ty.oid == oids::UNKNOWN
                 || item.ty.oid == needle.ty.oid
                 || (is_integer(item.ty) && is_integer(needle.ty))
@@ -114,15 +114,10 @@ impl Binder<'_> {
             && let Some(ty) = common_type(&all_types).map(SqlType::plain)
             && ty.is_comparable()
         {
-            // Values of several types, as an array of them would be.
-            let ty = self.told_apart(ty.with_collation(collation))?;
-            let needle = self.coerce(needle, ty, Context::Implicit)?.expr;
-            let items = items.into_iter().map(|item| {
-                let item = self.coerce(item, ty, Context::Implicit)?;
-                Ok(self.fold(item).expr)
-            });
-            let items = items.collect::<SqlResult<Vec<Expr>>>()?;
-            return Ok(condition(Expr::In(Box::new(needle), items.into(), ty, not)));
+            // As in PostgreSQL, the items get their common type, and the needle is compared with that.
+            let convert = |item| self.coerce(item, ty, Context::Implicit).map(|item| self.fold(item));
+            items = items.into_iter().map(convert).collect::<SqlResult<_>>()?;
+            simple = true;
         }
         if !simple {
             // Different types: as so many comparisons.
