@@ -74,9 +74,13 @@ impl Ddl<'_> {
         loop {
             let (version, rewrites) = (self.view().version, self.ctx.paths().rewrites);
             let (tables, source) = {
+                let params = self.params;
                 let mut binder = self.binder()?;
                 let bound = match asked {
-                    Asked::Query(query) => binder.query(query).map(|bound| (bound, Vec::new())),
+                    Asked::Query(query) => {
+                        (binder.variables, binder.used) = (params.variables.cloned(), params.used.to_vec());
+                        binder.query(query).map(|bound| (bound, Vec::new()))
+                    }
                     Asked::Kept(query) => binder.view_query(query),
                     Asked::View(view) => binder.rows_of_view(view).map(|bound| (bound, Vec::new())),
                 };
@@ -135,7 +139,7 @@ impl Ddl<'_> {
         let snapshot = self.txn.snapshot();
         let remembered = Remembered::default();
         let plain = Cx::plain(self.db, self.ctx, self.txn, &snapshot);
-        let mut cx = Cx { params: self.params.1, remembered: Some(&remembered), ..plain };
+        let mut cx = Cx { params: self.params.values, remembered: Some(&remembered), ..plain };
         let answers = source.before.run(&mut cx, None).await?;
         let mut cx = Cx { subqueries: &answers, ..cx.part() };
         let (mut node, mut count) = (Node::new(&plan), 0);

@@ -109,7 +109,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
 use self::locks::{Attempt, run_attempts};
-use crate::bind::{Binder, find_relation, undefined_table};
+use crate::bind::{Binder, Use, Variables, find_relation, undefined_table};
 use crate::catalog::{CatalogView, Commented, Relation, TableInfo};
 use crate::deferred::Deferred;
 use crate::kept::Spellings;
@@ -132,8 +132,7 @@ struct Ddl<'a> {
     notices: &'a mut Vec<Notice>,
     /// The text that the places in the statement refer to.
     source: &'a str,
-    /// Types and values of the statement's parameters.
-    params: (&'a [SqlType], &'a [Datum]),
+    params: Params<'a>,
     /// ONLY: the table's partitions stay as they are.
     alone: bool,
     /// How the dates and times in `source` were read.
@@ -156,7 +155,7 @@ impl<'a> Ddl<'a> {
             txn,
             notices,
             source: "",
-            params: (&[], &[]),
+            params: Params::default(),
             alone: false,
             spellings: Spellings::default(),
             attempt: None,
@@ -169,7 +168,18 @@ impl<'a> Ddl<'a> {
 pub(crate) struct Given<'a> {
     pub(crate) statement: &'a Statement,
     pub(crate) source: &'a str,
-    pub(crate) params: (&'a [SqlType], &'a [Datum]),
+    pub(crate) params: Params<'a>,
+}
+
+/// The parameters of a statement, which only the query of CREATE TABLE AS can use.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Params<'a> {
+    pub(crate) types: &'a [SqlType],
+    pub(crate) values: &'a [Datum],
+    /// The variables of the routine that runs the statement.
+    pub(crate) variables: Option<&'a Arc<Variables>>,
+    /// The variable that each parameter stands for.
+    pub(crate) used: &'a [Use],
 }
 
 /// Runs a DDL statement; its command tag.
@@ -326,7 +336,7 @@ impl Ddl<'_> {
     fn binder(&mut self) -> SqlResult<Binder<'_>> {
         let view = self.view();
         let mut binder = Binder::new(self.db, self.ctx, view, &[])?.of_text(self.source);
-        binder.params = self.params.0.iter().copied().map(Some).collect();
+        binder.params = self.params.types.iter().copied().map(Some).collect();
         binder.spellings = Some(self.spellings.clone());
         Ok(binder)
     }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sextant_tables::txn::{LockWait, Snapshot, TableLock, Transaction, TxnError};
+use sextant_tables::txn::{LockWait, Snapshot, Suspended, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -12,7 +12,7 @@ use super::lock::lock_tables;
 use super::task::Task;
 use super::{Prepared, prepare};
 use crate::catalog::conflict;
-use crate::ddl::{Given, run as run_ddl};
+use crate::ddl::{Given, Params, run as run_ddl};
 use crate::exec::{Cx, Node, Remembered, ReturnedRows, Unsettled};
 use crate::expr::Answer;
 use crate::routines::{rows, run_block};
@@ -36,6 +36,8 @@ pub struct Execution {
     worked: Option<Duration>,
     /// What it sees that is part of a function that only reads.
     seen: Option<Snapshot>,
+    /// The statement in which a query with a locking clause began. A cursor's later fetches lock rows as of that statement.
+    opened_in: Option<Suspended>,
 }
 
 enum State {
@@ -70,6 +72,7 @@ pub fn execute(
         notices: Vec::new(),
         worked: Some(Duration::ZERO),
         seen: None,
+        opened_in: None,
     }
 }
 
@@ -132,18 +135,27 @@ impl Execution {
         let (State::Query(node), Some(snapshot)) = (&mut self.state, &self.snapshot) else {
             return Ok(None);
         };
+        let current = self.opened_in.clone().map(|opened_in| {
+            let current = txn.suspend();
+            txn.resume(opened_in);
+            current
+        });
         let mut cx = Cx {
             params: &self.params,
             subqueries: &self.subqueries,
             remembered: Some(&self.remembered),
             ..Cx::plain(&self.db, &self.ctx, txn, snapshot)
         };
-        let batch = node.next(&mut cx).await?;
+        let batch = node.next(&mut cx).await;
+        if let Some(current) = current {
+            txn.resume(current);
+        }
+        let batch = batch?;
         txn.observe(self.ctx.values_logged());
         self.rows += batch.as_ref().map_or(0, RowBatch::len) as u64;
         if batch.is_none() || node.is_over() {
             self.state = State::Done;
-            self.snapshot = None;
+            (self.snapshot, self.opened_in) = (None, None);
         }
         Ok(batch)
     }
@@ -171,6 +183,7 @@ impl Execution {
             return Err(denied.clone());
         }
         self.ctx.set_view(prepared.view.clone());
+        self.opened_in = prepared.locks_rows().then(|| txn.suspend());
         match &prepared.task {
             Task::Query(plan) if prepared.before.is_empty() => {
                 self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));
@@ -192,9 +205,15 @@ impl Execution {
 
     async fn run_task(&mut self, prepared: &Prepared, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
         if let (Task::Ddl, Some(tree)) = (&prepared.task, &prepared.statement.tree) {
-            let params = (&prepared.parameters[..], &self.params[..]);
+            let params = Params {
+                types: &prepared.parameters,
+                values: &self.params,
+                variables: prepared.statement.variables.as_ref(),
+                used: &prepared.used,
+            };
             let given = Given { statement: tree, source: &prepared.statement.source, params };
             self.tag = Box::pin(run_ddl(&self.db, &self.ctx, txn, given, &mut self.notices)).await?;
+            self.rows = self.tag.strip_prefix("SELECT ").and_then(|rows| rows.parse().ok()).unwrap_or(0);
             return Ok(None);
         }
         if let Task::Do(program) = &prepared.task {

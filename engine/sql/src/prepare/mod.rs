@@ -74,6 +74,17 @@ pub struct Prepared {
 }
 
 impl Prepared {
+    /// Whether this is a query that may lock rows.
+    pub(crate) fn locks_rows(&self) -> bool {
+        matches!(self.task, Task::Query(_))
+            && self.tables.iter().any(|(_, lock)| *lock == TableLock::RowShare)
+    }
+
+    /// Whether this is DDL, DO or LOCK, which leave PL/pgSQL's FOUND unchanged.
+    pub(crate) fn is_utility(&self) -> bool {
+        matches!(self.task, Task::Ddl | Task::Do(_) | Task::Lock)
+    }
+
     /// The version of the catalog that it was made for.
     pub(crate) fn version(&self) -> u64 {
         self.view.version

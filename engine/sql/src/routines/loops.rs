@@ -13,9 +13,15 @@ use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
 use crate::Prepared;
+use crate::RowBatch;
 use crate::exec::{Cx, Returned, ReturnedRows};
 use crate::parse::parse;
 use crate::prepare::{Execution, prepare};
+
+/// A FOR loop reads this many rows before its first iteration, and [`PREFETCH`] rows at a time after that, as in PostgreSQL. With FOR
+/// UPDATE this decides whether a row is read before or after the loop's body changes it.
+const FIRST_PREFETCH: usize = 10;
+const PREFETCH: usize = 50;
 
 /// What a turn of a loop leads to.
 pub(super) enum Turn {
@@ -178,11 +184,13 @@ impl Runner<'_> {
             false => None,
         };
         let before = self.frame.open(label.map(String::as_str));
-        let mut leads = Flow::Next;
+        let (mut leads, mut prefetch) = (Flow::Next, FIRST_PREFETCH);
         'rows: loop {
             let batch = match &mut kept {
                 Some(rows) => rows.next().await,
-                None => execution.next_batch(self.txn).await,
+                // PostgreSQL does not prefetch where a procedure could commit.
+                None if self.ctx.may_end() => execution.next_batch(self.txn).await,
+                None => self.fetch_at_least(&mut execution, std::mem::replace(&mut prefetch, PREFETCH)).await,
             };
             let Some(batch) = batch.map_err(|error| within_statement(error, text))? else { break };
             for row in batch.into_rows() {
@@ -205,6 +213,21 @@ impl Runner<'_> {
         }
         self.found(any);
         Ok(leads)
+    }
+
+    /// Returns the next `count` rows or more, or as many as are left.
+    async fn fetch_at_least(
+        &mut self,
+        execution: &mut Execution,
+        count: usize,
+    ) -> SqlResult<Option<RowBatch>> {
+        let Some(mut rows) = execution.next_batch(self.txn).await? else { return Ok(None) };
+        while rows.len() < count
+            && let Some(more) = execution.next_batch(self.txn).await?
+        {
+            more.into_rows().for_each(|row| rows.push(row));
+        }
+        Ok(Some(rows))
     }
 
     /// All rows of a query whose transaction may end before they were looked at.

@@ -172,7 +172,9 @@ impl Runner<'_> {
         execution.hand_on_notices();
         self.count = if is_query { count } else { execution.count() };
         let Some(into) = into else {
-            self.found(self.count > 0);
+            if !prepared.is_utility() {
+                self.found(self.count > 0);
+            }
             return Ok(());
         };
         if into.strict && count == 0 {

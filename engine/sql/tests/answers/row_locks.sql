@@ -98,3 +98,66 @@ select * from jobs, (values (1)) v(x) order by id for update of v;
 
 select * from jobs, (select count(*) from parted) counted for update;
 --! 0A000 FOR UPDATE is not allowed with aggregate functions
+
+-- A locking query skips a row that its own transaction changed after the query began.
+-- Also run with partitions.
+create table own_changes (id int primary key, v int);
+--> CREATE TABLE
+
+insert into own_changes values (1, 1), (2, 2), (3, 3);
+--> INSERT 0 3
+
+begin;
+--> BEGIN
+
+declare locking cursor for select * from own_changes order by id for update;
+--> DECLARE CURSOR
+
+update own_changes set v = 100 where id = 2;
+--> UPDATE 1
+
+fetch all from locking;
+--> 1|1
+--> 3|3
+
+rollback;
+--> ROLLBACK
+
+do $$
+declare r record;
+begin
+    for r in select * from own_changes order by id for update loop
+        update own_changes set v = v + 100 where id = 2;
+        insert into own_changes values (r.id + 10, r.v);
+    end loop;
+end $$;
+--> DO
+
+select * from own_changes order by id;
+--> 1|1
+--> 2|202
+--> 3|3
+--> 11|1
+--> 13|3
+
+-- Inside a transaction block the loop has read its first rows before the body runs.
+begin;
+--> BEGIN
+
+do $$
+declare r record;
+begin
+    for r in select * from own_changes where id < 10 order by id for update loop
+        update own_changes set v = v + 100 where id = 2;
+        insert into own_changes values (r.id + 20, r.v);
+    end loop;
+end $$;
+--> DO
+
+select * from own_changes where id > 20 order by id;
+--> 21|1
+--> 22|202
+--> 23|3
+
+rollback;
+--> ROLLBACK

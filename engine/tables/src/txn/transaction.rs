@@ -69,6 +69,7 @@ pub struct Transaction {
 }
 
 /// A statement that waits for others within it.
+#[derive(Clone)]
 pub struct Suspended {
     statement: u32,
     pin: Option<Arc<Pin>>,
