@@ -397,6 +397,15 @@ pub enum Request {
         /// Only tell what it would mean.
         dry_run: bool,
     },
+    /// See [`crate::MetaClient::writer_commits`].
+    WriterCommits {
+        /// The volume.
+        volume: VolumeId,
+        /// The writer's epoch.
+        epoch: VolumeEpoch,
+        /// How long ago the node saw the durable point rise, in milliseconds.
+        age_ms: u64,
+    },
     /// A member tells the group that it is reached at another address.
     MemberMoved {
         /// Member id.
@@ -420,6 +429,7 @@ impl Request {
             Request::Attend(_) | Request::SwitchOver { .. } | Request::Release { successor: Some(_), .. } => {
                 Some(Feature::Attend)
             }
+            Request::WriterCommits { .. } => Some(Feature::HeavyLoad),
             Request::Engines { .. } => Some(Feature::Engines),
             Request::Audited { .. } | Request::AuditTrail => Some(Feature::Audit),
             Request::By { request, .. } => request.feature().max(Some(Feature::Audit)),
@@ -522,6 +532,11 @@ pub enum Reply {
     Members(MembersPlan),
     /// To [`Request::Places`].
     Places(Vec<Place>),
+    /// To [`Request::WriterCommits`].
+    ReportAgain {
+        /// The next report is useful after this many milliseconds.
+        after_ms: u64,
+    },
 }
 
 /// The state of one member at some point of the log.

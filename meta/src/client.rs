@@ -31,7 +31,7 @@ use tokio::time::Instant;
 use crate::api::{Hello, Reply, Request, StateCopy};
 use crate::process::process_id;
 use crate::{ClusterView, Event, Grant, MetaError, Renewal, Result, VolumeInfo};
-use pool::{Attempt, Pool, Registered};
+use pool::{Attempt, Overdue, Pool, Registered};
 
 /// How long a call tries before it gives up with [`MetaError::Unavailable`]: several elections of a healthy group.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(10);
@@ -60,6 +60,13 @@ impl MetaClient {
             attempt: ATTEMPT_TIMEOUT,
             operator: None,
         }
+    }
+
+    /// A client of the same group with connections of its own. A connection is served by the runtime that opened it, so a thread
+    /// that must not wait for other threads needs one.
+    #[must_use]
+    pub fn detached(&self) -> MetaClient {
+        MetaClient { pool: Arc::new(self.pool.detached()), ..self.clone() }
     }
 
     /// The same client with another limit for each call.
@@ -425,7 +432,11 @@ impl MetaClient {
 
     /// One attempt at one member, whether it leads or not.
     async fn ask(&self, addr: SocketAddr, request: &Request) -> Result<Reply> {
-        match self.pool.attempt(addr, request, Instant::now() + ATTEMPT_TIMEOUT).await {
+        match self
+            .pool
+            .attempt(addr, request, Instant::now() + ATTEMPT_TIMEOUT, &mut Overdue::default())
+            .await
+        {
             Attempt::Answered(answer) => answer,
             Attempt::Failed(reason) => Err(MetaError::unavailable(format!("{addr}: {reason}"))),
         }
@@ -444,17 +455,25 @@ impl MetaClient {
 
     /// Asks the leader, wherever it is, until it answers or the deadline passes.
     fn call<'a>(&'a self, request: &'a Request) -> BoxFuture<'a, Result<Reply>> {
-        Box::pin(self.ask_leader(request))
+        Box::pin(async move {
+            let mut overdue = Overdue::default();
+            let answer = self.ask_leader(request, &mut overdue).await;
+            // A late renewal does no harm. Other requests, such as a candidate's, must end with their call.
+            if matches!(request, Request::Renew { .. }) {
+                overdue.finish_later();
+            }
+            answer
+        })
     }
 
-    async fn ask_leader(&self, request: &Request) -> Result<Reply> {
+    async fn ask_leader(&self, request: &Request, overdue: &mut Overdue) -> Result<Reply> {
         let deadline = Instant::now() + self.deadline;
         let mut pause = PAUSE.0;
         let mut redirects = 0;
         loop {
             let addr = self.pool.target()?;
             let limit = deadline.min(Instant::now() + self.attempt);
-            let reason = match self.pool.attempt(addr, request, limit).await {
+            let reason = match self.pool.attempt(addr, request, limit, overdue).await {
                 Attempt::Answered(Err(MetaError::NotLeader { leader })) => {
                     self.pool.follow(addr, leader);
                     redirects += 1;

@@ -7,6 +7,7 @@
 //! | [`mod@state`] | the metadata as a pure state machine: commands in, typed answers out |
 //! | [`mod@lease`] | writer leases as the leader sees them: a pure core over monotonic time |
 //! | [`mod@promotion`] | who becomes the writer next: a pure core over monotonic time |
+//! | `overload` | how much longer elections and failovers wait while processes run late: pure cores over monotonic time |
 //! | `presence` | who is there and what their builds know: a pure core over monotonic time |
 //! | [`mod@replacement`] | which silent storage nodes the leader replaces by itself: a pure decision |
 //! | `facts` | what is so now, in words: what the history of events is made of |
@@ -35,6 +36,7 @@ mod error;
 mod facts;
 pub mod lease;
 mod metrics;
+mod overload;
 mod presence;
 mod process;
 pub mod promotion;

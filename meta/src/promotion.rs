@@ -12,6 +12,7 @@
 //!
 //! What must hold:
 //! - Nobody is granted a volume while its lease runs. (Safety does not rest on it: a grant compares the epoch.)
+//! - A lease that has lapsed counts as running while there is evidence that its writer is only slow (`overload`).
 //! - What a candidate said before the lease was over counts for nothing: it says anew how it stands. Who does not come back for that
 //!   within a moment is gone.
 //! - Nobody waits for a better candidate for longer than that one is there, and one that fails goes behind the others.
@@ -26,6 +27,7 @@ use serde::{Deserialize, Serialize};
 use sextant_redo::{Lsn, VolumeEpoch, VolumeId};
 
 use crate::lease::{Leases, Moment};
+use crate::overload::WriterRecord;
 
 /// The highest promotion tier, which comes last.
 pub const TIER_MAX: u8 = 15;
@@ -123,6 +125,9 @@ struct Race {
     resumed: Option<Moment>,
     /// The last change of the writer, in words.
     takeover: Option<String>,
+    writers: WriterRecord,
+    /// Until when the leader's own lateness excuses a lease that has lapsed.
+    excused: Moment,
 }
 
 #[derive(Debug)]
@@ -191,6 +196,14 @@ impl Race {
         }
     }
 
+    /// When the writer whose lease lapsed at `lapsed` counts as lost. An operator who forces a promotion does not wait.
+    fn lost_at(&self, epoch: VolumeEpoch, lapsed: Moment, now: Moment) -> Moment {
+        if self.next.as_ref().is_some_and(|next| next.forced && next.stands(epoch, now)) {
+            return lapsed;
+        }
+        self.writers.lost_at(epoch, lapsed).max(self.excused)
+    }
+
     fn there(&self, now: Moment) -> impl Iterator<Item = (&String, &Candidate)> {
         self.candidates.iter().filter(move |(_, candidate)| candidate.is_there(now))
     }
@@ -257,6 +270,16 @@ impl Promotions {
         self.volumes.entry(volume).or_default()
     }
 
+    /// What has been seen of a volume's writers.
+    pub(crate) fn writers(&mut self, volume: VolumeId) -> &mut WriterRecord {
+        &mut self.race(volume).writers
+    }
+
+    /// The leader runs late itself, so the volume's writer does not count as lost before `until`.
+    pub(crate) fn excuse(&mut self, volume: VolumeId, until: Moment) {
+        self.race(volume).excused = until;
+    }
+
     /// Whether the lease of `epoch`, which `holder` was granted and has not given back, is over; else how long it runs.
     pub fn free<'a>(
         &self,
@@ -266,8 +289,9 @@ impl Promotions {
         now: Moment,
     ) -> Result<Free<'a>, Duration> {
         if holder.is_some() {
-            let since = leases.ended(volume, epoch, now)?;
-            return Ok(Free { epoch, since, lapsed: holder });
+            let lapsed = leases.ended(volume, epoch, now)?;
+            let since = self.volumes.get(&volume).map_or(lapsed, |race| race.lost_at(epoch, lapsed, now));
+            return if now < since { Err(since - now) } else { Ok(Free { epoch, since, lapsed: holder }) };
         }
         let given_back = self.volumes.get(&volume).and_then(|race| race.given_back.as_ref());
         let at = given_back.filter(|back| back.epoch == epoch).map(|back| back.at);

@@ -18,8 +18,8 @@
 //! 6. *Snapshots while `apply` runs.* The builder owns a copy of the state; the snapshot is one redb transaction
 //!    (durable as a whole or not at all) and the log is purged only after it, through the same queue. A snapshot that was
 //!    built while a newer one was installed is not stored ([`machine`]).
-//! 7. *An RPC without a limit wedges replication.* Each RPC runs under its soft limit, connecting included, and its
-//!    connection is dropped with it ([`network`]).
+//! 7. *An RPC without a limit wedges replication.* Each RPC runs under a limit, connecting included. Its connection
+//!    outlives it, and is dropped only when the peer has answered nothing for seconds ([`network`], [`link`]).
 //! 8. *ReadIndex for what fences.* [`Group::read_barrier`]; nothing uses a leader lease. A leader that no quorum has answered
 //!    lately refuses commands at once, with an error that is retryable.
 //! 9. *A borrow of `metrics()` that is kept blocks the core.* It is cloned in the same expression, always.
@@ -32,6 +32,7 @@ mod directory;
 mod disk;
 mod group;
 mod levels;
+mod link;
 mod log_store;
 mod machine;
 mod members;

@@ -16,6 +16,7 @@ mod duties;
 mod engines;
 mod history;
 mod levels;
+mod liveness;
 mod maintenance;
 mod members;
 mod nodes;

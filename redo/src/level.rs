@@ -88,11 +88,14 @@ pub enum Feature {
     EncryptedBranches = 24,
     /// Storage nodes cut out of leaves what a scan wants: `selection` in `Request::ReadPages`, and `Reply::Excerpts`.
     Excerpts = 25,
+    /// Storage nodes tell the metadata leader that a writer still commits (`Request::WriterCommits`), and messages do not grow with the
+    /// number of protection groups (`Request::AddGroup`, `Request::MarkCopy`, `Reply::Packed`, packed members for replicas).
+    HeavyLoad = 26,
 }
 
 impl Feature {
     /// The last one above.
-    const NEWEST: Feature = Feature::Excerpts;
+    const NEWEST: Feature = Feature::HeavyLoad;
 
     /// The lowest level that knows it.
     #[must_use]

@@ -61,6 +61,7 @@ mod status_report;
 #[cfg(test)]
 mod testing;
 mod worker;
+mod writer_reports;
 
 pub use config::SegmentConfig;
 pub use error::NodeError;

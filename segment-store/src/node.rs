@@ -35,6 +35,7 @@ use crate::pages::write_throttle::WritePressure;
 use crate::pollable_task::PollableTask;
 use crate::recovery::DataFolder;
 use crate::server::{ReadServer, Replies, ReplySink};
+use crate::writer_reports::WriterProgress;
 
 /// The segments of a node, as its tasks share them.
 pub(crate) type Segments = Rc<RefCell<Store>>;
@@ -77,6 +78,7 @@ pub struct Node {
     pub(crate) preallocator: Rc<LogPreallocator>,
     pub(crate) log_writer: Rc<LogWriter>,
     pub(crate) materializer: Rc<Materializer>,
+    pub(crate) writers: WriterProgress,
     /// The log writer's task, once it runs.
     log_task: RefCell<Weak<PollableTask>>,
 }
@@ -156,6 +158,7 @@ impl Node {
             preallocator,
             log_writer,
             materializer,
+            writers: WriterProgress::default(),
             log_task: RefCell::default(),
         })
     }

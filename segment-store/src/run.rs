@@ -24,6 +24,7 @@ use crate::node::Node;
 use crate::peers::TcpPeers;
 use crate::{
     NodeError, SegmentConfig, disk, folder_key, health, history, server, sole_process, status_report,
+    writer_reports,
 };
 
 /// How long the end waits for files that are being made.
@@ -97,6 +98,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     health::start(&node, peers.clone(), options);
     history::start(&node, config, peers)?;
     spawn_local(server::serve(node.clone(), listener, connections_max));
+    spawn_local(writer_reports::run(node.clone(), registration.meta.clone()));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node serves");
     tokio::select! {

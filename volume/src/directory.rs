@@ -64,6 +64,11 @@ pub trait Directory {
         lease: Duration,
     ) -> Answer<'a, Renewal>;
 
+    /// The same service for a thread that only renews the lease. `None` where there is only one thread: in the simulator.
+    fn for_lease_thread(&self) -> Option<Box<dyn Directory + Send>> {
+        None
+    }
+
     /// Gives the lease back, to `successor` if one is named.
     fn release<'a>(
         &'a self,
@@ -180,6 +185,10 @@ impl Directory for MetaClient {
             let client = self.with_deadline(lease).with_attempts_of(lease / TRIES);
             client.renew(volume, &instance.name, epoch).await
         })
+    }
+
+    fn for_lease_thread(&self) -> Option<Box<dyn Directory + Send>> {
+        Some(Box::new(self.detached()))
     }
 
     fn release<'a>(

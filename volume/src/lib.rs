@@ -27,6 +27,7 @@ mod outages;
 pub mod past;
 pub mod quorum;
 pub mod recovery;
+mod renewer;
 mod rounds;
 pub mod status;
 mod store;

@@ -300,6 +300,7 @@ impl Opener {
             match driver.recover(deadline).await? {
                 Attempt::Again => {
                     tracing::warn!(volume = %driver.setup.name, "opening again under another epoch");
+                    driver.tell_renewer(true);
                 }
                 Attempt::Done { vdl } => {
                     let (granted_after, recovered_after) = (granted - began, host.now() - granted);

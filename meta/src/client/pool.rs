@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::AtomicU16;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use sextant_node::inside::{self, ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
-use sextant_node::statement;
+use sextant_node::{BoxFuture, statement};
 use sextant_redo::statement::request_id;
 use sextant_redo::{Feature, Level, NodeId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
@@ -28,6 +28,24 @@ const ANSWER_MAX: usize = 256 << 20;
 const IDLE_MAX: usize = 8;
 /// For so long: the members serve many processes, most of which ask seldom.
 const IDLE_FOR: Duration = Duration::from_secs(10);
+
+/// An attempt that is not answered is given up after this long, together with its connection.
+const OVERDUE_FOR: Duration = Duration::from_secs(3);
+
+type Exchange = BoxFuture<'static, Result<Result<Reply>, String>>;
+
+/// The attempts of one call that were not answered in time, by member, and when they began. Dropping it closes their connections.
+#[derive(Default)]
+pub(super) struct Overdue(BTreeMap<SocketAddr, (Instant, Exchange)>);
+
+impl Overdue {
+    /// Lets the attempts end in the background, so that their connections return to the pool.
+    pub(super) fn finish_later(self) {
+        for (began, exchange) in self.0.into_values() {
+            tokio::spawn(tokio::time::timeout_at(began + OVERDUE_FOR, exchange));
+        }
+    }
+}
 
 /// One attempt at one member.
 #[expect(clippy::large_enum_variant, reason = "it lives for a moment, on the stack")]
@@ -144,13 +162,34 @@ impl Pool {
         }
     }
 
-    /// Sends `request` to `addr` and waits for its answer until `limit`.
-    pub(super) async fn attempt(&self, addr: SocketAddr, request: &Request, limit: Instant) -> Attempt {
-        let message = match encode(request) {
-            Ok(message) => message,
-            Err(error) => return Attempt::Answered(Err(error)),
+    /// A pool that knows the same members and shares no connection with this one.
+    pub(super) fn detached(&self) -> Pool {
+        let (pool, ours) = (Pool::new(self.addrs.clone()), self.state());
+        *pool.state() = State { leader: ours.leader, members: ours.members.clone(), ..State::default() };
+        pool
+    }
+
+    /// Sends `request` to `addr` and waits for its answer until `limit`. If `overdue` has an earlier attempt of the same call at that
+    /// member, this goes on waiting for that one. An attempt that is not answered in time is left there.
+    pub(super) async fn attempt(
+        self: &Arc<Self>,
+        addr: SocketAddr,
+        request: &Request,
+        limit: Instant,
+        overdue: &mut Overdue,
+    ) -> Attempt {
+        let earlier = overdue.0.remove(&addr).filter(|(began, _)| began.elapsed() < OVERDUE_FOR);
+        let (began, mut exchange) = match earlier {
+            Some(earlier) => earlier,
+            None => match encode(request) {
+                Ok(message) => {
+                    let pool = Arc::clone(self);
+                    (Instant::now(), Box::pin(async move { pool.exchange(addr, &message).await }) as Exchange)
+                }
+                Err(error) => return Attempt::Answered(Err(error)),
+            },
         };
-        match tokio::time::timeout_at(limit, self.exchange(addr, &message)).await {
+        match tokio::time::timeout_at(limit, &mut exchange).await {
             Ok(Ok(answer)) => {
                 if !matches!(
                     answer,
@@ -162,7 +201,10 @@ impl Pool {
                 Attempt::Answered(answer)
             }
             Ok(Err(reason)) => Attempt::Failed(reason),
-            Err(_) => Attempt::Failed("no answer in time".to_owned()),
+            Err(_) => {
+                overdue.0.insert(addr, (began, exchange));
+                Attempt::Failed("no answer in time".to_owned())
+            }
         }
     }
 
@@ -285,6 +327,39 @@ impl Connection {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_slow_member_is_asked_once_on_one_connection() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let client = crate::MetaClient::new(vec![listener.local_addr().expect("bound")]);
+        // It accepts one connection, and numbers its answers.
+        tokio::spawn(async move {
+            let (read, mut write) = listener.accept().await.expect("accepted").0.into_split();
+            let mut reader = FrameReader::new(read);
+            for lease_ms in 1.. {
+                let Ok(Some(request)) = reader.next().await else { break };
+                tokio::time::sleep(Duration::from_millis(150)).await;
+                let answer: Result<Reply> = Ok(Reply::Renewed { lease_ms, successor: None });
+                let mut out = Vec::new();
+                frame::encode(
+                    &mut out,
+                    KIND_REPLY,
+                    request.request,
+                    &serde_json::to_vec(&answer).expect("JSON"),
+                );
+                write.write_all(&out).await.expect("sent");
+            }
+        });
+        let client = client.with_attempts_of(Duration::from_millis(20));
+        let renew =
+            async |client: &crate::MetaClient| client.renew(VolumeId(1), "w", Default::default()).await;
+        assert_eq!(renew(&client).await.expect("late, but answered").lease_ms, 1);
+        assert!(renew(&client.with_deadline(Duration::from_millis(30))).await.is_err());
+        while client.pool.state().idle.is_empty() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        assert_eq!(renew(&client).await.expect("the connection was kept").lease_ms, 3);
+    }
 
     #[tokio::test]
     async fn connections_that_nobody_uses_are_closed() {

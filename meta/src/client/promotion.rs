@@ -36,6 +36,21 @@ impl MetaClient {
         }
     }
 
+    /// A storage node reports that it saw the durable point of the writer of `epoch` rise `age` ago, so that the writer is not
+    /// replaced while it commits. Returns how long the next report can wait.
+    pub async fn writer_commits(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        age: Duration,
+    ) -> Result<Duration> {
+        let age_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
+        match self.call(&Request::WriterCommits { volume, epoch, age_ms }).await? {
+            Reply::ReportAgain { after_ms } => Ok(Duration::from_millis(after_ms)),
+            other => Err(unexpected(&other)),
+        }
+    }
+
     /// Gives the lease back to `successor`, which is granted the volume at once if it attends; others only if it does not take it
     /// up. [`crate::MetaError::Fenced`] when the epoch is over.
     pub async fn hand_over(

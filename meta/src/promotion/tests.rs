@@ -194,6 +194,32 @@ fn a_writer_that_does_not_answer_is_forced() {
 }
 
 #[test]
+fn a_writer_that_storage_hears_is_replaced_only_by_force() {
+    let mut leader = Leader::new("w");
+    for _ in 0..100 {
+        leader.now += ms(100);
+        leader.promotions.writers(V).commits(leader.epoch, LEASE, leader.now);
+        leader.attends("b", tier(0));
+        assert!(!leader.look("b") && !leader.asks("old"));
+    }
+    leader.promotions.wishes(V, (leader.epoch, "b"), true, leader.now);
+    assert!(leader.look("b"));
+}
+
+#[test]
+fn a_failover_waits_for_the_back_off_and_for_a_late_leader() {
+    let mut leader = Leader::new("w");
+    leader.promotions.writers(V).renews(leader.epoch, LEASE, leader.now - ms(400));
+    leader.promotions.writers(V).renews(leader.epoch, LEASE, leader.now);
+    leader.now += LEASE;
+    assert_eq!(leader.free(), Err(ms(1200)));
+    leader.promotions.excuse(V, leader.now + ms(2000));
+    assert_eq!(leader.free(), Err(ms(2000)));
+    leader.now += ms(2000);
+    assert_eq!(leader.contest(&[("b", tier(0))]), ("b", ms(0)));
+}
+
+#[test]
 fn an_engine_that_dies_after_each_start_does_not_keep_the_volume() {
     let mut leader = Leader::new("a");
     leader.attends("a", tier(0));

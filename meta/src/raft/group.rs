@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{
     ClientWriteError, ForwardToLeader, InitializeError, LinearizableReadError, RaftError,
 };
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::{BasicNode, Config, Instant as _, RaftMetrics, ReadPolicy, ServerState, SnapshotPolicy};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -19,12 +20,17 @@ use super::levels::PeerLevels;
 use super::network::Network;
 use super::wire::{APPEND, Envelope, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TRANSFER, VOTE};
 use super::{Raft, Store, Types};
+use crate::lease::Moment;
 use crate::metrics::METRICS;
+use crate::overload::{PROBE, Scheduling};
 use crate::state::{Applied, Command, MetaState};
 use crate::{MetaError, Result};
 
-/// Heartbeat of the leader, in milliseconds; also bounds an RPC (three quarters of it).
-const HEARTBEAT_MS: u64 = 100;
+/// The leader sends a heartbeat after this many probes of its scheduling: every 100 ms.
+const HEARTBEAT_PROBES: u32 = 2;
+/// How long the answer to a heartbeat may take, in milliseconds. openraft takes that from its heartbeat interval, so the interval is
+/// set to this and [`Group::keep_time`] sends the heartbeats in between.
+const HEARTBEAT_LIMIT_MS: u64 = 500;
 /// Shortest silence after which a member stands for election: six heartbeats, so that a noisy machine loses none.
 const ELECTION_MS_MIN: u64 = 600;
 /// Longest such silence.
@@ -67,6 +73,7 @@ pub(crate) struct Group {
     pub(super) directory: Directory,
     store: Store,
     levels: PeerLevels,
+    scheduling: Arc<Mutex<Scheduling>>,
     pub(super) raft: Raft,
 }
 
@@ -76,11 +83,37 @@ impl Group {
         let directory = Directory { configured: Arc::new(peers), machine: store.machine.clone() };
         let config = config().validate().map_err(MetaError::fatal)?;
         let levels = PeerLevels::default();
-        let network = Network { id, directory: directory.clone(), levels: levels.clone() };
+        let network =
+            Network { id, directory: directory.clone(), levels: levels.clone(), idle: Arc::default() };
         let raft = Raft::new(id, Arc::new(config), network, store.log.clone(), store.machine.clone())
             .await
             .map_err(MetaError::fatal)?;
-        Ok(Group { id, directory, store, levels, raft })
+        Ok(Group { id, directory, store, levels, scheduling: Arc::default(), raft })
+    }
+
+    /// How late this process runs.
+    pub(crate) fn scheduling(&self) -> MutexGuard<'_, Scheduling> {
+        self.scheduling.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Measures how late this process runs, holds elections back accordingly, and sends a leader's heartbeats. Never returns.
+    pub(crate) async fn keep_time(&self, now: impl Fn() -> Moment) {
+        let mut probes = 0_u32;
+        loop {
+            let due = now() + PROBE;
+            tokio::time::sleep(PROBE).await;
+            let may_stand = {
+                let (mut scheduling, now) = (self.scheduling(), now());
+                scheduling.probed(now.saturating_sub(due), now);
+                scheduling.may_stand()
+            };
+            self.raft.runtime_config().elect(may_stand);
+            probes = probes.wrapping_add(1);
+            if probes.is_multiple_of(HEARTBEAT_PROBES) && self.leadership().leads {
+                // `stopped` reports a Raft that has ended.
+                let _ = self.raft.trigger().heartbeat().await;
+            }
+        }
     }
 
     /// Forms the group with all members, unless this member has history already.
@@ -236,7 +269,7 @@ impl Group {
             return reply::<()>(Err(Refusal::Malformed(too_old(level, used))));
         }
         match kind {
-            APPEND => self.serve(payload, |rpc| self.raft.append_entries(rpc)).await,
+            APPEND => self.serve(payload, |rpc| self.append(rpc)).await,
             VOTE => self.serve(payload, |rpc| self.raft.vote(rpc)).await,
             PRE_VOTE => self.serve(payload, |rpc| self.raft.pre_vote(rpc)).await,
             TRANSFER => self.serve(payload, |rpc| self.raft.handle_transfer_leader(rpc)).await,
@@ -270,6 +303,17 @@ impl Group {
             (Some(ours), Some(theirs)) if ours != theirs => Err(Refusal::WrongCluster { ours, theirs }),
             _ => Ok(()),
         }
+    }
+
+    async fn append(
+        &self,
+        rpc: AppendEntriesRequest<Types>,
+    ) -> Result<AppendEntriesResponse<Types>, RaftError<Types>> {
+        let answer = self.raft.append_entries(rpc).await?;
+        if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
+            self.scheduling().leader_heard();
+        }
+        Ok(answer)
     }
 
     async fn install(
@@ -358,7 +402,7 @@ fn leadership(id: u64, metrics: &RaftMetrics<Types>) -> Leadership {
 fn config() -> Config {
     Config {
         cluster_name: "sextant-meta".to_owned(),
-        heartbeat_interval: HEARTBEAT_MS,
+        heartbeat_interval: HEARTBEAT_LIMIT_MS,
         election_timeout_min: ELECTION_MS_MIN,
         election_timeout_max: ELECTION_MS_MAX,
         install_snapshot_timeout: 20_000,

@@ -1,12 +1,14 @@
-//! Raft's calls to another member: frames over one TCP connection per purpose (replication, heartbeat, votes,
-//! snapshots), opened when first needed and dropped with the first call that fails or is given up.
+//! Raft's calls to another member: frames over one TCP connection per purpose (replication, heartbeat, votes, snapshots). A
+//! connection is opened when first needed, survives late calls ([`super::link`]), and is passed on to the next client of that member.
 //!
-//! Every call ends within its soft limit, connecting included. Once the cluster's level has been raised, a new connection
+//! Every call ends within its limit, connecting included. Once the cluster's level has been raised, a new connection
 //! begins with a question that every build answers, so that nothing is sent to a member whose build would skip what it does
 //! not know.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
@@ -18,41 +20,52 @@ use openraft::raft::{
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sextant_node::inside::{self, ReadHalf, Stream, WriteHalf};
-use sextant_node::net::{FrameReader, NetError};
+use sextant_node::inside;
 use sextant_redo::{Level, frame};
-use tokio::io::AsyncWriteExt;
 use tokio::task::JoinHandle;
 
 use super::directory::Directory;
 use super::group::too_old;
 use super::levels::PeerLevels;
+use super::link::{Link, STALLED};
 use super::machine::{Machine, SnapshotBytes};
 use super::wire::{
-    APPEND, Envelope, KIND_RAFT_REPLY, PRE_VOTE, Refusal, SNAPSHOT, SNAPSHOT_PART, SNAPSHOT_PART_BYTES,
-    SnapshotEnd, TRANSFER, VOTE,
+    APPEND, Envelope, KIND_RAFT_REPLY, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TRANSFER, VOTE,
 };
 use super::{Types, Vote};
 use crate::api::{KIND_REPLY, KIND_REQUEST, Request};
 use crate::state::MetaState;
 
-/// Longest wait for a connection, however many calls it spans: enough for a handshake on a busy machine, and short beside an election,
-/// for a packet that was lost on the way is sent again by the next try.
-const CONNECT_LIMIT: Duration = Duration::from_millis(300);
+/// How long a member may take to store log entries. openraft's own limit is meant for heartbeats, which write nothing.
+const APPEND_LIMIT: Duration = Duration::from_secs(2);
+/// Connections to one member that are kept for later clients.
+const IDLE_MAX: usize = 3;
+
+/// Connections that no client uses now, by member. openraft makes a new client for each vote and each term.
+type Idle = Arc<Mutex<BTreeMap<u64, Vec<Connection>>>>;
 
 /// Makes the peers' clients.
 pub(super) struct Network {
     pub(super) id: u64,
     pub(super) directory: Directory,
     pub(super) levels: PeerLevels,
+    pub(super) idle: Idle,
 }
 
-type Connection = (FrameReader<ReadHalf>, WriteHalf);
+/// A connection to a member.
+pub(super) enum Connection {
+    /// A handshake may take longer than a call. The next call finds it done.
+    Opening(JoinHandle<Result<Link, String>>),
+    /// With the level of the member's build, once it has answered.
+    Open(Box<Link>, Option<Level>),
+}
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Peer;
 
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> Peer {
+        let kept =
+            self.idle.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&target).and_then(Vec::pop);
         Peer {
             from: self.id,
             to: target,
@@ -62,9 +75,9 @@ impl RaftNetworkFactory<Types> for Network {
             directory: self.directory.clone(),
             machine: self.directory.machine.clone(),
             levels: self.levels.clone(),
-            connection: None,
-            opening: None,
-            requests: 0,
+            is_inherited: kept.is_some(),
+            connection: kept,
+            idle: Arc::clone(&self.idle),
             refused: None,
         }
     }
@@ -85,11 +98,22 @@ pub(super) struct Peer {
     machine: Machine,
     levels: PeerLevels,
     connection: Option<Connection>,
-    /// The next one, on its way: a handshake may take longer than a call, and the next call finds it done.
-    opening: Option<JoinHandle<Result<Stream, NetError>>>,
-    requests: u64,
+    /// The connection is an earlier client's, and may have broken while it was idle.
+    is_inherited: bool,
+    idle: Idle,
     /// The last refusal, which is logged once.
     refused: Option<String>,
+}
+
+impl Drop for Peer {
+    fn drop(&mut self) {
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = idle.entry(self.to).or_default();
+        kept.extend(self.connection.take());
+        if kept.len() > IDLE_MAX {
+            kept.remove(0);
+        }
+    }
 }
 
 /// Why a call gave no answer.
@@ -120,13 +144,18 @@ impl Peer {
                 payload.len()
             )));
         }
-        // Taken out, so that a call that is dropped half-way takes the connection with it.
-        let connection = self.connection.take();
-        let exchange = self.exchange(connection, kind, &payload, bulk);
-        let answer = match tokio::time::timeout(limit, exchange).await {
-            Ok(answer) => answer?,
-            Err(_) => return Err(Failure::Late),
+        let exchange = async {
+            let is_inherited = std::mem::take(&mut self.is_inherited);
+            match self.exchange(kind, &payload, bulk).await {
+                Err(_) if is_inherited => {
+                    self.connection = None;
+                    self.exchange(kind, &payload, bulk).await
+                }
+                answer => answer,
+            }
         };
+        let answer = tokio::time::timeout(limit, exchange).await.map_err(|_| Failure::Late)?;
+        let answer = answer.inspect_err(|_| self.connection = None)?;
         let answer: Result<A, Refusal> =
             serde_json::from_slice(&answer).map_err(|error| Failure::Broken(error.to_string()))?;
         match answer {
@@ -136,6 +165,8 @@ impl Peer {
             }
             Err(refusal) => {
                 self.failures += 1;
+                // Another member may answer at this address.
+                self.connection = None;
                 let reason = refusal.to_string();
                 if refusal != Refusal::Starting && self.refused.as_ref() != Some(&reason) {
                     tracing::warn!(peer = self.to, addr = ?self.addr, %reason, "a metadata peer refuses this member's messages");
@@ -146,87 +177,58 @@ impl Peer {
         }
     }
 
-    async fn exchange(
-        &mut self,
-        connection: Option<Connection>,
-        kind: u8,
-        payload: &[u8],
-        bulk: &[u8],
-    ) -> Result<Vec<u8>, Failure> {
-        let (mut reader, mut writer) = match connection {
-            Some(connection) => connection,
-            None => self.connect().await?,
+    async fn exchange(&mut self, kind: u8, payload: &[u8], bulk: &[u8]) -> Result<Vec<u8>, Failure> {
+        self.connect().await?;
+        let Some(Connection::Open(link, known)) = &mut self.connection else {
+            return Err(Failure::Broken("there is no connection".to_owned()));
         };
-        self.requests += 1;
-        let broken = |error: std::io::Error| Failure::Broken(error.to_string());
-        for part in bulk.chunks(SNAPSHOT_PART_BYTES) {
-            writer.write_all(&frame::header(SNAPSHOT_PART, self.requests, &[part])).await.map_err(broken)?;
-            writer.write_all(part).await.map_err(broken)?;
+        self.addr = Some(link.addr);
+        let used = self.machine.read(MetaState::log_level);
+        if known.is_none() && !used.is_zero() {
+            *known = Some(ask_level(link, self.from).await.map_err(Failure::Broken)?);
         }
-        let mut out = Vec::with_capacity(frame::FRAME_HEADER + payload.len());
-        frame::encode(&mut out, kind, self.requests, payload);
-        writer.write_all(&out).await.map_err(broken)?;
-        let reply = reader.expect_next().await.map_err(|error| Failure::Broken(error.to_string()))?;
-        if reply.kind != KIND_RAFT_REPLY || reply.request != self.requests {
+        if let Some(known) = known.filter(|known| *known < used) {
+            let reason = too_old(known, used);
+            if self.refused.as_ref() != Some(&reason) {
+                tracing::warn!(peer = self.to, addr = ?self.addr, %reason, "a metadata peer is sent nothing");
+                self.refused = Some(reason.clone());
+            }
+            return Err(Failure::Unreachable(reason));
+        }
+        let reply = link.exchange(kind, payload, bulk).await.map_err(Failure::Broken)?;
+        if reply.kind != KIND_RAFT_REPLY {
             return Err(Failure::Broken(format!(
                 "an answer of kind {} to request {}",
                 reply.kind, reply.request
             )));
         }
+        *known = Some(reply.level);
         self.levels.heard(self.to, reply.level);
-        self.connection = Some((reader, writer));
         Ok(reply.payload.to_vec())
     }
 
-    async fn connect(&mut self) -> Result<Connection, Failure> {
-        if self.opening.is_none() {
+    /// Opens a connection unless there is one that works. Cancel-safe.
+    async fn connect(&mut self) -> Result<(), Failure> {
+        if matches!(&self.connection, Some(Connection::Open(link, _)) if link.is_stalled()) {
+            self.connection = None;
+        }
+        if self.connection.is_none() {
             let addresses = self.directory.addresses(self.to, Some(&self.noted));
             let Some(addr) = addresses.get(self.failures % addresses.len().max(1)).copied() else {
                 return Err(Failure::Unreachable(format!("\"{}\" is no address of a member", self.noted)));
             };
-            self.addr = Some(addr);
-            self.opening = Some(tokio::spawn(inside::connect_within(addr, CONNECT_LIMIT)));
+            self.connection = Some(Connection::Opening(tokio::spawn(async move {
+                let stream = inside::connect_within(addr, STALLED).await;
+                stream.map(|stream| Link::new(addr, stream)).map_err(|error| error.to_string())
+            })));
         }
-        let Some(opening) = self.opening.as_mut() else {
-            return Err(Failure::Unreachable("no connection is on its way".to_owned()));
-        };
-        let opened = opening.await;
-        self.opening = None;
-        let stream = opened.map_err(|error| Failure::Broken(error.to_string()))?;
-        let stream = stream.map_err(|error| {
-            self.failures += 1;
-            Failure::Unreachable(error.to_string())
-        })?;
-        let (reader, writer) = stream.into_split();
-        let mut connection = (FrameReader::new(reader), writer);
-        let used = self.machine.read(MetaState::log_level);
-        if !used.is_zero() {
-            self.check_level(&mut connection, used).await?;
+        if let Some(Connection::Opening(opening)) = &mut self.connection {
+            let opened = opening.await.unwrap_or_else(|error| Err(error.to_string()));
+            self.connection = None;
+            let link = opened.inspect_err(|_| self.failures += 1).map_err(Failure::Unreachable)?;
+            self.connection = Some(Connection::Open(Box::new(link), None));
         }
-        Ok(connection)
-    }
-
-    /// Asks what the member's build knows.
-    async fn check_level(&mut self, (reader, writer): &mut Connection, used: Level) -> Result<(), Failure> {
-        let broken = |error: String| Failure::Broken(error);
-        let hello =
-            serde_json::to_vec(&Request::Hello { from: self.from }).map_err(|e| broken(e.to_string()))?;
-        let mut out = Vec::new();
-        frame::encode(&mut out, KIND_REQUEST, 0, &hello);
-        writer.write_all(&out).await.map_err(|error| broken(error.to_string()))?;
-        let reply = reader.expect_next().await.map_err(|error| broken(error.to_string()))?;
-        if reply.kind != KIND_REPLY {
-            return Err(broken(format!("an answer of kind {} to a question for its level", reply.kind)));
-        }
-        if reply.level >= used {
-            return Ok(());
-        }
-        let reason = too_old(reply.level, used);
-        if self.refused.as_ref() != Some(&reason) {
-            tracing::warn!(peer = self.to, addr = ?self.addr, %reason, "a metadata peer is sent nothing");
-            self.refused = Some(reason.clone());
-        }
-        Err(Failure::Unreachable(reason))
+        Ok(())
     }
 
     fn error(&self, failure: Failure, action: RPCTypes, limit: Duration) -> RPCError<Types> {
@@ -240,6 +242,16 @@ impl Peer {
     }
 }
 
+/// Asks what a member's build knows.
+async fn ask_level(link: &mut Link, from: u64) -> Result<Level, String> {
+    let hello = serde_json::to_vec(&Request::Hello { from }).map_err(|error| error.to_string())?;
+    let reply = link.exchange(KIND_REQUEST, &hello, &[]).await?;
+    if reply.kind != KIND_REPLY {
+        return Err(format!("an answer of kind {} to a question for its level", reply.kind));
+    }
+    Ok(reply.level)
+}
+
 impl RaftNetworkV2<Types> for Peer {
     type SnapshotData = SnapshotBytes;
 
@@ -248,7 +260,7 @@ impl RaftNetworkV2<Types> for Peer {
         rpc: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        let limit = option.soft_ttl();
+        let limit = option.soft_ttl().max(APPEND_LIMIT);
         let answer = self.call(APPEND, rpc, &[], limit).await;
         answer.map_err(|failure| self.error(failure, RPCTypes::AppendEntries, limit))
     }

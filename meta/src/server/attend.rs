@@ -126,7 +126,8 @@ impl Member {
     ) -> Step<'a> {
         let mut leases = self.leases();
         leases.lead(term, now);
-        let promotions = self.promotions();
+        let mut promotions = self.promotions();
+        self.excuse_writer((&leases, &mut promotions), (id, held.0), now);
         match promotions.free(&leases, id, held, now) {
             Err(_) if held.1 == Some(name) && promotions.resumes(id, name, now) => Step::Take(None),
             Err(remaining) => Step::Wait(remaining),

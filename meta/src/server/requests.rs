@@ -66,6 +66,9 @@ impl Member {
                 self.presence().writes(volume, epoch, level);
                 Ok(renewed)
             }
+            Request::WriterCommits { volume, epoch, age_ms } => {
+                self.writer_commits(group, (volume, epoch), age_ms)
+            }
             Request::Release { volume, instance, epoch, successor } => {
                 self.release(group, volume, (epoch, instance), successor).await
             }
@@ -236,6 +239,7 @@ impl Member {
         let mut leases = self.leases();
         leases.lead(term, now);
         let mut promotions = self.promotions();
+        self.excuse_writer((&leases, &mut promotions), (id, held.0), now);
         promotions.asks(&leases, (id, name), held, now).map_err(|remaining| {
             let better = || promotions.candidates(id, now).first().copied();
             let holder = held.1.or_else(better).unwrap_or("another engine").to_owned();
@@ -315,6 +319,7 @@ impl Member {
         instance: &str,
         (epoch, level): (VolumeEpoch, Level),
     ) -> Result<Reply> {
+        self.renewal_arrives(group, id, instance, epoch);
         let term = group.read_barrier().await?;
         let current = self.volume_state(id, |volume| {
             let held =
@@ -332,7 +337,6 @@ impl Member {
         if leases.is_passing(id, epoch) {
             return Err(MetaError::unavailable("the volume is about to be granted anew"));
         }
-        METRICS.renewal_gap_seconds.observe(leases.silence(id, epoch, now).as_secs_f64());
         leases.renewed(id, epoch, now);
         METRICS.renewals.inc();
         Ok(Reply::Renewed { lease_ms: self.config.lease_ms, successor })

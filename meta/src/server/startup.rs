@@ -50,6 +50,7 @@ pub(super) async fn take_part(member: &Member, dir: &mut DataDir) -> Result<()> 
         fatal = group.stopped() => Err(fatal),
         removed = member.removed() => Err(removed),
         () = duties::follow_leadership(member, group) => Ok(()),
+        () = group.keep_time(|| member.now()) => Ok(()),
         joined = join_cluster(member, dir) => joined,
     }
 }

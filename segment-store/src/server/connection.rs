@@ -154,6 +154,7 @@ fn handle(node: &Rc<Node>, id: u64, frame: Frame) -> Result<(), Ended> {
         }
     };
     METRICS.requests.with_label_values(&[kind(&request)]).inc();
+    node.writers.note(&request, || node.context.host.now());
     node.on_request(ticket, request);
     node.poll_log_writer();
     Ok(())

@@ -51,7 +51,7 @@ use parking_lot::Mutex;
 use sextant_meta::{Grant, PgInfo};
 use sextant_node::statement;
 use sextant_redo::{ClusterId, Geometry, Lsn, Page, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId};
-use tokio::sync::{Notify, mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::commit::CommitQueue;
 use crate::directory::{Directory, Instance, from_meta};
@@ -63,6 +63,7 @@ use crate::lost::Lost;
 use crate::outages::Outages;
 use crate::past::Past;
 use crate::recovery::{Outcome, Place, Recovery};
+use crate::renewer::Pulse;
 use crate::rounds::Rounds;
 use crate::status::{GroupStatus, NodeStatus};
 use crate::tracker::Tracker;
@@ -187,6 +188,8 @@ pub(crate) struct Driver {
     pub(crate) lost: Arc<Lost>,
     pub(crate) lease: Arc<Lease>,
     pub(crate) hand_over: Arc<HandOver>,
+    /// For the thread that renews the lease.
+    pulse: watch::Sender<Pulse>,
     pub(crate) confirmations: RefCell<Confirmations>,
     /// Present once the volume is open.
     pub(crate) shared: OnceCell<Arc<Shared>>,
@@ -215,6 +218,7 @@ impl Driver {
             lost: Arc::default(),
             lease,
             hand_over: Arc::default(),
+            pulse: watch::Sender::default(),
             confirmations: RefCell::default(),
             shared: OnceCell::new(),
             growing: tokio::sync::Mutex::new(()),
@@ -231,6 +235,7 @@ impl Driver {
         let lease = Duration::from_millis(grant.lease_ms);
         self.lease.renewed(asked, lease);
         let is_first = self.epoch.replace(grant.epoch) == VolumeEpoch(0);
+        self.tell_renewer(false);
         self.outdated.set(false);
         self.granted.replace(grant.volume.pgs.clone());
         {

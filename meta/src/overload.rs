@@ -1,0 +1,237 @@
+//! Tells overload from failure: pure cores over monotonic time, in memory only.
+//!
+//! Timeouts are chosen for a quiet machine. These cores lengthen them while there is evidence that processes run late, and only then:
+//!
+//! | evidence | effect |
+//! | --- | --- |
+//! | this process's own timers fire late ([`Scheduling`]) | elections and failovers wait longer |
+//! | a storage node sees the writer's durable point rise ([`WriterRecord::commits`]) | the writer keeps the volume without a renewal |
+//! | a renewal came late, or after the lease had lapsed ([`WriterRecord::renews`]) | the next failover waits longer |
+//!
+//! No safety depends on any of this, and no delay is longer than [`DELAY_MAX`].
+
+#![deny(clippy::disallowed_methods, clippy::disallowed_types)]
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use sextant_redo::VolumeEpoch;
+
+use crate::lease::Moment;
+
+/// Interval of the timer whose lateness is measured.
+pub(crate) const PROBE: Duration = Duration::from_millis(50);
+/// The longest delay of an election or a failover. A longer silence is an outage, and no evidence of overload.
+const DELAY_MAX: Duration = Duration::from_secs(8);
+/// A timer that fires this late shows that the process waited for a processor.
+const LATE: Duration = Duration::from_millis(40);
+/// Late timers are remembered for this long.
+const WINDOW: Duration = Duration::from_secs(10);
+/// Fewer late timers than this are single pauses, not overload.
+const LATE_COUNT: usize = 4;
+/// A busy thread waits many times longer than one that mostly sleeps, and a request passes several threads.
+const LATE_FACTOR: u32 = 25;
+/// After a pause of its own, a process needs this long to read the messages that waited for it.
+const CATCH_UP: Duration = Duration::from_millis(150);
+/// A follower does not stand for election before it has run this long without a message from the leader.
+const LEADER_SILENCE: Duration = Duration::from_secs(1);
+/// The back-off after a false alarm halves in this time.
+const HALF_LIFE: Duration = Duration::from_secs(60);
+
+/// How late this process runs.
+#[derive(Debug, Default)]
+pub(crate) struct Scheduling {
+    /// When a timer fired late, and by how much. The oldest comes first.
+    late: VecDeque<(Moment, Duration)>,
+    /// For how long this process has run without a message from a leader; `None` before the first one.
+    leader_silence: Option<Duration>,
+}
+
+impl Scheduling {
+    /// The [`PROBE`] timer has fired `lateness` after its time.
+    pub(crate) fn probed(&mut self, lateness: Duration, now: Moment) {
+        while self.late.pop_front_if(|(at, _)| now >= *at + WINDOW).is_some() {}
+        if lateness >= LATE {
+            self.late.push_back((now, lateness));
+        }
+        self.leader_silence = self.leader_silence.map(|silence| silence + PROBE);
+    }
+
+    /// How much longer than usual others may take. Zero on a quiet machine.
+    pub(crate) fn allowance(&self) -> Duration {
+        let mut worst: Vec<Duration> = self.late.iter().map(|(_, lateness)| *lateness).collect();
+        worst.sort_unstable_by(|a, b| b.cmp(a));
+        worst.get(LATE_COUNT - 1).map_or(Duration::ZERO, |lateness| (*lateness * LATE_FACTOR).min(DELAY_MAX))
+    }
+
+    /// The earliest moment at which a lease that lapsed at `lapsed` may be blamed on its writer.
+    pub(crate) fn excuses_until(&self, lapsed: Moment) -> Moment {
+        let paused = self.late.iter().rev().find(|(_, lateness)| *lateness >= CATCH_UP);
+        let caught_up = paused.map_or(lapsed, |(at, _)| (*at + CATCH_UP).min(lapsed + DELAY_MAX));
+        caught_up.max(lapsed + self.allowance())
+    }
+
+    /// A leader has sent log or a heartbeat.
+    pub(crate) fn leader_heard(&mut self) {
+        self.leader_silence = Some(Duration::ZERO);
+    }
+
+    /// Whether this member may stand for election once Raft's own timeout has passed.
+    pub(crate) fn may_stand(&self) -> bool {
+        self.leader_silence.is_none_or(|silence| silence >= LEADER_SILENCE.max(self.allowance()))
+    }
+}
+
+/// What the leader has seen of a volume's writers.
+#[derive(Debug, Default)]
+pub(crate) struct WriterRecord {
+    /// The last renewal that arrived.
+    renewed: Option<(VolumeEpoch, Moment)>,
+    /// Until when the last report of a storage node protects a writer.
+    protected: Option<(VolumeEpoch, Moment)>,
+    /// The back-off, and when it was set.
+    back_off: (Duration, Moment),
+}
+
+impl WriterRecord {
+    fn back_off(&self, now: Moment) -> Duration {
+        let (length, since) = self.back_off;
+        match now.saturating_sub(since).as_secs() / HALF_LIFE.as_secs() {
+            halvings @ 0..4 => length / (1 << halvings),
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// The time since the last renewal of `epoch`, unless that was an outage.
+    fn gap(&self, epoch: VolumeEpoch, now: Moment) -> Option<Duration> {
+        let (_, at) = self.renewed.filter(|(known, _)| *known == epoch)?;
+        Some(now.saturating_sub(at)).filter(|gap| *gap <= DELAY_MAX * 2)
+    }
+
+    fn raise(&mut self, length: Duration, now: Moment) {
+        self.back_off = (length.max(self.back_off(now)).min(DELAY_MAX), now);
+    }
+
+    /// A renewal of the current writer has arrived. True if it shows a false alarm: the lease had lapsed although the writer lives.
+    pub(crate) fn renews(&mut self, epoch: VolumeEpoch, lease: Duration, now: Moment) -> bool {
+        let gap = self.gap(epoch, now).unwrap_or_default();
+        self.renewed = Some((epoch, now));
+        if gap >= lease * 4 / 5 {
+            self.raise(gap * 3, now);
+        }
+        gap >= lease
+    }
+
+    /// A writer that was replaced has asked for a renewal. True if that shows a false alarm. On a quiet machine it does not: a writer
+    /// that was paused or cut off had to be replaced.
+    pub(crate) fn returns(&mut self, epoch: VolumeEpoch, is_overloaded: bool, now: Moment) -> bool {
+        let gap = self.gap(epoch, now).filter(|_| is_overloaded || !self.back_off(now).is_zero());
+        gap.inspect(|gap| self.raise((*gap * 3).max(self.back_off(now) * 2), now)).is_some()
+    }
+
+    /// A storage node has seen the durable point of the writer of `epoch` rise `at` that moment. The protection is shorter than what
+    /// is left of a lease that is renewed in time, so it never delays the replacement of a writer that dies.
+    pub(crate) fn commits(&mut self, epoch: VolumeEpoch, lease: Duration, at: Moment) {
+        self.protected = self.protected.max(Some((epoch, at + lease * 3 / 5)));
+    }
+
+    /// When the writer of `epoch`, whose lease lapsed at `lapsed`, counts as lost.
+    pub(crate) fn lost_at(&self, epoch: VolumeEpoch, lapsed: Moment) -> Moment {
+        let protected = self.protected.filter(|(known, _)| *known == epoch);
+        let silent = protected.map_or(lapsed, |(_, until)| until.max(lapsed));
+        silent + self.back_off(silent)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const E: VolumeEpoch = VolumeEpoch(4);
+    const LEASE: Duration = Duration::from_millis(500);
+
+    fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    /// Runs the probe `count` times, each that late, and returns the time then.
+    fn probe(scheduling: &mut Scheduling, mut now: Moment, count: u32, lateness: Duration) -> Moment {
+        for _ in 0..count {
+            now += PROBE + lateness;
+            scheduling.probed(lateness, now);
+        }
+        now
+    }
+
+    #[test]
+    fn overload_lengthens_timeouts_until_it_ends() {
+        let mut scheduling = Scheduling::default();
+        let now = probe(&mut scheduling, ms(0), 100, ms(10));
+        assert_eq!(scheduling.excuses_until(now), now);
+        let now = probe(&mut scheduling, now, 4, ms(80));
+        assert_eq!(scheduling.excuses_until(now), now + ms(2000));
+        let now = probe(&mut scheduling, now, 4, ms(2000));
+        assert_eq!(scheduling.allowance(), DELAY_MAX);
+        probe(&mut scheduling, now, 200, ms(0));
+        assert_eq!(scheduling.allowance(), ms(0));
+    }
+
+    #[test]
+    fn a_pause_of_this_process_is_not_blamed_on_others() {
+        let mut scheduling = Scheduling::default();
+        assert!(scheduling.may_stand(), "a new group needs an election");
+        scheduling.leader_heard();
+        let now = probe(&mut scheduling, ms(0), 1, ms(5000));
+        assert!(!scheduling.may_stand());
+        assert_eq!(scheduling.excuses_until(ms(500)), now + CATCH_UP);
+        assert_eq!(scheduling.excuses_until(now + ms(400)), now + ms(400), "one pause is no overload");
+        probe(&mut scheduling, now, 19, ms(0));
+        assert!(scheduling.may_stand());
+    }
+
+    #[test]
+    fn an_overloaded_follower_waits_longer_for_its_leader_but_not_for_ever() {
+        let mut scheduling = Scheduling::default();
+        scheduling.leader_heard();
+        let now = probe(&mut scheduling, ms(0), 60, ms(200));
+        assert!(!scheduling.may_stand());
+        probe(&mut scheduling, now, 40, ms(200));
+        assert!(scheduling.may_stand());
+    }
+
+    #[test]
+    fn a_false_alarm_causes_a_back_off_that_fades() {
+        let mut record = WriterRecord::default();
+        assert!(!record.renews(E, LEASE, ms(1000)) && !record.renews(E, LEASE, ms(1250)));
+        assert_eq!(record.lost_at(E, ms(1750)), ms(1750));
+        assert!(!record.renews(E, LEASE, ms(1700)), "it was late, but in time");
+        assert_eq!(record.lost_at(E, ms(2200)), ms(2200 + 1350));
+        assert!(record.renews(E, LEASE, ms(2700)));
+        assert_eq!(record.lost_at(E, ms(3200)), ms(3200 + 3000));
+        assert_eq!(record.lost_at(VolumeEpoch(5), ms(70_000)), ms(70_000 + 1500));
+        assert!(!record.renews(E, LEASE, ms(300_000)), "an outage is no overload");
+        assert_eq!(record.lost_at(E, ms(300_500)), ms(300_500));
+    }
+
+    #[test]
+    fn a_replaced_writer_that_returns_is_a_false_alarm_only_under_overload() {
+        let mut record = WriterRecord::default();
+        record.renews(E, LEASE, ms(1000));
+        assert!(!record.returns(E, false, ms(2000)));
+        assert_eq!(record.lost_at(VolumeEpoch(5), ms(3000)), ms(3000));
+        assert!(record.returns(E, true, ms(2000)));
+        assert_eq!(record.lost_at(VolumeEpoch(5), ms(3000)), ms(6000));
+    }
+
+    #[test]
+    fn a_writer_that_commits_is_kept_and_a_dead_one_no_longer_than_its_lease() {
+        let mut record = WriterRecord::default();
+        // It dies just before its next renewal is due.
+        record.commits(E, LEASE, LEASE / 3);
+        assert_eq!(record.lost_at(E, LEASE), LEASE);
+        record.commits(E, LEASE, ms(9000));
+        record.commits(VolumeEpoch(3), LEASE, ms(9900));
+        assert_eq!(record.lost_at(E, LEASE), ms(9300));
+        assert_eq!(record.lost_at(VolumeEpoch(5), LEASE), LEASE);
+    }
+}

@@ -1,0 +1,118 @@
+//! A connection to another member that outlives the calls on it.
+//!
+//! A call may be cancelled at any point. What it has not sent yet goes out before the next call, and its late answer is skipped. So a
+//! slow peer costs no new connection and no TLS handshake.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use bytes::{Buf, Bytes};
+use sextant_node::inside::{ReadHalf, Stream, WriteHalf};
+use sextant_node::net::FrameReader;
+use sextant_redo::frame::{self, Frame};
+use tokio::io::AsyncWriteExt;
+use tokio::time::Instant;
+
+use super::wire::{SNAPSHOT_PART, SNAPSHOT_PART_BYTES};
+
+/// A connection on which an answer has been due for this long is replaced: its packets may be lost on the way.
+pub(super) const STALLED: Duration = Duration::from_secs(3);
+
+/// See the module.
+pub(super) struct Link {
+    pub(super) addr: SocketAddr,
+    reader: FrameReader<ReadHalf>,
+    writer: WriteHalf,
+    unsent: Bytes,
+    /// The ID of the last request.
+    requests: u64,
+    /// Since when an answer is due and none has come.
+    waits_since: Option<Instant>,
+}
+
+impl Link {
+    pub(super) fn new(addr: SocketAddr, stream: Stream) -> Link {
+        let (reader, writer) = stream.into_split();
+        Link {
+            addr,
+            reader: FrameReader::new(reader),
+            writer,
+            unsent: Bytes::new(),
+            requests: 0,
+            waits_since: None,
+        }
+    }
+
+    /// Whether the peer has answered nothing for [`STALLED`].
+    pub(super) fn is_stalled(&self) -> bool {
+        self.waits_since.is_some_and(|since| since.elapsed() >= STALLED)
+    }
+
+    /// Sends a request, after `bulk` in pieces, and returns its answer. Cancel-safe. After an error the connection is useless.
+    pub(super) async fn exchange(&mut self, kind: u8, payload: &[u8], bulk: &[u8]) -> Result<Frame, String> {
+        self.waits_since.get_or_insert_with(Instant::now);
+        self.send().await?;
+        self.requests += 1;
+        let mut out = Vec::with_capacity(bulk.len() + frame::FRAME_HEADER + payload.len());
+        for part in bulk.chunks(SNAPSHOT_PART_BYTES) {
+            frame::encode(&mut out, SNAPSHOT_PART, self.requests, part);
+        }
+        frame::encode(&mut out, kind, self.requests, payload);
+        self.unsent = out.into();
+        self.send().await?;
+        loop {
+            let reply = self.reader.expect_next().await.map_err(|error| error.to_string())?;
+            if reply.request > self.requests {
+                return Err(format!("an answer to request {}, which was not sent", reply.request));
+            }
+            self.waits_since = (reply.request < self.requests).then(Instant::now);
+            if self.waits_since.is_none() {
+                return Ok(reply);
+            }
+        }
+    }
+
+    async fn send(&mut self) -> Result<(), String> {
+        while !self.unsent.is_empty() {
+            match self.writer.write(&self.unsent).await.map_err(|error| error.to_string())? {
+                0 => return Err("the peer takes no more bytes".to_owned()),
+                written => self.unsent.advance(written),
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_node::inside;
+    use tokio::net::TcpListener;
+    use tokio::time::timeout;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_cancelled_call_leaves_the_connection_usable() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let addr = listener.local_addr().expect("bound");
+        let mut link = Link::new(addr, inside::connect(addr).await.expect("connected"));
+        let (read, mut write) = listener.accept().await.expect("accepted").0.into_split();
+        // The peer reads nothing yet. The second call is cancelled in the middle of its bytes.
+        for bulk in [Vec::new(), vec![7; 32 << 20]] {
+            assert!(timeout(Duration::from_millis(20), link.exchange(1, b"late", &bulk)).await.is_err());
+        }
+        tokio::spawn(async move {
+            let mut reader = FrameReader::new(read);
+            while let Some(request) = reader.next().await.expect("whole frames") {
+                if request.kind == 1 {
+                    let mut out = Vec::new();
+                    frame::encode(&mut out, 2, request.request, &request.payload);
+                    write.write_all(&out).await.expect("sent");
+                }
+            }
+        });
+        let reply = link.exchange(1, b"next", &[]).await.expect("answered");
+        assert_eq!(&reply.payload[..], b"next");
+        assert!(link.waits_since.is_none());
+    }
+}

@@ -1,0 +1,79 @@
+//! Passes evidence that a writer lives to the cores that decide on a failover ([`crate::overload`]).
+
+use std::time::Duration;
+
+use sextant_redo::{VolumeEpoch, VolumeId};
+
+use super::Member;
+use crate::api::Reply;
+use crate::lease::{Leases, Moment};
+use crate::metrics::METRICS;
+use crate::promotion::{Promotions, Wish};
+use crate::raft::Group;
+use crate::{MetaError, Result};
+
+impl Member {
+    /// Counts a renewal when it arrives: a quorum that is slow to confirm it is not the writer's fault. A lease may always last longer
+    /// than its holder was told.
+    pub(super) fn renewal_arrives(&self, group: &Group, id: VolumeId, instance: &str, epoch: VolumeEpoch) {
+        let (leadership, now) = (group.leadership(), self.now());
+        let known = self.volume_state(id, |volume| {
+            (volume.epoch, volume.writer.as_ref().is_some_and(|writer| writer.instance == instance))
+        });
+        let Some((current, is_writer)) = known.ok().filter(|_| leadership.leads) else { return };
+        let mut leases = self.leases();
+        leases.lead(leadership.term, now);
+        let mut promotions = self.promotions();
+        let is_false_alarm = if epoch < current || leases.is_passing(id, epoch) {
+            let is_overloaded = !group.scheduling().allowance().is_zero();
+            promotions.writers(id).returns(epoch, is_overloaded, now)
+        } else if epoch == current && is_writer && !matches!(promotions.wish(id, epoch, now), Wish::Force(_))
+        {
+            METRICS.renewal_gap_seconds.observe(leases.silence(id, epoch, now).as_secs_f64());
+            leases.renewed(id, epoch, now);
+            promotions.writers(id).renews(epoch, leases.length(), now)
+        } else {
+            false
+        };
+        if is_false_alarm {
+            tracing::warn!(volume = %id, instance, "the lease of a living writer lapsed; failovers wait longer for some minutes");
+        }
+    }
+
+    /// A storage node reports that the writer of `epoch` committed `age_ms` ago. The reply says when the next report is useful.
+    pub(super) fn writer_commits(
+        &self,
+        group: &Group,
+        (id, epoch): (VolumeId, VolumeEpoch),
+        age_ms: u64,
+    ) -> Result<Reply> {
+        let (leadership, now) = (group.leadership(), self.now());
+        if !leadership.leads {
+            let leader = leadership.leader.filter(|id| *id != self.config.id);
+            return Err(MetaError::NotLeader {
+                leader: leader.and_then(|id| self.peers().get(&id).copied()),
+            });
+        }
+        let is_current = self.volume_state(id, |volume| volume.epoch == epoch)?;
+        let leases = self.leases();
+        if is_current {
+            let at = now.saturating_sub(Duration::from_millis(age_ms));
+            self.promotions().writers(id).commits(epoch, leases.length(), at);
+        }
+        let margin = leases.length() / 5;
+        let again = leases.remaining(id, epoch, now).saturating_sub(margin).max(margin);
+        Ok(Reply::ReportAgain { after_ms: u64::try_from(again.as_millis()).unwrap_or(u64::MAX) })
+    }
+
+    /// Keeps this member's own lateness from being blamed on the writer of `epoch`. To be called before a failover is decided.
+    pub(super) fn excuse_writer(
+        &self,
+        (leases, promotions): (&Leases, &mut Promotions),
+        (id, epoch): (VolumeId, VolumeEpoch),
+        now: Moment,
+    ) {
+        if let (Ok(group), Ok(lapsed)) = (self.group(), leases.ended(id, epoch, now)) {
+            promotions.excuse(id, group.scheduling().excuses_until(lapsed));
+        }
+    }
+}
