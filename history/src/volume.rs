@@ -1,14 +1,15 @@
 //! The history of a whole volume: its groups together, and which of its points can be had.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use futures_util::future::try_join;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use sextant_redo::{ClusterId, Copying, Lsn, Page, PageId, PgId, SegmentId, VolumeId};
 
-use crate::archive::{Archive, ArchiveError, CONCURRENT};
+use crate::archive::{Archive, ArchiveError, CONCURRENT, ObjectInfo};
 use crate::list::{About, DocumentError, List, Newest, newest, newest_in};
-use crate::name::{Group, hex, volume_folder};
+use crate::name::{Group, ObjectName, hex, volume_folder};
 use crate::page::{Beginning, ChunkCache, GroupHistory, PastError, PastPage};
 use crate::run::{MICROS, ReadError};
 use crate::time::Position;
@@ -69,6 +70,22 @@ pub struct VolumeHistory<'a> {
     about: About,
     /// By number.
     groups: Vec<GroupHistory<'a>>,
+    /// Groups that have runs and no list. They were written, so their pages must not be taken for empty ones.
+    unlisted: BTreeSet<PgId>,
+}
+
+fn beginning_of(about: &About) -> Beginning {
+    about.origin.as_ref().map_or(Beginning::Empty, |origin| Beginning::Branch(origin.lsn))
+}
+
+/// A group's newest list, and whether there is none although the group has runs.
+async fn read_list(archive: &dyn Archive, group: Group) -> Result<(Option<List>, bool), DocumentError> {
+    let folder = archive.list(&group.folder()).await?.objects;
+    let list = newest_in::<List>(archive, &group, &folder).await?.map(|newest| newest.document);
+    let is_run =
+        |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Run { .. }));
+    let is_lost = list.is_none() && folder.iter().any(is_run);
+    Ok((list, is_lost))
 }
 
 impl<'a> VolumeHistory<'a> {
@@ -86,20 +103,44 @@ impl<'a> VolumeHistory<'a> {
             .max()
             .map_or(0, |last| last + 1);
         let group = |pg| Group { cluster, segment: SegmentId { volume, pg: PgId(pg) } };
-        let read = |pg| async move { newest::<List>(archive, &group(pg)).await };
+        let read = |pg| read_list(archive, group(pg));
         let lists = stream::iter(0..count).map(read).buffered(CONCURRENT).try_collect::<Vec<_>>();
         let (about, lists) =
             try_join(newest_in::<About>(archive, &(cluster, volume), &listing.objects), lists).await?;
         let Some(Newest { document: about, .. }) = about.filter(|_| count > 0) else { return Err(unknown) };
-        let beginning =
-            about.origin.as_ref().map_or(Beginning::Empty, |origin| Beginning::Branch(origin.lsn));
-        let history = |(pg, newest): (u32, Option<Newest<List>>)| {
+        let beginning = beginning_of(&about);
+        let unlisted =
+            (0..).zip(&lists).filter(|(_, (_, is_lost))| *is_lost).map(|(pg, _)| PgId(pg)).collect();
+        let history = |(pg, (list, _)): (u32, (Option<List>, bool))| {
             // A group that nothing was written to has no list.
-            let list =
-                newest.map_or_else(|| List::empty(Default::default(), Lsn::ZERO), |newest| newest.document);
+            let list = list.unwrap_or_else(|| List::empty(Default::default(), Lsn::ZERO));
             GroupHistory::new(archive, group(pg), list, beginning)
         };
-        Ok(VolumeHistory { about, groups: (0..).zip(lists).map(history).collect() })
+        Ok(VolumeHistory { about, groups: (0..).zip(lists).map(history).collect(), unlisted })
+    }
+
+    /// Reads the lists of some groups again, and that of group 0, which says how far the volume is whole.
+    pub async fn refresh(
+        &mut self,
+        groups: impl IntoIterator<Item = PgId>,
+    ) -> Result<(), VolumeHistoryError> {
+        let (archive, first, beginning) =
+            (self.groups[0].archive(), self.groups[0].group(), beginning_of(&self.about));
+        let group = |pg| Group { segment: SegmentId { pg, ..first.segment }, ..first };
+        let wanted: BTreeSet<PgId> = groups.into_iter().chain([PgId(0)]).collect();
+        let read =
+            |pg| async move { Ok::<_, DocumentError>((pg, newest::<List>(archive, &group(pg)).await?)) };
+        let lists: Vec<_> = stream::iter(wanted).map(read).buffered(CONCURRENT).try_collect().await?;
+        for (pg, newest) in lists {
+            let Some(Newest { document, .. }) = newest else { continue };
+            self.unlisted.remove(&pg);
+            for unwritten in self.groups.len() as u32..=pg.0 {
+                let empty = List::empty(Default::default(), Lsn::ZERO);
+                self.groups.push(GroupHistory::new(archive, group(PgId(unwritten)), empty, beginning));
+            }
+            self.groups[pg.0 as usize] = GroupHistory::new(archive, group(pg), document, beginning);
+        }
+        Ok(())
     }
 
     /// Has pages read with their neighbours, about `bytes` of a run with one request, and keeps what was read for a while.
@@ -145,11 +186,22 @@ impl<'a> VolumeHistory<'a> {
 
     /// Fails if not every page can be had as of `point`, which is no higher than [`VolumeHistory::newest_point`].
     pub fn check(&self, point: Lsn) -> Result<(), VolumeHistoryError> {
+        self.unlisted.iter().try_for_each(|pg| self.check_listed(*pg))?;
         Ok(self.groups.iter().try_for_each(|group| group.check(point))?)
+    }
+
+    /// Fails if the list of a group is lost.
+    fn check_listed(&self, pg: PgId) -> Result<(), ArchiveError> {
+        let Some(group) = self.groups.get(pg.0 as usize).filter(|_| self.unlisted.contains(&pg)) else {
+            return Ok(());
+        };
+        Err(ArchiveError::Missing { object: format!("{}/list-*.json", group.group().folder()) })
     }
 
     /// A page as of `point`, which is no higher than [`VolumeHistory::newest_point`].
     pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PastError> {
+        let listed = self.check_listed(self.about.geometry.pg_of(page));
+        listed.map_err(|error| PastError::Read { page, point, source: ReadError::Archive(error) })?;
         match self.groups.get(self.about.geometry.pg_of(page).0 as usize) {
             Some(group) => group.page(page, point, point.min(group.list().archived)).await,
             // Nobody has written there.

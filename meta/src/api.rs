@@ -19,11 +19,12 @@ use sextant_redo::{
     AzId, ClusterId, Feature, Geometry, Level, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId,
 };
 
+use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
 use crate::room::{Place, Room};
 use crate::state::{AuditRecord, Event, MetaState};
 use crate::{
-    Attended, Candidate, ClusterView, Engines, Grant, MemberChange, MembersPlan, Origin, Switchover,
+    Attended, Candidate, ClusterView, Engines, Grant, MemberChange, MembersPlan, Origin, PgInfo, Switchover,
     VolumeInfo, WriterInfo,
 };
 
@@ -157,6 +158,28 @@ pub enum Request {
         membership: MembershipEpoch,
         /// Members whose segment exists.
         nodes: Vec<NodeId>,
+    },
+    /// See [`crate::MetaClient::add_group`].
+    AddGroup {
+        /// The volume.
+        volume: VolumeId,
+        /// As granted.
+        epoch: VolumeEpoch,
+        /// The group wanted.
+        pg: PgId,
+    },
+    /// See [`crate::MetaClient::mark_copy`].
+    MarkCopy {
+        /// The volume.
+        volume: VolumeId,
+        /// As granted.
+        epoch: VolumeEpoch,
+        /// The group.
+        pg: PgId,
+        /// Its membership epoch under which the segment was made.
+        membership: MembershipEpoch,
+        /// The member whose segment exists.
+        node: NodeId,
     },
     /// See [`crate::MetaClient::successor`].
     Successor {
@@ -429,7 +452,9 @@ impl Request {
             Request::Attend(_) | Request::SwitchOver { .. } | Request::Release { successor: Some(_), .. } => {
                 Some(Feature::Attend)
             }
-            Request::WriterCommits { .. } => Some(Feature::HeavyLoad),
+            Request::WriterCommits { .. } | Request::AddGroup { .. } | Request::MarkCopy { .. } => {
+                Some(Feature::HeavyLoad)
+            }
             Request::Engines { .. } => Some(Feature::Engines),
             Request::Audited { .. } | Request::AuditTrail => Some(Feature::Audit),
             Request::By { request, .. } => request.feature().max(Some(Feature::Audit)),
@@ -458,7 +483,13 @@ impl Request {
     /// The same request as every member reads it, if there is such a form.
     #[must_use]
     pub fn without_features(&self) -> Option<Request> {
-        let mut plain = self.clone();
+        let mut plain = match *self {
+            Request::AddGroup { volume, epoch, pg } => Request::AddPg { volume, epoch, pg },
+            Request::MarkCopy { volume, epoch, pg, membership, node } => {
+                Request::MarkCreated { volume, epoch, pg, membership, nodes: vec![node] }
+            }
+            _ => self.clone(),
+        };
         match &mut plain {
             Request::RegisterNode { process, .. } => *process = None,
             Request::Heartbeat { process, .. } => *process = None,
@@ -532,6 +563,15 @@ pub enum Reply {
     Members(MembersPlan),
     /// To [`Request::Places`].
     Places(Vec<Place>),
+    /// To [`Request::AddGroup`].
+    Group(PgInfo),
+    /// Any reply with volumes, for clients that know [`Feature::HeavyLoad`].
+    Packed {
+        /// The reply, whose volumes have no groups.
+        reply: Box<Reply>,
+        /// The groups of each of them.
+        groups: Vec<PackedGroups>,
+    },
     /// To [`Request::WriterCommits`].
     ReportAgain {
         /// The next report is useful after this many milliseconds.

@@ -9,6 +9,7 @@
 
 mod audit;
 mod branches;
+mod growth;
 mod leaving;
 mod members;
 mod pool;

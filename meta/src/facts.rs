@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::ops::Bound;
 use std::time::Duration;
 
 use sextant_redo::{NodeId, VolumeId};
@@ -16,6 +17,11 @@ use crate::state::{Event, MetaState, PgRecord, VolumeRecord};
 
 /// Who was silent for so long is recorded as silent.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(3);
+
+/// How the subject of a protection group begins.
+const GROUP: &str = "protection group ";
+/// Later groups of a volume are recorded only once their members change: thousands of them would push all other events out.
+const GROUPS_TOLD: usize = 64;
 
 /// Whether something is heard; `None`: not long enough listened to say so.
 pub(crate) type Life = Option<bool>;
@@ -131,6 +137,20 @@ pub(crate) fn gather(state: &MetaState, hearing: &Hearing) -> BTreeMap<String, S
             None => state.history.facts.get(&subject).cloned(),
         };
         facts.extend(replicas.map(|names| (subject, names)));
+        // What was recorded of a group stays until the group changes.
+        let of_this = format!(" of volume \"{}\"", volume.name);
+        let recorded = state.history.facts.range::<str, _>((Bound::Included(GROUP), Bound::Unbounded));
+        let recorded = recorded.take_while(|(subject, _)| subject.starts_with(GROUP));
+        let recorded = recorded.filter(|(subject, _)| subject.ends_with(&of_this));
+        let exists = |subject: &str| {
+            let pg = subject[GROUP.len()..].split(' ').next().and_then(|pg| pg.parse::<usize>().ok());
+            pg.is_some_and(|pg| pg < volume.pgs.len())
+        };
+        facts.extend(
+            recorded
+                .filter(|(subject, _)| exists(subject))
+                .map(|(subject, fact)| (subject.clone(), fact.clone())),
+        );
         facts.extend(of_volume(*id, volume));
     }
     facts
@@ -159,9 +179,10 @@ fn of_volume(id: VolumeId, volume: &VolumeRecord) -> impl Iterator<Item = (Strin
     }
     let there = (format!("volume \"{name}\""), text);
     let group = move |(pg, group): (usize, &PgRecord)| {
-        (format!("protection group {pg} of volume \"{name}\""), describe_members(group))
+        (format!("{GROUP}{pg} of volume \"{name}\""), describe_members(group))
     };
-    std::iter::once(there).chain(volume.pgs.iter().enumerate().map(group))
+    let is_told = |(pg, group): &(usize, &PgRecord)| *pg < GROUPS_TOLD || group.membership.0 > 1;
+    std::iter::once(there).chain(volume.pgs.iter().enumerate().filter(is_told).map(group))
 }
 
 fn describe_members(group: &PgRecord) -> String {

@@ -8,6 +8,7 @@
 //! | [`mod@lease`] | writer leases as the leader sees them: a pure core over monotonic time |
 //! | [`mod@promotion`] | who becomes the writer next: a pure core over monotonic time |
 //! | `overload` | how much longer elections and failovers wait while processes run late: pure cores over monotonic time |
+//! | [`mod@packed`] | a volume's protection groups in a form that does not grow with their number |
 //! | `presence` | who is there and what their builds know: a pure core over monotonic time |
 //! | [`mod@replacement`] | which silent storage nodes the leader replaces by itself: a pure decision |
 //! | `facts` | what is so now, in words: what the history of events is made of |
@@ -37,6 +38,7 @@ mod facts;
 pub mod lease;
 mod metrics;
 mod overload;
+pub mod packed;
 mod presence;
 mod process;
 pub mod promotion;

@@ -57,6 +57,11 @@ impl Heard {
 /// The steps to take now. Each names the membership epoch that it was decided on, so one that comes late is refused.
 #[must_use]
 pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command> {
+    let lost = lost_nodes(state, heard, after);
+    let mut all = state.volumes.values().flat_map(|volume| &volume.pgs);
+    if lost.is_empty() && all.all(|group| group.replacements.is_empty()) {
+        return Vec::new();
+    }
     let groups = || {
         let numbered = |(id, volume): (&VolumeId, &'_ crate::state::VolumeRecord)| {
             let id = *id;
@@ -66,7 +71,7 @@ pub fn decide(state: &MetaState, heard: &Heard, after: Duration) -> Vec<Command>
     };
     let automatic = |group: &PgRecord| group.replacements.iter().filter(|r| r.automatic).count();
     let mut under_way: usize = groups().map(|(_, group)| automatic(group)).sum();
-    let (load, lost) = (state.segments_per_node(), lost_nodes(state, heard, after));
+    let load = state.segments_per_node();
     let mut steps = Vec::new();
     for (at, group) in groups() {
         if let Some(back) = group.replacements.iter().find(|r| is_void(r, heard, after)) {

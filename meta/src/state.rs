@@ -184,6 +184,18 @@ pub struct PgMember {
 impl MetaState {
     /// Applies the command at log `index` and returns the answer to its proposer.
     pub fn apply(&mut self, index: u64, command: &Command) -> Outcome {
+        let applied = self.try_apply(index, command);
+        Outcome(match (command, applied) {
+            (Command::AddPg { volume, .. } | Command::MarkCreated { volume, .. }, Ok(_)) => {
+                self.volume_info(*volume).map(Applied::Volume)
+            }
+            (_, applied) => applied,
+        })
+    }
+
+    /// The same, but the commands by which a volume grows are answered with [`Applied::Done`]: there are seven for each group, and
+    /// describing the volume takes as long as it has groups.
+    pub(crate) fn apply_briefly(&mut self, index: u64, command: &Command) -> Outcome {
         Outcome(self.try_apply(index, command))
     }
 

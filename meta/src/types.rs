@@ -41,7 +41,7 @@ pub struct NodeInfo {
 }
 
 /// One of the six places of a protection group.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
     /// The storage node.
     pub node: NodeId,
@@ -130,6 +130,14 @@ pub struct VolumeInfo {
     /// What it has to do with volumes of other regions.
     #[serde(default, skip_serializing_if = "Region::is_none")]
     pub region: Region,
+}
+
+impl VolumeInfo {
+    /// One of its groups. [`crate::MetaError::Refused`] if it has no such group.
+    pub fn into_group(self, pg: PgId) -> crate::Result<PgInfo> {
+        let group = self.pgs.into_iter().nth(pg.0 as usize);
+        group.ok_or_else(|| crate::MetaError::refused(format!("the volume has no protection group {pg}")))
+    }
 }
 
 /// A member of the metadata group.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sextant_node::http::Health;
+use sextant_redo::{Lsn, SegmentId, VolumeEpoch};
 
 use crate::metrics::METRICS;
 use crate::node::Node;
@@ -79,16 +80,23 @@ impl Intake {
 
 /// Refreshes /health and the gauges until dropped.
 pub(crate) async fn keep_fresh(node: Rc<Node>, health: SharedHealth, listen: SocketAddr) {
+    let mut shown = Vec::new();
     loop {
         let intake = Intake::of(&node);
-        let detail = describe(&node, &intake, listen);
-        *health.lock() = Health { ok: intake.problem().is_none(), detail };
+        let mut detail = describe(&node, &intake, listen);
+        {
+            let mut health = health.lock();
+            let mut segments =
+                health.detail["segments"].as_array_mut().map(std::mem::take).unwrap_or_default();
+            update_segments(&node, &mut shown, &mut segments);
+            detail["segments"] = Value::Array(segments);
+            *health = Health { ok: intake.problem().is_none(), detail };
+        }
         tokio::time::sleep(REFRESH).await;
     }
 }
 
 fn describe(node: &Node, intake: &Intake, listen: SocketAddr) -> Value {
-    let segments = describe_segments(node);
     let (log_bytes, log_first_file, log_active_file) = {
         let log = node.log.hot.borrow();
         // Files from the first on and before the active one are full, and kept.
@@ -113,27 +121,52 @@ fn describe(node: &Node, intake: &Intake, listen: SocketAddr) -> Value {
         "log_bytes": log_bytes, "log_first_file": log_first_file, "log_active_file": log_active_file,
         "page_bytes": page_bytes, "page_free_bytes": page_free_bytes,
         "archive": node.log.hold.report.borrow().publish(node.context.host.now()),
-        "segments": segments,
     })
 }
 
-fn describe_segments(node: &Node) -> Vec<Value> {
+/// What is shown of a segment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Shown {
+    id: SegmentId,
+    epoch: VolumeEpoch,
+    scl: Lsn,
+    highest: Lsn,
+    vdl: Lsn,
+    log_start: Lsn,
+    holes: usize,
+}
+
+/// Brings the descriptions and gauges of the segments up to date. `shown` is what `described` says, so that segments that have not
+/// changed cost one comparison.
+fn update_segments(node: &Node, shown: &mut Vec<Shown>, described: &mut Vec<Value>) {
     let store = node.store();
-    let (mut segments, mut pending) = (Vec::new(), 0);
-    for (id, slot) in store.segments() {
-        let state = slot.segment.state();
-        let holes = slot.segment.chain().coverage().holes();
-        METRICS.segment(*id, state.scl, state.vdl, holes);
-        pending += slot.pages.pending_records();
-        segments.push(json!({
-            "volume": id.volume, "pg": id.pg, "epoch": state.epochs.volume, "scl": state.scl,
-            "highest": state.highest, "vdl": state.vdl, "log_start": state.log_start, "holes": holes,
-        }));
+    shown.truncate(store.segments().len());
+    described.resize(store.segments().len(), Value::Null);
+    for (at, (id, slot)) in store.segments().iter().enumerate() {
+        let (segment, chain) = (&slot.segment, slot.segment.chain());
+        let now = Shown {
+            id: *id,
+            epoch: segment.epochs().volume,
+            scl: segment.scl(),
+            highest: chain.highest(),
+            vdl: segment.vdl(),
+            log_start: chain.log_start(),
+            holes: chain.coverage().holes(),
+        };
+        match shown.get_mut(at) {
+            Some(before) if *before == now => continue,
+            Some(before) => *before = now,
+            None => shown.push(now),
+        }
+        METRICS.segment(*id, now.scl, now.vdl, now.holes);
+        described[at] = json!({
+            "volume": id.volume, "pg": id.pg, "epoch": now.epoch, "scl": now.scl,
+            "highest": now.highest, "vdl": now.vdl, "log_start": now.log_start, "holes": now.holes,
+        });
     }
-    METRICS.pending_records.set(pending as i64);
+    METRICS.pending_records.set(store.pending_records() as i64);
     METRICS.log_batches.set(store.batches() as i64);
     METRICS.map_blocks.set(store.map_blocks().0 as i64);
-    segments
 }
 
 #[cfg(test)]

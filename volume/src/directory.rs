@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_meta::{Attended, Candidate, Grant, MetaClient, MetaError, Renewal, VolumeInfo};
+use sextant_meta::{Attended, Candidate, Grant, MetaClient, MetaError, PgInfo, Renewal, VolumeInfo};
 use sextant_redo::{ClusterId, Geometry, MembershipEpoch, NodeId, PgId, Segments, VolumeEpoch, VolumeId};
 
 use crate::host::LocalFuture;
@@ -89,6 +89,22 @@ pub trait Directory {
         pg: (PgId, MembershipEpoch),
         node: NodeId,
     ) -> Answer<'_, VolumeInfo>;
+
+    /// Like [`Directory::add_pg`], but gives only that group.
+    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, PgInfo> {
+        Box::pin(async move { self.add_pg(volume, epoch, pg).await?.into_group(pg) })
+    }
+
+    /// Like [`Directory::mark_created`], but gives nothing.
+    fn mark_copy(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        pg: (PgId, MembershipEpoch),
+        node: NodeId,
+    ) -> Answer<'_, ()> {
+        Box::pin(async move { self.mark_created(volume, epoch, pg, node).await.map(drop) })
+    }
 
     /// Records that successor `new` has everything that is durable.
     fn mark_hydrated(
@@ -216,6 +232,20 @@ impl Directory for MetaClient {
         node: NodeId,
     ) -> Answer<'_, VolumeInfo> {
         Box::pin(async move { self.mark_created(volume, epoch, pg, &[node]).await })
+    }
+
+    fn add_group(&self, volume: VolumeId, epoch: VolumeEpoch, pg: PgId) -> Answer<'_, PgInfo> {
+        Box::pin(self.add_group(volume, epoch, pg))
+    }
+
+    fn mark_copy(
+        &self,
+        volume: VolumeId,
+        epoch: VolumeEpoch,
+        pg: (PgId, MembershipEpoch),
+        node: NodeId,
+    ) -> Answer<'_, ()> {
+        Box::pin(self.mark_copy(volume, epoch, pg, node))
     }
 
     fn mark_hydrated(

@@ -58,7 +58,7 @@ struct Inner {
     vdl: Lsn,
     /// Commits that changed the catalog: the last one that is durable, and those behind it.
     catalog: VecDeque<Lsn>,
-    members: Arc<Vec<PgInfo>>,
+    members: Vec<PgInfo>,
     /// Counts the changes of `members`.
     memberships: u64,
     /// Nothing comes any more: the volume is closed here.
@@ -104,7 +104,7 @@ impl Feed {
             last_of,
             vdl,
             catalog: VecDeque::new(),
-            members: Arc::default(),
+            members: Vec::new(),
             memberships: 0,
             ended: false,
             relayed: None,
@@ -220,8 +220,21 @@ impl Feed {
     /// The members are these now.
     pub(crate) fn set_members(&self, members: &[PgInfo]) {
         let mut inner = self.inner.lock();
-        if inner.members[..] != *members {
-            inner.members = Arc::new(members.to_vec());
+        // An answer that is older than the last group must not take that group away.
+        if inner.members.get(..members.len()) != Some(members) {
+            let newer = inner.members.get(members.len()..).unwrap_or_default();
+            inner.members = [members, newer].concat();
+            inner.memberships += 1;
+            drop(inner);
+            self.wake();
+        }
+    }
+
+    /// The volume has this group now, unless that is known already.
+    pub(crate) fn add_group(&self, group: PgInfo) {
+        let mut inner = self.inner.lock();
+        if inner.members.len() == group.pg.0 as usize {
+            inner.members.push(group);
             inner.memberships += 1;
             drop(inner);
             self.wake();
@@ -254,7 +267,7 @@ impl Feed {
             begins: if goes_on { inner.begins } else { inner.last },
             last_of: inner.last_of.clone(),
             void: Lsn::ZERO,
-            members: Members { groups: inner.members.to_vec() },
+            members: Members::of(inner.members.clone()),
         };
         let follower = Follower {
             feed: Arc::clone(self),
@@ -332,7 +345,7 @@ impl Follower {
         let mut news = Vec::new();
         if self.memberships != inner.memberships {
             self.memberships = inner.memberships;
-            news.push(ToReplica::Members(Members { groups: inner.members.to_vec() }));
+            news.push(ToReplica::Members(Members::of(inner.members.clone())));
         }
         let from = self.next.checked_sub(inner.gone).ok_or(Behind)? as usize;
         let mut bytes = 0;

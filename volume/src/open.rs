@@ -23,6 +23,9 @@ pub const LAL_BYTES: u64 = 64 * 1024 * 1024;
 /// Pause before the metadata service is asked again.
 const PAUSE: Duration = Duration::from_millis(50);
 
+/// An opening that has made progress within this time goes on past its deadline: beginning again would take as long.
+const PROGRESS_PATIENCE: Duration = Duration::from_secs(2);
+
 /// How to open a volume.
 #[derive(Debug, Clone)]
 pub struct OpenOptions {
@@ -297,7 +300,7 @@ impl Opener {
             let (granted, epoch, follows) = (host.now(), grant.epoch, grant.volume.region.follows.clone());
             tracing::info!(volume = %driver.setup.name, %epoch, "opening under a new epoch");
             driver.begin_epoch(&grant, asked);
-            match driver.recover(deadline).await? {
+            match driver.recover(deadline, PROGRESS_PATIENCE.min(self.deadline)).await? {
                 Attempt::Again => {
                     tracing::warn!(volume = %driver.setup.name, "opening again under another epoch");
                     driver.tell_renewer(true);

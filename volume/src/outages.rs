@@ -42,7 +42,8 @@ pub(crate) enum Line {
 }
 
 impl Outages {
-    /// Completes the status with what lasts since when, and returns what has begun or ended.
+    /// Completes the status with what lasts since when, and returns what has begun or ended. Groups whose copies all take log, and did at
+    /// the last call, may be left out.
     pub(crate) fn note(
         &mut self,
         groups: &mut [GroupStatus],

@@ -54,7 +54,7 @@ pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError
 fn leftovers(view: &ClusterView, states: &BTreeMap<NodeId, States>) -> Vec<Leftover> {
     let is_member = |node: NodeId, segment: SegmentId| {
         let volume = view.volumes.iter().find(|volume| volume.id == segment.volume);
-        let pg = volume.and_then(|volume| volume.pgs.iter().find(|pg| pg.pg == segment.pg));
+        let pg = volume.and_then(|volume| volume.pgs.get(segment.pg.0 as usize));
         pg.is_some_and(|pg| pg.members.iter().any(|member| member.node == node))
     };
     let told = states.iter().filter_map(|(node, states)| Some((*node, states.as_ref().ok()?)));
@@ -137,9 +137,9 @@ fn protection_group(
             None => Err("the node is not registered".to_owned()),
             Some(Err(error)) => Err(error.clone()),
             Some(Ok(states)) => states
-                .iter()
-                .find(|state| state.segment.volume == volume && state.segment.pg == info.pg)
-                .ok_or_else(|| "the node has no such segment".to_owned()),
+                .binary_search_by_key(&SegmentId { volume, pg: info.pg }, |state| state.segment)
+                .map(|at| &states[at])
+                .map_err(|_| "the node has no such segment".to_owned()),
         };
         Segment {
             node: member.node,
@@ -233,7 +233,7 @@ fn seconds(ms: u64) -> u64 {
     ms / 1000
 }
 
-/// The segments of every node, or why it did not tell.
+/// The segments of every node in order, or why it did not tell.
 pub(crate) async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, States> {
     let mut asking = JoinSet::new();
     for NodeInfo { id, addr, .. } in &view.nodes {
@@ -317,5 +317,7 @@ async fn ask_node(
     node: NodeId,
     addr: SocketAddr,
 ) -> Result<Vec<SegmentState>, AdminError> {
-    AdminClient::connect(addr, cluster, node, PATIENCE).await?.status().await
+    let mut states = AdminClient::connect(addr, cluster, node, PATIENCE).await?.status().await?;
+    states.sort_unstable_by_key(|state| state.segment);
+    Ok(states)
 }

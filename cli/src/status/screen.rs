@@ -1,5 +1,6 @@
 //! What `sextant status` found out, on one screen.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
 use sextant_meta::{Replacement, Standby};
@@ -7,6 +8,9 @@ use sextant_redo::PgId;
 
 use super::problems::Since;
 use super::report::{Leftover, Paused, Pg, Report, Space, Volume, Writer};
+
+/// A volume with at most so many protection groups shows each. A larger one counts them by state, and shows so many that are not healthy.
+const GROUPS_SHOWN: usize = 8;
 
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -104,7 +108,26 @@ impl Display for Volume {
                 writeln!(f, "  writer   {instance} at {address}, epoch {epoch}, VDL {vdl}{state}{note}")?;
             }
         }
-        for pg in &self.pgs {
+        let is_summarised = self.pgs.len() > GROUPS_SHOWN;
+        let needs_attention = |pg: &&Pg| pg.verdict() != "healthy" || !pg.replacements.is_empty();
+        let mut shown: Vec<&Pg> =
+            self.pgs.iter().filter(|pg| !is_summarised || needs_attention(pg)).collect();
+        if is_summarised {
+            let mut counts = BTreeMap::<_, usize>::new();
+            self.pgs
+                .iter()
+                .for_each(|pg| *counts.entry((pg.up, pg.segments.len(), pg.verdict())).or_default() += 1);
+            for ((up, total, verdict), count) in counts {
+                writeln!(
+                    f,
+                    "  {count} of {} protection groups: {up}/{total} copies, {verdict}",
+                    self.pgs.len()
+                )?;
+            }
+            shown.sort_by_key(|pg| (pg.writable, pg.replacements.is_empty(), pg.up));
+        }
+        let hidden = shown.len().saturating_sub(GROUPS_SHOWN);
+        for pg in shown.into_iter().take(GROUPS_SHOWN) {
             let total = pg.segments.len();
             let Pg { pg: PgId(id), membership, up, .. } = pg;
             writeln!(f, "  pg {id:<5} {up}/{total} copies, {}, membership epoch {membership}", pg.verdict())?;
@@ -123,6 +146,9 @@ impl Display for Volume {
                 let kind = if segment.kind.is_full() { "" } else { "tail, " };
                 writeln!(f, "    node {:<4} az {:<2} {kind}{state}", segment.node.0, segment.az.0)?;
             }
+        }
+        if hidden > 0 {
+            writeln!(f, "  and {hidden} more that are not healthy; --output json lists every group")?;
         }
         Ok(())
     }
@@ -156,6 +182,23 @@ mod tests {
         let report = Report { volumes: vec![volume(with(&[1, 2, 3, 4]))], ..report() };
         let screen = report.to_string();
         assert!(screen.contains("replacing node 6 by node 7, not complete yet, begun by"), "{screen}");
+    }
+
+    #[test]
+    fn many_groups_are_summarised_and_the_worst_are_shown() {
+        let with = |up: fn(u32) -> usize| {
+            let pgs = (0..1000).map(|number| Pg { pg: PgId(number), ..pg(up(number)) }).collect();
+            Volume { pgs, ..volume(pg(6)) }.to_string()
+        };
+        let healthy = with(|_| 6);
+        assert!(healthy.contains("1000 of 1000 protection groups: 6/6 copies, healthy"), "{healthy}");
+        assert_eq!(healthy.lines().count(), 3, "{healthy}");
+        let degraded = with(|number| if number == 900 { 3 } else { 5 + usize::from(number >= 500) });
+        for part in
+            ["499 of 1000 protection groups: 6/6", "pg 900   3/6 copies, NOT WRITABLE", "and 493 more"]
+        {
+            assert!(degraded.contains(part), "{part} in\n{degraded}");
+        }
     }
 
     #[test]

@@ -172,7 +172,7 @@ impl Life {
     ) -> Result<(Following, Welcome, VolumeInfo), String> {
         let (info, address) = self.writer().await?;
         let instance = self.config.instance.clone();
-        let follow = Follow { cluster, volume: info.id, instance, has, floor, region: false };
+        let follow = Follow { cluster, volume: info.id, instance, has, floor, region: false, unpacks: true };
         let opened = Link::open(&address, self.config.http_token.as_deref(), follow).await;
         let (link, write, welcome) = opened.map_err(|why| format!("the writer at {address}: {why}"))?;
         *self.follows.lock() = address;

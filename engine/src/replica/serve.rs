@@ -269,6 +269,8 @@ struct Connection<'a> {
     source: &'a Source,
     joined: Joined,
     number: u64,
+    /// See [`Follow::unpacks`].
+    unpacks: bool,
 }
 
 impl Drop for Connection<'_> {
@@ -309,7 +311,7 @@ impl<'a> Connection<'a> {
         replicas.insert(number, known);
         drop(replicas);
         tracing::info!(replica = follow.instance, %peer, goes_on = welcome.goes_on, "a replica follows");
-        Ok((Connection { source, joined, number }, Welcome { void, ..welcome }))
+        Ok((Connection { source, joined, number, unpacks: follow.unpacks }, Welcome { void, ..welcome }))
     }
 
     /// Runs until something ends it; says what.
@@ -353,7 +355,8 @@ impl<'a> Connection<'a> {
         let mut out = Vec::new();
         let mut void = welcome.void;
         let mut told = None;
-        ToReplica::Welcome(welcome).encode(&mut out);
+        let fitted = |message: ToReplica| if self.unpacks { message.packed() } else { message };
+        fitted(ToReplica::Welcome(welcome)).encode(&mut out);
         loop {
             let state =
                 WriterState { can_commit: self.source.feed.can_commit(), ..*self.source.state.lock() };
@@ -375,7 +378,7 @@ impl<'a> Connection<'a> {
                 void = self.source.void();
                 ToReplica::Void(void).encode(&mut out);
             }
-            news.iter().for_each(|message| message.encode(&mut out));
+            news.into_iter().for_each(|message| fitted(message).encode(&mut out));
             if let Err(error) = write.write_all(&out).await {
                 return error.to_string();
             }

@@ -126,6 +126,10 @@ impl<'a> GroupHistory<'a> {
         self.archive
     }
 
+    pub(crate) fn group(&self) -> Group {
+        self.group
+    }
+
     /// Which group it is.
     pub(crate) fn pg(&self) -> PgId {
         self.group.segment.pg

@@ -119,3 +119,22 @@ fn log_of_older_builds_is_found_by_whole_seconds_and_newer_log_exactly() {
         });
     }
 }
+
+#[test]
+fn a_group_whose_list_is_lost_is_not_taken_for_empty() {
+    block_on(async {
+        let archive = MemoryArchive::new();
+        let whole = history(&archive, archived(&archive, 0).await).await;
+        assert_eq!(whole.check(Lsn(600)), Ok(()));
+        let list = group_of(1).object(&crate::name::ObjectName::List { number: 1 }.to_string());
+        crate::archive::Archive::delete(&archive, &list).await.expect("deleted");
+        let mut lost =
+            VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await.expect("opens");
+        assert!(lost.check(Lsn(600)).is_err_and(|error| error.to_string().contains("list-")));
+        assert!(lost.page(PageId(65), Lsn(600)).await.is_err());
+        // The keeper writes the list again.
+        assert_eq!(publish(&archive, &group_of(1), 2, whole.groups()[1].list()).await, Ok(true));
+        lost.refresh([PgId(1)]).await.expect("read");
+        assert_eq!((lost.check(Lsn(600)), lost.archived(PgId(1))), (Ok(()), Lsn(500)));
+    });
+}

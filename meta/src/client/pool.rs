@@ -320,7 +320,10 @@ impl Connection {
                 kind => return Err(format!("a frame of kind {kind} that is no answer, or too long")),
             }
         }
-        serde_json::from_slice(&answer).map_err(|error| error.to_string())
+        match serde_json::from_slice::<Result<Reply>>(&answer).map_err(|error| error.to_string())? {
+            Ok(reply) => reply.unpacked().map(Ok).ok_or_else(|| "malformed protection groups".to_owned()),
+            Err(error) => Ok(Err(error)),
+        }
     }
 }
 

@@ -97,7 +97,10 @@ impl Machine {
 
     /// Makes a snapshot durable, unless a newer one is there or on its way.
     async fn store(&self, snapshot: &Stored) -> io::Result<()> {
-        let sealed = seal(fact::SNAPSHOT.as_bytes(), snapshot)?;
+        self.store_sealed(snapshot, seal(fact::SNAPSHOT.as_bytes(), snapshot)?).await
+    }
+
+    async fn store_sealed(&self, snapshot: &Stored, sealed: Vec<u8>) -> io::Result<()> {
         let written = {
             let mut stored = self.stored.lock().unwrap_or_else(PoisonError::into_inner);
             if snapshot.meta.last_log_id < *stored {
@@ -125,7 +128,7 @@ impl Current {
     ) -> Outcome {
         self.applied = Some(id);
         match payload {
-            EntryPayload::Normal(command) => self.state.apply(id.index, command),
+            EntryPayload::Normal(command) => self.state.apply_briefly(id.index, command),
             EntryPayload::Membership(membership) => {
                 self.membership = Membership::new(Some(id), membership.clone());
                 Outcome(Ok(Applied::Done))
@@ -190,8 +193,13 @@ impl RaftSnapshotBuilder<Types> for Builder {
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let stored = Stored { meta: self.copy.meta(), state: std::mem::take(&mut self.copy.state) };
-        let snapshot = serde_json::to_vec(&stored.state)?;
-        self.machine.store(&stored).await?;
+        // Encoding a large state takes long, and heartbeats must not wait for it.
+        let encode = move || -> io::Result<_> {
+            Ok((serde_json::to_vec(&stored.state)?, seal(fact::SNAPSHOT.as_bytes(), &stored)?, stored))
+        };
+        let (snapshot, sealed, stored) =
+            tokio::task::spawn_blocking(encode).await.map_err(io::Error::other)??;
+        self.machine.store_sealed(&stored, sealed).await?;
         Ok(Snapshot { meta: stored.meta, snapshot })
     }
 }

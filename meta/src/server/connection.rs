@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use sextant_node::inside::{self, ReadHalf, WriteHalf};
 use sextant_node::logging::LONG;
 use sextant_node::net::{Accepted, Acceptor, FrameReader, NetError};
-use sextant_redo::StatementId;
 use sextant_redo::frame::{self, Frame};
+use sextant_redo::{Feature, StatementId};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -210,6 +210,7 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
             Err(error) => Err(MetaError::refused(format!("not a request: {error}"))),
         }
     };
+    let answer = if caller.level.knows(Feature::HeavyLoad) { answer.map(Reply::packed) } else { answer };
     // Plain data with string keys; an empty payload, which no client takes for an answer, is the worst outcome.
     serde_json::to_vec(&answer).unwrap_or_default()
 }

@@ -83,7 +83,7 @@ fn show_nodes(state: &MetaState, hearing: &Hearing) {
 fn show_volumes(state: &MetaState, hearing: &Hearing) {
     let name = |volume: &VolumeRecord| vec![volume.name.clone()];
     let copies_up_min = |volume: &VolumeRecord| {
-        let members = volume.pgs.iter().map(|pg| &pg.members);
+        let members = volume.runs().map(|(pg, _)| &pg.members);
         let copies_up = members.map(|members| members.iter().map(|m| node_up(hearing, m.node)).sum());
         copies_up.min().unwrap_or(0)
     };

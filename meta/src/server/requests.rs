@@ -45,6 +45,13 @@ impl Member {
             }
             Request::Heartbeat { node, process } => self.heartbeat(group, node, (process, level)).await,
             Request::CreateVolume { name, geometry, segments } => {
+                // Every standby asks this every few seconds.
+                group.read_barrier().await?;
+                if let Some(known) =
+                    self.store.read(|state| state.volume_named(&name).map(|id| state.volume_info(id)))
+                {
+                    return known.map(Reply::Volume);
+                }
                 let alive = self.best_nodes_for_new(false);
                 volume(group.propose(Command::CreateVolume { name, geometry, segments, alive }).await?)
             }
@@ -86,15 +93,25 @@ impl Member {
                 let command = Command::CopyGone { volume, pg, membership, node };
                 group.propose(command).await.map(|_| Reply::Done)
             }
-            Request::AddPg { volume: id, epoch, pg } => {
-                let alive = self.best_nodes(id);
-                volume(group.propose(Command::AddPg { volume: id, epoch, pg, alive }).await?)
+            Request::AddPg { volume, epoch, pg } => {
+                group.propose(Command::AddPg { volume, epoch, pg, alive: self.best_nodes(volume) }).await?;
+                self.store.read(|state| state.volume_info(volume)).map(Reply::Volume)
             }
-            Request::MarkCreated { volume: id, epoch, pg, membership, nodes } => {
+            Request::AddGroup { volume, epoch, pg } => {
+                group.propose(Command::AddPg { volume, epoch, pg, alive: self.best_nodes(volume) }).await?;
+                self.store.read(|state| state.pg_info(pg, state.group((volume, pg))?)).map(Reply::Group)
+            }
+            Request::MarkCreated { volume, epoch, pg, membership, nodes } => {
                 let membership = Some(membership);
-                volume(
-                    group.propose(Command::MarkCreated { volume: id, epoch, pg, membership, nodes }).await?,
-                )
+                group.propose(Command::MarkCreated { volume, epoch, pg, membership, nodes }).await?;
+                self.store.read(|state| state.volume_info(volume)).map(Reply::Volume)
+            }
+            Request::MarkCopy { volume, epoch, pg, membership, node } => {
+                let (membership, nodes) = (Some(membership), vec![node]);
+                group
+                    .propose(Command::MarkCreated { volume, epoch, pg, membership, nodes })
+                    .await
+                    .map(|_| Reply::Done)
             }
             Request::Successor { volume, pg, old } => {
                 group.read_barrier().await?;

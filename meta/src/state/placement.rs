@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::{AzId, MembershipEpoch, NodeId, SegmentKind, Segments, VolumeId};
 
-use super::{MetaState, PgMember};
+use super::{MetaState, PgMember, VolumeRecord};
 use crate::{MetaError, Result};
 
 /// Availability zones.
@@ -85,9 +85,9 @@ impl MetaState {
     /// Segments on each node that has any.
     pub(crate) fn segments_per_node(&self) -> BTreeMap<NodeId, usize> {
         let mut load = BTreeMap::new();
-        for volume in self.volumes.values() {
-            for member in volume.pgs.iter().flat_map(|pg| &pg.members) {
-                *load.entry(member.node).or_insert(0) += 1;
+        for (group, count) in self.volumes.values().flat_map(VolumeRecord::runs) {
+            for member in &group.members {
+                *load.entry(member.node).or_insert(0) += count;
             }
         }
         load

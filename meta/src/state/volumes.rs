@@ -12,6 +12,19 @@ use super::{Applied, MetaState, PgMember, PgRecord, VolumeRecord, check_epoch, p
 use crate::region::Region;
 use crate::{Member, MetaError, PgInfo, Result, VolumeInfo, WriterInfo};
 
+impl VolumeRecord {
+    /// The groups in order. Neighbours that are alike come as one, with their number.
+    pub(crate) fn runs(&self) -> impl Iterator<Item = (&PgRecord, usize)> {
+        let is_plain = |group: &PgRecord| {
+            group.replacements.is_empty() && group.former.is_empty() && group.left.is_empty()
+        };
+        let is_alike = move |a: &PgRecord, b: &PgRecord| {
+            a.members == b.members && a.membership == b.membership && is_plain(a) && is_plain(b)
+        };
+        self.pgs.chunk_by(is_alike).map(|run| (&run[0], run.len()))
+    }
+}
+
 impl MetaState {
     pub(super) fn create_volume(
         &mut self,
@@ -116,7 +129,7 @@ impl MetaState {
             volume.pgs.push(PgRecord::new(members));
             volume.geometry_epoch.0 += 1;
         }
-        self.volume_info(id).map(Applied::Volume)
+        Ok(Applied::Done)
     }
 
     pub(super) fn mark_created(
@@ -140,13 +153,18 @@ impl MetaState {
         for member in &mut group.members {
             member.created |= nodes.contains(&member.node);
         }
-        self.volume_info(id).map(Applied::Volume)
+        Ok(Applied::Done)
     }
 
     /// A volume as clients see it.
     pub fn volume_info(&self, id: VolumeId) -> Result<VolumeInfo> {
         let volume = self.volume(id)?;
-        let pgs = (0..).map(PgId).zip(&volume.pgs).map(|(pg, record)| self.pg_info(pg, record));
+        let mut pgs = Vec::with_capacity(volume.pgs.len());
+        for (record, count) in volume.runs() {
+            let first = pgs.len() as u32;
+            let info = self.pg_info(PgId(first), record)?;
+            pgs.extend((first..first + count as u32).map(|pg| PgInfo { pg: PgId(pg), ..info.clone() }));
+        }
         Ok(VolumeInfo {
             id,
             name: volume.name.clone(),
@@ -156,13 +174,13 @@ impl MetaState {
             epoch: volume.epoch,
             writer: volume.writer.clone(),
             paused: volume.paused.clone(),
-            pgs: pgs.collect::<Result<_>>()?,
+            pgs,
             origin: volume.origin.clone(),
             region: volume.region.clone(),
         })
     }
 
-    fn pg_info(&self, pg: PgId, record: &PgRecord) -> Result<PgInfo> {
+    pub(crate) fn pg_info(&self, pg: PgId, record: &PgRecord) -> Result<PgInfo> {
         let mut members = Vec::with_capacity(record.members.len());
         for member in &record.members {
             let node = self.nodes.get(&member.node).ok_or(MetaError::UnknownNode { node: member.node })?;

@@ -24,6 +24,7 @@ mod map;
 mod segment;
 mod store;
 pub mod tail;
+mod totals;
 mod written;
 
 pub use chain::{Chain, ChainError, Cut, StoredBatch};

@@ -182,6 +182,12 @@ impl Segment {
         self.chain.scl()
     }
 
+    /// The epochs that are durable.
+    #[must_use]
+    pub fn epochs(&self) -> Epochs {
+        self.epochs
+    }
+
     /// What is admitted by: the recorded epochs, or higher ones that wait to become durable.
     #[must_use]
     pub fn door(&self) -> Epochs {

@@ -8,6 +8,7 @@ use sextant_redo::excerpt::Selection;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError};
 use sextant_redo::{Batch, Lsn, PageId, RecordAt, SegmentId, SegmentKind, StatementId};
 
+use super::totals::Totals;
 use super::{
     Admission, CopyPlan, CopyWanted, Entry, LogAddress, MapBlock, PageIndex, PagePlan, PendingRecord,
     Segment, SegmentParts, StoredBatch,
@@ -122,6 +123,7 @@ pub struct SegmentSlot {
 #[derive(Debug, Clone, Default)]
 pub struct Store {
     segments: BTreeMap<SegmentId, SegmentSlot>,
+    totals: Totals,
     /// How often log that was there was cut off.
     cuts: u64,
     /// Segments whose drop waits to become durable: nothing is taken for them any more.
@@ -143,6 +145,7 @@ impl Store {
     /// Adds a segment that a checkpoint describes.
     pub fn restore(&mut self, id: SegmentId, parts: SegmentParts, pages: PageIndex, born: LogAddress) {
         let segment = Segment::restore(id, parts);
+        self.totals.will_change(id, &self.segments);
         self.segments.insert(id, SegmentSlot { segment, pages, born });
     }
 
@@ -194,10 +197,12 @@ impl Store {
 
     /// One segment.
     pub fn segment_mut(&mut self, id: SegmentId) -> Option<&mut SegmentSlot> {
+        self.totals.will_change(id, &self.segments);
         self.segments.get_mut(&id)
     }
 
     fn slot(&mut self, id: SegmentId) -> Result<&mut SegmentSlot, SegmentError> {
+        self.totals.will_change(id, &self.segments);
         let here = self.segments.get_mut(&id).filter(|_| !self.leaving.contains(&id));
         here.ok_or(SegmentError::UnknownSegment { segment: id })
     }
@@ -391,6 +396,7 @@ impl Store {
         on_chain: &mut dyn FnMut(SegmentId, PageId, usize),
     ) -> Result<(), SegmentError> {
         let id = entry.segment();
+        self.totals.will_change(id, &self.segments);
         if let Entry::Created(_, epochs, kind) = entry {
             let segment = || Segment::create(id, *epochs, *kind);
             let new = || SegmentSlot { segment: segment(), pages: PageIndex::default(), born: at };
@@ -461,8 +467,8 @@ impl Store {
     /// Blocks of the page maps in memory, and how many of them differ from the device.
     #[must_use]
     pub fn map_blocks(&self) -> (usize, usize) {
-        let maps = self.segments.values().map(|slot| slot.pages.map());
-        maps.fold((0, 0), |(all, dirty), map| (all + map.cached_blocks(), dirty + map.dirty_blocks()))
+        let counts = self.totals.get(&self.segments);
+        (counts.cached_blocks, counts.dirty_blocks)
     }
 
     /// Gives up blocks of the page maps until at most `max` are in memory, or only such that must be written first. The
@@ -472,13 +478,13 @@ impl Store {
         let mut fruitless = 0;
         while cached > max && fruitless <= self.segments.len() {
             let from = self.evict_from.map_or(Bound::Unbounded, Bound::Excluded);
-            let Some((id, slot)) = self.segments.range_mut((from, Bound::Unbounded)).next() else {
+            let Some(id) = self.segments.range((from, Bound::Unbounded)).next().map(|(id, _)| *id) else {
                 self.evict_from = None;
                 fruitless += 1;
                 continue;
             };
-            self.evict_from = Some(*id);
-            if slot.pages.map_mut().give_up_one() {
+            self.evict_from = Some(id);
+            if self.segment_mut(id).is_some_and(|slot| slot.pages.map_mut().give_up_one()) {
                 cached -= 1;
                 fruitless = 0;
             } else {
@@ -490,7 +496,7 @@ impl Store {
     /// Batches in the log and records in no image, all segments together: what memory holds an entry each of.
     #[must_use]
     pub fn batches(&self) -> usize {
-        self.segments.values().map(|slot| slot.segment.chain().batch_count()).sum()
+        self.totals.get(&self.segments).batches
     }
 
     /// Those of them that lie in log files below `file`.
@@ -503,7 +509,7 @@ impl Store {
     /// How many records are in no page image yet.
     #[must_use]
     pub fn pending_records(&self) -> usize {
-        self.segments.values().map(|slot| slot.pages.pending_records()).sum()
+        self.totals.get(&self.segments).pending_records
     }
 
     /// The first log file from `from` on that some pending record needs.
@@ -542,10 +548,12 @@ impl Store {
     /// The log below `floor` is being freed.
     pub fn forget_below(&mut self, floor: LogAddress) {
         self.segments.values_mut().for_each(|slot| slot.segment.forget_below(floor));
+        self.totals = Totals::of(&self.segments);
     }
 
     /// Panics when a rule is broken.
     pub fn check_invariants(&self) {
+        assert_eq!(self.totals.get(&self.segments), Totals::of(&self.segments).get(&self.segments));
         for (id, slot) in &self.segments {
             assert_eq!(slot.segment.state().segment, *id);
             slot.segment.check_invariants();

@@ -21,17 +21,25 @@ use crate::metrics::METRICS;
 
 /// Between two looks.
 const LOOK: Duration = Duration::from_secs(1);
+/// A node with more segments than this looks at them in turns.
+const SEGMENTS_A_LOOK: usize = 1024;
 
 /// Looks until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
+    let mut after = None;
     while !health.context.has_failed() {
         health.context.host.sleep(LOOK).await;
-        for segment in health.segments() {
-            if let Some(why) = why_obsolete(&health, segment) {
-                drop_copy(&health, segment, why).await;
+        let mut segments = health.segments();
+        let first = segments.partition_point(|segment| Some(*segment) <= after);
+        segments.rotate_left(first);
+        segments.truncate(SEGMENTS_A_LOOK);
+        after = segments.last().copied().filter(|_| segments.len() == SEGMENTS_A_LOOK);
+        for segment in &segments {
+            if let Some(why) = why_obsolete(&health, *segment) {
+                drop_copy(&health, *segment, why).await;
             }
         }
-        drop_volumes(&health).await;
+        drop_volumes(&health, &segments).await;
         report_dropped(&health).await;
     }
 }
@@ -52,10 +60,10 @@ fn why_obsolete(health: &Health, segment: SegmentId) -> Option<&'static str> {
     }
 }
 
-async fn drop_volumes(health: &Health) {
+async fn drop_volumes(health: &Health, segments: &[SegmentId]) {
     let unknown = |segment: &SegmentId| health.peers.members(*segment).is_none();
     let volumes: BTreeSet<VolumeId> =
-        health.segments().into_iter().filter(unknown).map(|segment| segment.volume).collect();
+        segments.iter().copied().filter(unknown).map(|segment| segment.volume).collect();
     if volumes.is_empty() {
         return;
     }

@@ -1,6 +1,7 @@
 //! Gossip: now and then each segment asks one of its peers for its state, and takes from it what is missing here, as
 //! [`crate::core::gossip`] decides.
 
+use std::ops::Bound;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -17,6 +18,8 @@ use crate::peers::PeerError;
 
 /// Between two looks at which segments are due.
 const TICK: Duration = Duration::from_millis(50);
+/// Segments that are looked at in one tick.
+const LOOKS_MAX: usize = 128;
 /// Segments that talk at once.
 const TALKS_MAX: usize = 8;
 /// Steps of one talk: then another segment may have its turn.
@@ -31,8 +34,7 @@ pub(super) async fn run(health: Rc<Health>) {
     let mut after = None;
     while !health.context.has_failed() {
         health.context.host.sleep(TICK).await;
-        for segment in due_segments(&health, after) {
-            after = Some(segment);
+        for segment in due_segments(&health, &mut after) {
             health.talking.borrow_mut().insert(segment);
             let task = health.clone();
             health.context.host.spawn(Box::pin(async move {
@@ -43,8 +45,8 @@ pub(super) async fn run(health: Rc<Health>) {
     }
 }
 
-/// Segments whose time has come, from the one behind `after` on, as many as may talk.
-fn due_segments(health: &Health, after: Option<SegmentId>) -> Vec<SegmentId> {
+/// Segments whose time has come, from the one behind `after` on, as many as may talk. Moves `after` past those that were looked at.
+fn due_segments(health: &Health, after: &mut Option<SegmentId>) -> Vec<SegmentId> {
     let (talking, now) = (health.talking.borrow(), health.context.host.now());
     let room = TALKS_MAX.saturating_sub(talking.len());
     let store = health.segments.borrow();
@@ -53,11 +55,13 @@ fn due_segments(health: &Health, after: Option<SegmentId>) -> Vec<SegmentId> {
         let seed = health.context.identity.node.0 as usize + id.pg.0 as usize;
         let known = gossip.entry(*id).or_insert_with(|| Gossip::new(seed));
         let mine = Standing::of(&store.segments()[id].segment);
-        !talking.contains(id) && known.is_due(now, &mine)
+        !talking.contains(id)
+            && known.is_due(now, &mine)
+            && !known.can_wait(now, &mine, store.segments().len())
     };
-    let (before, behind): (Vec<SegmentId>, Vec<SegmentId>) =
-        store.segments().keys().copied().partition(|id| after.is_some_and(|after| *id <= after));
-    behind.into_iter().chain(before).filter(is_due).take(room).collect()
+    let (slots, from) = (store.segments(), after.map_or(Bound::Unbounded, Bound::Excluded));
+    let in_turn = slots.range((from, Bound::Unbounded)).chain(slots).take(slots.len().min(LOOKS_MAX));
+    in_turn.map(|(id, _)| *id).inspect(|id| *after = Some(*id)).filter(is_due).take(room).collect()
 }
 
 /// One talk with one peer.

@@ -106,6 +106,8 @@ pub(crate) struct Duty {
     arrivals: VecDeque<(Duration, Lsn)>,
     failures: u32,
     failed_at: Duration,
+    /// Where the copy's log began and ended when the archive last lacked nothing of it, and nothing else was due.
+    settled: Option<(Lsn, Lsn)>,
 }
 
 impl Duty {
@@ -123,6 +125,7 @@ impl Duty {
             arrivals,
             failures: 0,
             failed_at,
+            settled: None,
         }
     }
 
@@ -167,6 +170,19 @@ impl Duty {
 
     /// What to do now.
     pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> Next {
+        let next = self.decide(now, copy);
+        let is_done =
+            copy.bytes == 0 && self.failures == 0 && self.known.is_none_or(|known| !known.needs_sweep);
+        self.settled = (next == Next::Rest && is_done).then_some((copy.log_start, copy.end));
+        next
+    }
+
+    /// True when [`Duty::next`] would rest, at any time, for a copy whose log begins and ends there.
+    pub(crate) fn is_settled(&self, log_start: Lsn, end: Lsn) -> bool {
+        self.settled == Some((log_start, end))
+    }
+
+    fn decide(&mut self, now: Duration, copy: &Backlog) -> Next {
         self.note_backlog(now, copy);
         let longest = if copy.is_wanted { PAUSE_AWAITED } else { PAUSE_MAX };
         if self.failures > 0
@@ -214,16 +230,17 @@ impl Duty {
         }
         self.arrivals.retain(|(_, end)| Some(*end) > archived(newest));
         (self.known, self.is_sure, self.asked_at, self.failures) = (newest, true, now, 0);
+        self.settled = None;
     }
 
     /// Another node has made the list that was to be made here.
     pub(crate) fn on_beaten(&mut self) {
-        self.is_sure = false;
+        (self.is_sure, self.settled) = (false, None);
     }
 
     /// Something went wrong, and it is not known how far it came.
     pub(crate) fn on_failure(&mut self, now: Duration) {
-        self.is_sure = false;
+        (self.is_sure, self.settled) = (false, None);
         self.failed_at = now;
         self.failures += 1;
     }
@@ -277,6 +294,18 @@ mod tests {
         assert_eq!(duty.next(at(3), &copy(70, 0)), Next::Claim { from: Lsn(70) });
         duty.on_beaten();
         assert_eq!(duty.next(at(3), &copy(70, 0)), Next::Ask);
+    }
+
+    #[test]
+    fn a_copy_is_settled_only_while_the_archive_lacks_nothing() {
+        let mut keeper = duty(list(ME, 90));
+        assert_eq!(keeper.next(at(1), &copy(40, 0)), Next::Rest);
+        assert!(keeper.is_settled(Lsn(40), Lsn(90)) && !keeper.is_settled(Lsn(40), Lsn(91)));
+        assert_eq!(keeper.next(at(2), &copy(40, 1)), Next::Rest);
+        assert!(!keeper.is_settled(Lsn(40), Lsn(90)), "a run is due later");
+        keeper.next(at(3), &copy(40, 0));
+        keeper.on_failure(at(4));
+        assert!(!keeper.is_settled(Lsn(40), Lsn(90)));
     }
 
     #[test]

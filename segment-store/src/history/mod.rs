@@ -199,16 +199,13 @@ impl Keeper {
     async fn run(self: Rc<Self>) {
         while !self.node.context.has_failed() {
             self.report().set_active(self.now());
-            let copies: Vec<SegmentId> = self.node.store().segments().keys().copied().collect();
-            let exists = |segment: &SegmentId| copies.binary_search(segment).is_ok();
-            self.duties.borrow_mut().retain(|segment, _| exists(segment));
-            self.report().retain(exists);
+            self.forget_dropped();
             if self.audit_due.get().is_some_and(|due| self.now() >= due) {
                 self.audit_some().await;
                 self.audit_due.set(Some(self.now() + AUDIT));
             }
             let mut has_more = false;
-            for segment in copies {
+            for segment in self.unsettled() {
                 has_more |= self.look(segment).await;
             }
             if !has_more {
@@ -219,6 +216,33 @@ impl Keeper {
                 }
             }
         }
+    }
+
+    fn forget_dropped(&self) {
+        let (store, mut duties) = (self.node.store(), self.duties.borrow_mut());
+        if !duties.keys().eq(store.segments().keys()) {
+            let exists = |segment: &SegmentId| store.segments().contains_key(segment);
+            duties.retain(|segment, _| exists(segment));
+            self.report().retain(exists);
+        }
+    }
+
+    /// The copies for which something may be due. Those that somebody waits for come first.
+    fn unsettled(&self) -> Vec<SegmentId> {
+        let (store, duties, hold) = (self.node.store(), self.duties.borrow(), &self.node.log.hold);
+        let mut duties = duties.iter().peekable();
+        let mut due = Vec::new();
+        for (id, slot) in store.segments() {
+            while duties.next_if(|(other, _)| *other < id).is_some() {}
+            let duty = duties.next_if(|(other, _)| *other == id).map(|(_, duty)| duty);
+            let is_settled = duty
+                .is_some_and(|duty| duty.is_settled(slot.segment.chain().log_start(), safe(&slot.segment)));
+            if !is_settled || hold.is_wanted(*id) {
+                due.push(*id);
+            }
+        }
+        due.sort_by_key(|id| !hold.is_wanted(*id));
+        due
     }
 
     /// Checks the archive's marker, and audits the next groups that this node archives.

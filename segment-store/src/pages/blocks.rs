@@ -122,7 +122,8 @@ impl NodePages {
     /// Up to [`AT_ONCE`] blocks of the page maps that differ from the device.
     fn changed_blocks(&self) -> Vec<(SegmentId, BlockOut)> {
         let mut segments = self.segments.borrow_mut();
-        let ids: Vec<SegmentId> = segments.segments().keys().copied().collect();
+        let dirty = segments.segments().iter().filter(|(_, slot)| slot.pages.map().dirty_blocks() > 0);
+        let ids: Vec<SegmentId> = dirty.map(|(id, _)| *id).take(AT_ONCE).collect();
         let mut changed = Vec::new();
         for id in ids {
             let map = segments.segment_mut(id).map(|slot| slot.pages.map_mut());

@@ -40,6 +40,8 @@ use super::write_throttle::WritePressure;
 const PAGES_A_LOOK: usize = 4 * PAGES_AT_ONCE_URGENT;
 /// The task runs this often when nothing wakes it.
 const IDLE: Duration = Duration::from_millis(250);
+/// For every so many segments, the look through all of them waits one more [`IDLE`].
+const SEGMENTS_A_SURVEY: usize = 256;
 /// Longer than a writer takes to report how far the volume is durable, which it does five times a second.
 const VDL_REPORTED: Duration = Duration::from_millis(500);
 
@@ -60,6 +62,8 @@ pub(crate) struct Materializer {
     pub(super) images_made: Cell<u64>,
     /// When appends that have no room are admitted again because the VDL stands still.
     admit_required_at: Cell<Duration>,
+    /// When all segments are next looked through, for what is not urgent.
+    survey_at: Cell<Duration>,
     /// Log files below this number are freed even if the log is within its budget.
     pub(super) discard_below: Cell<u32>,
 }
@@ -107,6 +111,7 @@ impl Materializer {
             wake,
             images_made: Cell::new(0),
             admit_required_at: Cell::new(Duration::ZERO),
+            survey_at: Cell::new(Duration::ZERO),
             discard_below: Cell::new(0),
         })
     }
@@ -148,7 +153,13 @@ impl Materializer {
         self.pages.look_for_space().await?;
         self.pages.free_dropped_segments().await;
         self.shorten_chains(idle).await?;
-        self.discard_log_of_many_ranges();
+        let now = self.context.host.now();
+        let surveys = now >= self.survey_at.get();
+        if surveys {
+            let segments = self.segments.borrow().segments().len();
+            self.survey_at.set(now + IDLE * u32::try_from(segments / SEGMENTS_A_SURVEY).unwrap_or(u32::MAX));
+            self.discard_log_of_many_ranges();
+        }
         let exceeded = self.exceeded_bounds();
         let can_free_log = !self.pages.is_device_full() && !self.is_log_pinned();
         let must_discard = self.discard_below.get() > self.log.first_needed_file();
@@ -170,6 +181,9 @@ impl Materializer {
         self.pages.reclaim_freed_space().await?;
         self.pages.return_free_space().await?;
         self.publish_metrics();
+        if surveys {
+            METRICS.tail_bytes.set(self.segments.borrow().tail_bytes() as i64);
+        }
         Ok(())
     }
 
@@ -177,7 +191,6 @@ impl Materializer {
         let (bytes, free) = self.pages.store.borrow().bytes();
         METRICS.page_store_bytes.set(bytes as i64);
         METRICS.page_store_free.set(free as i64);
-        METRICS.tail_bytes.set(self.segments.borrow().tail_bytes() as i64);
     }
 
     /// Admits appends that were held back, as far as there is room. When no image can be made, so that no room will come, admits

@@ -109,7 +109,9 @@ impl TcpPeers {
                 let full = group.members.iter().filter(|m| m.kind.is_full()).map(|m| m.node).collect();
                 let id = SegmentId { volume: volume.id, pg: group.pg };
                 groups.insert(id, Membership { epoch: group.membership, members, full });
-                left.insert(id, group.former.clone());
+                if !group.former.is_empty() {
+                    left.insert(id, group.former.clone());
+                }
             }
         }
         let silent = view.nodes.iter().filter(|node| node.silent_ms.is_some_and(|ms| ms >= SILENT_MS));

@@ -55,9 +55,9 @@ impl Driver {
     /// Has the metadata service choose six nodes for the group.
     async fn place_group(&self, index: usize, deadline: Moment) -> Result<(), VolumeError> {
         let (pg, volume, epoch) = (PgId(index as u32), self.setup.volume, self.epoch.get());
-        let info = loop {
-            match self.directory.add_pg(volume, epoch, pg).await {
-                Ok(info) => break info,
+        let placed = loop {
+            match self.directory.add_group(volume, epoch, pg).await {
+                Ok(placed) => break placed,
                 Err(error) if error.is_retryable() && self.host.now() < deadline => {
                     self.host.sleep(PAUSE).await;
                 }
@@ -70,12 +70,9 @@ impl Driver {
                 }
             }
         };
-        let Some(placed) = info.pgs.get(index).filter(|p| p.pg == pg) else {
-            return Err(VolumeError::Meta(format!("{pg:?} was added but is not among the volume's groups")));
-        };
-        self.core.borrow_mut().add_group(SegmentId { volume, pg }, placed);
+        self.core.borrow_mut().add_group(SegmentId { volume, pg }, &placed);
         if let Some(shared) = self.shared.get() {
-            shared.feed.set_members(&info.pgs);
+            shared.feed.add_group(placed);
         }
         Ok(())
     }

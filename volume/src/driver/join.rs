@@ -140,7 +140,7 @@ impl Driver {
         };
         let setup = &self.setup;
         if let Err(error) =
-            self.directory.mark_created(setup.volume, self.epoch.get(), (pg, membership), node).await
+            self.directory.mark_copy(setup.volume, self.epoch.get(), (pg, membership), node).await
         {
             let error = from_meta(&error, self.epoch.get());
             if !error.is_retryable() {

@@ -27,6 +27,8 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_s
 const USEFUL_FRAMES: u64 = 8;
 /// Pause before a segment that refused a batch joins again.
 const REFUSED_PAUSE: Duration = Duration::from_millis(200);
+/// While more requests than this wait for a node, further ones are written together.
+const CALLS_FEW: usize = 16;
 const READ_BYTES: usize = 64 * 1024;
 
 /// Why a request to a node got no useful answer.
@@ -200,7 +202,8 @@ impl Driver {
     fn on_refused(self: &Rc<Self>, node: usize, request: u64, error: &SegmentError) {
         let Some(group) = batch_group(request) else { return };
         let mut core = self.core.borrow_mut();
-        let Some(at) = core.places_on(node).into_iter().find(|at| at.group == group) else { return };
+        let Some(member) = core.groups.get(group).and_then(|group| group.member_on(node)) else { return };
+        let at = Place { group, member };
         if std::mem::take(&mut core.member(at).live) {
             tracing::warn!(node = %core.nodes[node].id, group, %error, "a batch was refused; the segment joins again");
             core.nodes[node].last_error = Some(error.to_string());
@@ -273,8 +276,8 @@ impl Driver {
         let (reply, wait) = oneshot::channel();
         let read = (pages > 0).then(|| (self.host.now(), pages));
         link.calls.insert(id, Call { reply, read });
-        if pages > 0 {
-            // Pages are often asked for together, and then go in one write.
+        if pages > 0 || link.calls.len() > CALLS_FEW {
+            // Pages are often asked for together, as are all segments of a node, and then go in one write.
             link.want_write.notify_one();
         } else {
             core.flush(node);

@@ -161,13 +161,14 @@ impl Core {
         let changes = |group: &super::state::Group| {
             !group.membership.is_settled() || !group.membership.replacements().is_empty()
         };
-        self.tracker.is_some() && self.groups.iter().any(changes)
+        self.tracker.is_some() && self.active.iter().any(|index| changes(&self.groups[*index]))
     }
 
     /// Reports a successor that has everything durable, then ends its replacement, then confirms the members that are left.
     fn next_step(&self) -> Option<Step> {
         let tracker = self.tracker.as_ref()?;
-        let settled = || self.groups.iter().enumerate().filter(|(_, group)| group.membership.is_settled());
+        let active = || self.active.iter().map(|index| (*index, &self.groups[*index]));
+        let settled = || active().filter(|(_, group)| group.membership.is_settled());
         let replacement = settled().find_map(|(index, group)| {
             let durable = tracker.pgcl(index).max(tracker.required_scl(index));
             let complete = |new| {
@@ -197,7 +198,7 @@ impl Core {
 
     /// The same, as the groups tell them.
     pub(super) fn move_nodes(&mut self, groups: &[PgInfo]) {
-        for member in groups.iter().flat_map(|pg| &pg.members) {
+        for member in groups.chunk_by(|a, b| a.members == b.members).flat_map(|run| &run[0].members) {
             if let Some(node) = self.nodes.iter_mut().find(|n| n.id == member.node && n.addr != member.addr) {
                 tracing::info!(node = %node.id, from = %node.addr, to = %member.addr, "a storage node has moved");
                 node.addr = member.addr;
@@ -213,8 +214,12 @@ impl Core {
         volume: sextant_redo::VolumeEpoch,
     ) -> Option<Vec<usize>> {
         let group = self.groups.get_mut(index)?;
-        let joining: Vec<bool> = group.members.iter().map(|member| member.joining).collect();
-        let change = group.membership.learn(info, |member| joining[member])?;
+        let is_hydrated_since = group.membership.replacements() != info.replacements;
+        let change = group.membership.learn(info, |member| group.members[member].joining);
+        if is_hydrated_since {
+            self.activate(index);
+        }
+        let change = change?;
         for member in change.left {
             self.set_away(Place { group: index, member });
         }
@@ -246,6 +251,7 @@ impl Core {
     }
 
     fn count_by_members(&mut self, index: usize) {
+        self.activate(index);
         let membership = &self.groups[index].membership;
         if let Some(tracker) = &mut self.tracker {
             tracker.set_quorums(index, membership.quorums().clone(), membership.indices());

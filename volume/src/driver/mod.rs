@@ -240,7 +240,7 @@ impl Driver {
         self.granted.replace(grant.volume.pgs.clone());
         {
             let mut core = self.core.borrow_mut();
-            core.groups.clear();
+            core.clear_groups();
             for pg in &grant.volume.pgs {
                 core.add_group(SegmentId { volume: self.setup.volume, pg: pg.pg }, pg);
             }

@@ -31,8 +31,13 @@ pub(crate) enum Attempt {
 }
 
 impl Driver {
-    /// Records the epoch, finds the VDL, truncates: all that comes before service (P18 section 2.4).
-    pub(crate) async fn recover(self: &Rc<Self>, deadline: Moment) -> Result<Attempt, VolumeError> {
+    /// Records the epoch, finds the VDL, truncates: all that comes before service (P18 section 2.4). Gives up at `deadline`,
+    /// or later if the opening still makes progress then: once it has made none for `patience`.
+    pub(crate) async fn recover(
+        self: &Rc<Self>,
+        deadline: Moment,
+        patience: Duration,
+    ) -> Result<Attempt, VolumeError> {
         let group = |g: &super::state::Group| (g.membership.quorums().clone(), g.members.len());
         let groups = self.core.borrow().groups.iter().map(group).collect();
         let tuning = &self.setup.tuning;
@@ -41,6 +46,8 @@ impl Driver {
         let (events, mut answers) = mpsc::unbounded_channel();
         let mut lost = std::pin::pin!(self.lost.wait());
         let (mut stuck_since, mut asking_since) = (None, None);
+        let mut progress = (recovery.remaining(), self.host.now());
+        let mut pause = self.host.sleep(PAUSE);
         loop {
             for action in recovery.actions() {
                 self.host.spawn(Box::pin(Rc::clone(self).perform(action, events.clone())));
@@ -55,7 +62,7 @@ impl Driver {
                 event = answers.recv() => if let Some(event) = event {
                     recovery.on(event).map_err(|e| VolumeError::Protocol(e.to_string()))?;
                 },
-                () = self.host.sleep(PAUSE) => {}
+                () = &mut pause => pause = self.host.sleep(PAUSE),
             }
             let now = self.host.now();
             if self.outdated.get() && now < deadline {
@@ -73,7 +80,10 @@ impl Driver {
                 true => {}
                 false => stuck_since = None,
             }
-            if now >= deadline {
+            if recovery.remaining() < progress.0 {
+                progress = (recovery.remaining(), now);
+            }
+            if now >= deadline.max(progress.1 + patience) {
                 return Err(self.no_quorum(&recovery));
             }
         }

@@ -32,7 +32,7 @@ impl Driver {
         self.epoch.set(epoch);
         {
             let mut core = self.core.borrow_mut();
-            core.groups.clear();
+            core.clear_groups();
             for pg in groups {
                 core.add_group(SegmentId { volume: self.setup.volume, pg: pg.pg }, pg);
             }

@@ -125,8 +125,11 @@ impl Core {
     fn keep_to_budget(&mut self, budget: usize) -> Vec<Place> {
         let mut lagging = Vec::new();
         let Some(tracker) = &self.tracker else { return lagging };
-        for (index, group) in self.groups.iter_mut().enumerate() {
-            let durable = tracker.pgcl(index);
+        for &index in &self.active {
+            if self.retained_bytes <= budget {
+                break;
+            }
+            let (group, durable) = (&mut self.groups[index], tracker.pgcl(index));
             while self.retained_bytes > budget
                 && let Some(batch) = group.log.pop_front_if(|b| b.last <= durable)
             {

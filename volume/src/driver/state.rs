@@ -225,6 +225,8 @@ pub(crate) struct Group {
     pub(crate) last: Lsn,
     /// The newest membership epoch that the metadata service knows to be known here.
     pub(crate) confirmed: MembershipEpoch,
+    /// It stands in [`Core::active`].
+    pub(crate) is_active: bool,
 }
 
 impl Member {
@@ -271,6 +273,8 @@ impl Group {
 
 pub(crate) struct Core {
     pub(crate) groups: Vec<Group>,
+    /// The groups that have changed since the last tick, or were not at rest then. Periodic work looks at no others.
+    pub(crate) active: Vec<usize>,
     pub(crate) nodes: Vec<Node>,
     /// Present once the volume is open.
     pub(crate) tracker: Option<Tracker>,
@@ -295,6 +299,7 @@ impl Core {
     pub(crate) fn new() -> Core {
         Core {
             groups: Vec::new(),
+            active: Vec::new(),
             nodes: Vec::new(),
             tracker: None,
             ranges: Vec::new(),
@@ -320,11 +325,26 @@ impl Core {
             log_base: 0,
             last: Lsn::ZERO,
             confirmed: info.membership,
+            is_active: false,
         };
         if let Some(tracker) = &mut self.tracker {
             tracker.add_group(group.membership.quorums().clone(), group.members.len(), Lsn::ZERO);
         }
         self.groups.push(group);
+        self.activate(self.groups.len() - 1);
+    }
+
+    /// Forgets all groups.
+    pub(crate) fn clear_groups(&mut self) {
+        self.groups.clear();
+        self.active.clear();
+    }
+
+    /// Has the next tick look at a group.
+    pub(crate) fn activate(&mut self, group: usize) {
+        if !std::mem::replace(&mut self.groups[group].is_active, true) {
+            self.active.push(group);
+        }
     }
 
     /// A member on a node that may be new.
@@ -339,7 +359,7 @@ impl Core {
 
     /// True when a node has a member.
     pub(crate) fn is_used(&self, node: usize) -> bool {
-        !self.places_on(node).is_empty()
+        self.groups.iter().any(|group| group.member_on(node).is_some())
     }
 
     /// The nodes that have a member and no task that keeps them connected; the caller starts one.
@@ -351,6 +371,7 @@ impl Core {
     }
 
     pub(crate) fn member(&mut self, at: Place) -> &mut Member {
+        self.activate(at.group);
         &mut self.groups[at.group].members[at.member]
     }
 

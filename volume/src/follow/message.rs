@@ -16,6 +16,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sextant_meta::PgInfo;
+use sextant_meta::packed::PackedGroups;
 use sextant_redo::codec::{DecodeError, Reader};
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::{ClusterId, Lsn, VolumeEpoch, VolumeId};
@@ -45,6 +46,9 @@ pub struct Follow {
     /// It keeps the log in a volume of its own in another region. What it says that it has applied is durable there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub region: bool,
+    /// It reads [`ToReplica::packed`] messages.
+    #[serde(default)]
+    pub unpacks: bool,
 }
 
 /// The writer's first word.
@@ -69,6 +73,26 @@ pub struct Welcome {
 pub struct Members {
     /// In order.
     pub groups: Vec<PgInfo>,
+    /// In place of `groups`, on the wire only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    packed: Option<PackedGroups>,
+}
+
+impl Members {
+    /// These groups, in order.
+    #[must_use]
+    pub fn of(groups: Vec<PgInfo>) -> Members {
+        Members { groups, packed: None }
+    }
+
+    fn packed(self) -> Members {
+        Members { groups: Vec::new(), packed: Some(PackedGroups::pack(&self.groups)) }
+    }
+
+    fn unpacked(self) -> Result<Members, MessageError> {
+        let Some(packed) = &self.packed else { return Ok(self) };
+        packed.unpack().map(Members::of).ok_or(DecodeError::OutOfRange { what: "protection groups" }.into())
+    }
 }
 
 /// How far the log is durable. Also a sign of life.
@@ -165,6 +189,18 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, kind: u8, numbers: [u64; N]) {
 }
 
 impl ToReplica {
+    /// The same message for a replica that says [`Follow::unpacks`]. The members of many thousand groups fit no frame otherwise.
+    #[must_use]
+    pub fn packed(self) -> ToReplica {
+        match self {
+            ToReplica::Welcome(welcome) => {
+                ToReplica::Welcome(Welcome { members: welcome.members.packed(), ..welcome })
+            }
+            ToReplica::Members(members) => ToReplica::Members(members.packed()),
+            other => other,
+        }
+    }
+
     /// Appends its frame.
     pub fn encode(&self, out: &mut Vec<u8>) {
         match self {
@@ -186,14 +222,17 @@ impl ToReplica {
     pub fn decode(frame: &Frame) -> Result<Option<ToReplica>, MessageError> {
         let mut reader = Reader::new(&frame.payload);
         Ok(Some(match frame.kind {
-            WELCOME => ToReplica::Welcome(serde_json::from_slice(&frame.payload)?),
+            WELCOME => {
+                let welcome: Welcome = serde_json::from_slice(&frame.payload)?;
+                ToReplica::Welcome(Welcome { members: welcome.members.unpacked()?, ..welcome })
+            }
             BATCH => ToReplica::Batch(frame.payload.clone()),
             DURABLE => ToReplica::Durable(Durable {
                 vdl: Lsn(reader.u64()?),
                 catalog: Lsn(reader.u64()?),
                 at: reader.u64()?.cast_signed(),
             }),
-            MEMBERS => ToReplica::Members(serde_json::from_slice(&frame.payload)?),
+            MEMBERS => ToReplica::Members(serde_json::from_slice::<Members>(&frame.payload)?.unpacked()?),
             VOID => ToReplica::Void(Lsn(reader.u64()?)),
             WRITER => ToReplica::Writer(serde_json::from_slice(&frame.payload)?),
             kind if kind > VOID => return Ok(None),
@@ -255,13 +294,13 @@ mod tests {
             begins: Lsn(9),
             last_of: vec![Lsn(8)],
             void: Lsn(3),
-            members: Members { groups: Vec::new() },
+            members: Members::of(Vec::new()),
         };
         let messages = [
             ToReplica::Welcome(welcome),
             ToReplica::Batch(Bytes::from_static(b"log")),
             ToReplica::Durable(Durable { vdl: Lsn(5), catalog: Lsn(4), at: -3 }),
-            ToReplica::Members(Members { groups: Vec::new() }),
+            ToReplica::Members(Members::of(Vec::new())),
             ToReplica::Void(Lsn(6)),
             ToReplica::Writer(WriterState {
                 cache_bytes: 1 << 30,
@@ -272,6 +311,8 @@ mod tests {
         ];
         for message in messages {
             let frame = frame_of(|out| message.encode(out));
+            let packed = frame_of(|out| message.clone().packed().encode(out));
+            assert_eq!(ToReplica::decode(&packed).expect("valid").as_ref(), Some(&message));
             assert_eq!(ToReplica::decode(&frame).expect("valid"), Some(message));
         }
         let progress =
@@ -283,6 +324,7 @@ mod tests {
             has: None,
             floor: Lsn(0),
             region: true,
+            unpacks: true,
         };
         for message in [ToWriter::Progress(progress), ToWriter::Follow(follow)] {
             let frame = frame_of(|out| message.encode(out));

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use sextant_history::archive::Archive;
-use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
+use sextant_history::volume::VolumeHistory;
 use sextant_meta::{ClusterView, PgInfo, VolumeInfo};
 use sextant_redo::Lsn;
 use sextant_redo::wire::Request;
 use tokio::time::{Instant, sleep};
 
 use super::nodes::Nodes;
-use super::point::PointError;
+use super::point::{PointError, open_history};
 use super::settle::{Copies, settle};
 
 /// How long the archive may stand still although it lacks something.
@@ -36,15 +36,16 @@ pub async fn settle_unwritten(view: &ClusterView, volume: &VolumeInfo) -> bool {
     nodes.states().await.values().all(|state| state.vdl >= end.min(state.scl))
 }
 
-/// Returns once the archive has every commit that was acknowledged before the call.
-pub(super) async fn catch_up(
-    archive: &dyn Archive,
+/// Returns once the archive has every commit that was acknowledged before the call. Gives the history as it is then, if there is one.
+pub(super) async fn catch_up<'a>(
+    archive: &'a dyn Archive,
     live: Live<'_>,
     volume: &VolumeInfo,
-) -> Result<(), PointError> {
+) -> Result<Option<VolumeHistory<'a>>, PointError> {
     let (nodes, began) = (Nodes::of(live.view, volume), Instant::now());
     let begins = volume.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
     let (mut goal, mut moved) = (None, (began, 0));
+    let mut history: Option<VolumeHistory<'a>> = None;
     loop {
         let states = nodes.states().await;
         let is_known = |pg: &PgInfo| {
@@ -59,10 +60,15 @@ pub(super) async fn catch_up(
             let end = settle(&nodes, volume, &states).await;
             goal = goal.map(|goal| end.map_or(goal, |end| end.min(goal)));
         }
-        let history = match VolumeHistory::open(archive, (live.view.cluster, volume.id)).await {
-            Err(VolumeHistoryError::Unknown { .. }) => None,
-            history => Some(history?),
-        };
+        match &mut history {
+            // Lists of groups that lack nothing are read only once.
+            Some(history) => {
+                let behind = states.iter().filter(|((pg, _), state)| state.scl > history.archived(*pg));
+                let behind: Vec<_> = behind.map(|((pg, _), _)| *pg).collect();
+                history.refresh(behind).await?;
+            }
+            None => history = open_history(archive, (live.view.cluster, volume.id)).await?,
+        }
         let archived_of = |pg| history.as_ref().map_or(Lsn::ZERO, |history| history.archived(pg));
         let behind = states.iter().filter(|((pg, _), state)| state.scl > archived_of(*pg));
         let requests = behind.map(|((_, node), state)| (*node, Request::Archive { segment: state.segment }));
@@ -76,7 +82,7 @@ pub(super) async fn catch_up(
             _ => begins,
         };
         if goal.is_some_and(|goal| archived >= goal) {
-            return Ok(());
+            return Ok(history);
         }
         nodes.ask(requests).await;
         // Only log below the goal counts as progress: another group may be archived on and on.

@@ -184,14 +184,15 @@ pub async fn locate(
     let running = live.filter(|live| live.view.cluster == of.0);
     let running =
         running.and_then(|live| Some((live, live.view.volumes.iter().find(|known| known.id == of.1)?)));
-    let mut position = match (at, running) {
+    let mut history = match (at, running) {
         (None, Some(_)) => None,
-        _ => position_in(&archive, of, at).await?,
+        _ => open_history(&archive, of).await?,
     };
+    let mut position = position_in(history.as_ref(), at).await?;
     let mut is_complete = matches!(position, Some(Position::At(_) | Position::BeforeFirst));
     if let Some((live, volume)) = running.filter(|_| !is_complete) {
-        catch_up(&archive, live, volume).await?;
-        (position, is_complete) = (position_in(&archive, of, at).await?, true);
+        history = catch_up(&archive, live, volume).await?;
+        (position, is_complete) = (position_in(history.as_ref(), at).await?, true);
     }
     let entry = read_entry(&archive, of).await?;
     let origin = entry.as_ref().and_then(|entry| entry.about.origin.clone());
@@ -199,8 +200,9 @@ pub async fn locate(
     let begins = origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
     if let Some(Position::At(lsn) | Position::AfterLast(lsn)) =
         position.filter(|at| *at != Position::AfterLast(begins))
+        && let Some(history) = &history
     {
-        return checked(&archive, address, (of, lsn), is_complete.then_some(at)).await;
+        return checked(history, address, (of, lsn), is_complete.then_some(at)).await;
     }
     let Some(origin) = origin else {
         return Err(match (VolumeHistory::open(&archive, of).await, running) {
@@ -217,15 +219,24 @@ pub async fn locate(
 }
 
 /// `None` if the archive has no log of the volume.
-async fn position_in(
+pub(super) async fn open_history(
     archive: &dyn Archive,
     of: Of,
+) -> Result<Option<VolumeHistory<'_>>, VolumeHistoryError> {
+    match VolumeHistory::open(archive, of).await {
+        Err(VolumeHistoryError::Unknown { .. }) => Ok(None),
+        history => history.map(Some),
+    }
+}
+
+async fn position_in(
+    history: Option<&VolumeHistory<'_>>,
     at: Option<u64>,
 ) -> Result<Option<Position>, VolumeHistoryError> {
-    match (VolumeHistory::open(archive, of).await, at) {
-        (Err(VolumeHistoryError::Unknown { .. }), _) => Ok(None),
-        (history, Some(at)) => history?.position(at).await.map(Some),
-        (history, None) => Ok(Some(Position::AfterLast(history?.newest_point().await?))),
+    match (history, at) {
+        (None, _) => Ok(None),
+        (Some(history), Some(at)) => history.position(at).await.map(Some),
+        (Some(history), None) => Ok(Some(Position::AfterLast(history.newest_point().await?))),
     }
 }
 
@@ -244,15 +255,15 @@ async fn in_origin(
             address = origin.archive;
         }
         let archive = archive::open(&address)?;
-        let Some(micros) = at else { return checked(&archive, &address, (of, origin.lsn), time).await };
         let history = VolumeHistory::open(&archive, of).await?;
+        let Some(micros) = at else { return checked(&history, &address, (of, origin.lsn), time).await };
         match (history.position(micros).await?, &history.about().origin) {
             (Position::At(lsn), _) if lsn <= origin.lsn => {
-                return checked(&archive, &address, (of, lsn), Some(at)).await;
+                return checked(&history, &address, (of, lsn), Some(at)).await;
             }
             (Position::BeforeFirst, Some(earlier)) => origin = earlier.clone(),
             (Position::BeforeFirst, None) => return Err(history.no_such_time().into()),
-            _ => return checked(&archive, &address, (of, origin.lsn), None).await,
+            _ => return checked(&history, &address, (of, origin.lsn), None).await,
         }
     }
     Err(ArchiveError::Damaged { object: address, why: "the origins of its volumes form a loop".to_owned() }
@@ -261,12 +272,11 @@ async fn in_origin(
 
 /// Makes sure that all pages can be had as of a point. Without a `time` that is known to be true, the archive says it.
 async fn checked(
-    archive: &dyn Archive,
+    history: &VolumeHistory<'_>,
     address: &str,
     (of, lsn): (Of, Lsn),
     time: Option<Option<u64>>,
 ) -> Result<Located, PointError> {
-    let history = VolumeHistory::open(archive, of).await?;
     history.check(lsn)?;
     let time = match time {
         Some(time) => time,

@@ -196,6 +196,27 @@ pub struct Recovery {
     /// The own range ends above.
     reach: Lsn,
     points: Points,
+    /// Groups that have not done what the stage needs. With this and the next sets, an answer costs the same however many groups there are.
+    pending: BTreeSet<usize>,
+    /// Groups for which there may be an action.
+    changed: BTreeSet<usize>,
+    /// Groups with a member that has not said which ranges are obsolete.
+    unasked: BTreeSet<usize>,
+    /// See [`Recovery::stuck`].
+    lost: BTreeSet<usize>,
+}
+
+impl Event {
+    fn group(&self) -> usize {
+        match self {
+            Event::State(place, _)
+            | Event::Obsolete(place, _)
+            | Event::Failed(place)
+            | Event::Suspect(place) => place.group,
+            Event::Chain { from, .. } => from.group,
+            Event::Copied { to, .. } => to.group,
+        }
+    }
 }
 
 impl Recovery {
@@ -212,7 +233,7 @@ impl Recovery {
             last: Lsn::ZERO,
         };
         let nothing = Points { vcl: Lsn::ZERO, vdl: Lsn::ZERO, last: Vec::new() };
-        Recovery {
+        let mut recovery = Recovery {
             epoch,
             lal,
             ranges_few,
@@ -224,7 +245,13 @@ impl Recovery {
             begins: Lsn::ZERO,
             reach: Lsn::ZERO,
             points: nothing,
-        }
+            pending: BTreeSet::new(),
+            changed: BTreeSet::new(),
+            unasked: BTreeSet::new(),
+            lost: BTreeSet::new(),
+        };
+        recovery.enter(Stage::Collect);
+        recovery
     }
 
     /// The same for a branch, whose log begins above a point of its origin. Everything up to there is durable elsewhere.
@@ -242,6 +269,7 @@ impl Recovery {
 
     /// Takes an answer. An error ends the opening.
     pub fn on(&mut self, event: Event) -> Result<(), RecoveryError> {
+        let (index, stage) = (event.group(), self.stage);
         match event {
             Event::State(place, state) => self.set(place, Some(state)),
             Event::Obsolete(place, epochs) => {
@@ -266,7 +294,67 @@ impl Recovery {
                 }
             }
         }
-        self.advance()
+        if self.stage == Stage::Collect && (stage != Stage::Collect || self.may_change_ranges(index)) {
+            let ranges = self.known_ranges()?;
+            if stage != Stage::Collect || ranges != self.ranges {
+                self.ranges = ranges;
+                self.enter(Stage::Collect);
+            }
+        }
+        self.review(index);
+        self.advance();
+        Ok(())
+    }
+
+    /// Begins a stage, or begins it again with other ranges.
+    fn enter(&mut self, stage: Stage) {
+        self.stage = stage;
+        (0..self.groups.len()).for_each(|index| self.review(index));
+    }
+
+    /// Notes where a group stands after a change.
+    fn review(&mut self, index: usize) {
+        let group = &self.groups[index];
+        let is_aligned = || group.quorums.write.met(group.who(|s| s.truncations == self.ranges));
+        let (is_done, is_lost) = match self.stage {
+            Stage::Collect => (is_aligned(), false),
+            Stage::Chain => (group.read, false),
+            Stage::Finish => {
+                let holders = self.holders(group);
+                (group.quorums.write.met(holders), holders.is_empty() && is_aligned())
+            }
+            Stage::Done => (true, false),
+        };
+        let is_unasked =
+            self.asks_for_obsolete() && group.members.iter().any(|member| member.obsolete.is_none());
+        for (set, is_in) in
+            [(&mut self.pending, !is_done), (&mut self.lost, is_lost), (&mut self.unasked, is_unasked)]
+        {
+            if is_in {
+                set.insert(index);
+            } else {
+                set.remove(&index);
+            }
+        }
+        self.changed.insert(index);
+    }
+
+    /// Whether a change in this group may have changed which list is the newest: it has a newer or contradicting one, or no segment
+    /// has the list any more.
+    fn may_change_ranges(&self, index: usize) -> bool {
+        let epoch = |list: &[TruncationRange]| list.last().map(|range| range.epoch);
+        let is_news =
+            |s: &SegmentState| epoch(&s.truncations) >= epoch(&self.ranges) && s.truncations != self.ranges;
+        let has_list = |group: &Group| !group.who(|s| s.truncations == self.ranges).is_empty();
+        let is_known =
+            self.ranges.is_empty() || has_list(&self.groups[index]) || self.groups.iter().any(has_list);
+        !self.groups[index].who(is_news).is_empty() || !is_known
+    }
+
+    /// How much is left to do. It falls while the opening makes progress, and rises when segments fail.
+    #[must_use]
+    pub fn remaining(&self) -> usize {
+        (Stage::Done as usize - self.stage as usize) * (self.groups.len() + 1) + self.pending.len()
     }
 
     fn member(&mut self, place: Place) -> &mut Member {
@@ -301,14 +389,11 @@ impl Recovery {
         group.read = complete;
     }
 
-    fn advance(&mut self) -> Result<(), RecoveryError> {
-        if self.stage == Stage::Collect {
-            self.ranges = self.known_ranges()?;
-            if self.all(|group| group.quorums.write.met(group.who(|s| s.truncations == self.ranges))) {
-                self.start_chain();
-            }
+    fn advance(&mut self) {
+        if self.stage == Stage::Collect && self.pending.is_empty() {
+            self.start_chain();
         }
-        if self.stage == Stage::Chain && self.all(|group| group.read) && !self.waits_for_obsolete() {
+        if self.stage == Stage::Chain && self.pending.is_empty() && !self.waits_for_obsolete() {
             let logs: Vec<GroupLog> = self.groups.iter_mut().map(|g| std::mem::take(&mut g.log)).collect();
             self.points = points(self.low, &logs);
             for (group, last) in self.groups.iter_mut().zip(&self.points.last) {
@@ -319,12 +404,11 @@ impl Recovery {
             // What an older range inside it voids, it voids too: openings without a write in between add nothing.
             self.ranges.retain(|r| (r.from < own.from || r.to > own.to) && !obsolete.contains(&r.epoch));
             self.ranges.push(own);
-            self.stage = Stage::Finish;
+            self.enter(Stage::Finish);
         }
-        if self.stage == Stage::Finish && self.all(|group| group.quorums.write.met(self.holders(group))) {
+        if self.stage == Stage::Finish && self.pending.is_empty() {
             self.stage = Stage::Done;
         }
-        Ok(())
     }
 
     /// True when it is time to ask which ranges are obsolete.
@@ -337,14 +421,14 @@ impl Recovery {
     /// for long, so this is to be ended soon, by [`Recovery::keep_ranges`].
     #[must_use]
     pub fn waits_for_obsolete(&self) -> bool {
-        let have_said = |group: &Group| group.members.iter().all(|member| member.obsolete.is_some());
-        self.asks_for_obsolete() && self.all(|group| group.read) && !self.all(have_said)
+        self.asks_for_obsolete() && self.pending.is_empty() && !self.unasked.is_empty()
     }
 
     /// Goes on without them: no range is forgotten this time.
     pub fn keep_ranges(&mut self) -> Result<(), RecoveryError> {
         self.keeps_ranges = true;
-        self.advance()
+        self.advance();
+        Ok(())
     }
 
     /// Epochs of the ranges that no member of any group needs; none when only one of them has not said so.
@@ -360,10 +444,6 @@ impl Recovery {
             }
         }
         obsolete
-    }
-
-    fn all(&self, group: impl Fn(&Group) -> bool) -> bool {
-        self.groups.iter().all(group)
     }
 
     /// The members that have the group's log up to the VDL. A segment that lacks a range may count records that are void.
@@ -399,7 +479,7 @@ impl Recovery {
             group.read = end <= self.low;
             group.log = GroupLog { links: Vec::new(), end };
         }
-        self.stage = Stage::Chain;
+        self.enter(Stage::Chain);
     }
 
     fn own_range(&self) -> TruncationRange {
@@ -413,7 +493,8 @@ impl Recovery {
         if self.stage == Stage::Done {
             return Vec::new();
         }
-        let places: Vec<Place> = (0..self.groups.len())
+        let places: Vec<Place> = std::mem::take(&mut self.changed)
+            .into_iter()
             .flat_map(|group| {
                 (0..self.groups[group].members.len()).map(move |member| Place { group, member })
             })
@@ -481,11 +562,7 @@ impl Recovery {
     /// chosen. It may pass when a segment comes back; opening again under another epoch chooses again.
     #[must_use]
     pub fn stuck(&self) -> bool {
-        let lost = |group: &Group| {
-            let told = group.who(|s| s.truncations == self.ranges);
-            group.quorums.write.met(told) && self.holders(group).is_empty()
-        };
-        self.stage == Stage::Finish && self.groups.iter().any(lost)
+        self.stage == Stage::Finish && !self.lost.is_empty()
     }
 
     /// The first group that holds the opening up: its index, how many segments answered, how many are needed.

@@ -588,3 +588,34 @@ fn log_is_copied_from_whom_has_it() {
         .collect();
     assert_eq!(copies, [(1, 2), (1, 3)]);
 }
+
+#[test]
+fn an_answer_costs_the_same_however_many_groups_there_are() {
+    const GROUPS: usize = 13_000;
+    let epoch = VolumeEpoch(2);
+    let mut recovery = Recovery::new(epoch, LAL, 16, vec![(QuorumSet::four_of_six(), MEMBERS); GROUPS]);
+    let state = |place: Place, truncations| SegmentState {
+        segment: SegmentId { volume: VolumeId(1), pg: PgId(place.group as u32) },
+        epochs: Epochs { volume: epoch, membership: MembershipEpoch(1) },
+        scl: Lsn(50),
+        highest: Lsn(50),
+        vdl: Lsn(50),
+        log_start: Lsn::ZERO,
+        truncations,
+    };
+    let before = TruncationRange { epoch: VolumeEpoch(1), from: Lsn::ZERO, to: Lsn(10) };
+    let (mut due, mut answers) = (std::collections::VecDeque::from(recovery.actions()), 0);
+    // Looking at all groups for each answer would take many minutes.
+    while recovery.outcome().is_none() {
+        let event = match due.pop_front().expect("the opening is not through") {
+            Action::Open(place) => Event::State(place, state(place, vec![before])),
+            Action::Truncate(place, ranges) => Event::State(place, state(place, ranges)),
+            other => panic!("{other:?} for a group that has not changed"),
+        };
+        recovery.on(event).expect("no conflict");
+        due.extend(recovery.actions());
+        answers += 1;
+        assert!(!recovery.stuck());
+    }
+    assert!(answers <= 2 * MEMBERS * GROUPS);
+}

@@ -27,6 +27,11 @@ pub const SOON: Duration = Duration::from_millis(100);
 /// Until a copy with which all is well asks again.
 pub const WELL: Duration = Duration::from_secs(2);
 
+/// Copies of one node that ask every [`WELL`] although nothing changes. Where there are more, they share that rate.
+const QUIET_COPIES: usize = 32;
+/// A copy that so many peers in a row agree with forms a read quorum with them, so it lacks nothing that is durable.
+const AGREEING_PEERS: usize = 2;
+
 /// Until a tail with which all is well asks again: what it hears says how much log it may give up.
 pub const TAIL_WELL: Duration = Duration::from_millis(500);
 
@@ -145,6 +150,8 @@ pub struct Gossip {
     asks_anew: bool,
     /// While pages are copied, log and pages take turns: the peers free log as time goes by.
     pages_next: bool,
+    /// So many peers in a row had just these epochs and this log, as this copy had.
+    agreed: (usize, Epochs, Lsn),
 }
 
 impl Gossip {
@@ -161,6 +168,18 @@ impl Gossip {
         let well = if mine.kind.is_full() { WELL } else { TAIL_WELL };
         let interval = self.pause.max(if wanting { SOON } else { well });
         self.asked.is_none_or(|asked| now >= asked + interval)
+    }
+
+    /// True when a copy that is due can wait, on a node with so many `copies`: it has not changed since its peers agreed with it.
+    #[must_use]
+    pub fn can_wait(&self, now: Duration, mine: &Standing, copies: usize) -> bool {
+        let (peers, epochs, scl) = self.agreed;
+        let is_quiet = peers >= AGREEING_PEERS && (epochs, scl) == (mine.state.epochs, mine.state.scl);
+        let interval = WELL * u32::try_from(copies / QUIET_COPIES).unwrap_or(u32::MAX);
+        is_quiet
+            && mine.kind.is_full()
+            && !mine.is_wanting()
+            && self.asked.is_some_and(|asked| now < asked + interval)
     }
 
     /// Which of `peers` is to be asked.
@@ -181,6 +200,11 @@ impl Gossip {
             (self.under, self.ahead) = (mine.state.epochs, Lsn::ZERO);
             self.begin_round();
         }
+        let (agreeing, epochs, scl) = self.agreed;
+        let ours = (mine.state.epochs, mine.state.scl);
+        let before = if (epochs, scl) == ours { agreeing } else { 0 };
+        let agrees = (theirs.epochs, theirs.scl) == ours && theirs.truncations == mine.state.truncations;
+        self.agreed = (if agrees { before.saturating_add(1) } else { 0 }, ours.0, ours.1);
         let step = match compare(mine, theirs) {
             Comparison::LogGone => {
                 (self.in_vain, self.log_gone) = (self.in_vain + 1, true);

@@ -514,3 +514,21 @@ fn pages_come_from_full_segments_only() {
     assert_eq!(begins.len(), 6, "from the fifth answer on: {begins:?}");
     assert!(begins.iter().all(|(_, step)| *step == Step::Begin));
 }
+
+#[test]
+fn a_copy_that_its_peers_agree_with_asks_seldom_on_a_node_with_many() {
+    let id = sextant_redo::SegmentId { volume: sextant_redo::VolumeId(1), pg: sextant_redo::PgId(0) };
+    let mine = Standing::of(&Segment::create(id, Epochs::default(), SegmentKind::Full));
+    let mut gossip = Gossip::new(0);
+    let mut ask = |theirs: &SegmentState| {
+        gossip.on_state(&mine, theirs, SegmentKind::Full, 5);
+        gossip.on_rest(Duration::ZERO);
+        gossip.clone()
+    };
+    assert!(!ask(&mine.state).can_wait(WELL, &mine, 3200), "one peer may lack the same log");
+    let agreed = ask(&mine.state);
+    assert!(agreed.can_wait(WELL, &mine, 3200));
+    assert!(!agreed.can_wait(WELL, &mine, 10) && !agreed.can_wait(WELL * 100, &mine, 3200));
+    assert!(!agreed.can_wait(WELL, &Standing { holes: 1, ..mine.clone() }, 3200));
+    assert!(!ask(&SegmentState { scl: Lsn(9), ..mine.state.clone() }).can_wait(WELL, &mine, 3200));
+}

@@ -1,0 +1,133 @@
+//! A volume's protection groups in a form that does not grow with their number: most groups lie on the same few sets of nodes.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sextant_redo::{NodeId, PgId};
+
+use crate::PgInfo;
+use crate::api::Reply;
+use crate::{Attended, VolumeInfo};
+
+/// More groups than this are taken for damage.
+const GROUPS_MAX: u64 = 1 << 22;
+
+/// See the module. Groups are numbered from 0, in order.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PackedGroups {
+    /// The first group of each kind.
+    layouts: Vec<PgInfo>,
+    /// An index into `layouts`, and how many groups in a row are like that one.
+    runs: Vec<(usize, u32)>,
+}
+
+fn is_alike(a: &PgInfo, b: &PgInfo) -> bool {
+    a.membership == b.membership
+        && a.members == b.members
+        && a.replacements == b.replacements
+        && a.former == b.former
+}
+
+impl PackedGroups {
+    /// Packs all groups of a volume.
+    #[must_use]
+    pub fn pack(groups: &[PgInfo]) -> PackedGroups {
+        let mut packed = PackedGroups::default();
+        let mut by_nodes = BTreeMap::<Vec<NodeId>, Vec<usize>>::new();
+        for run in groups.chunk_by(is_alike) {
+            let similar =
+                by_nodes.entry(run[0].members.iter().map(|member| member.node).collect()).or_default();
+            let known = similar.iter().copied().find(|layout| is_alike(&packed.layouts[*layout], &run[0]));
+            let layout = known.unwrap_or_else(|| {
+                similar.push(packed.layouts.len());
+                packed.layouts.push(run[0].clone());
+                packed.layouts.len() - 1
+            });
+            packed.runs.push((layout, run.len() as u32));
+        }
+        packed
+    }
+
+    /// The groups; `None` if this was not made by [`PackedGroups::pack`].
+    #[must_use]
+    pub fn unpack(&self) -> Option<Vec<PgInfo>> {
+        let count: u64 = self.runs.iter().map(|(_, count)| u64::from(*count)).sum();
+        let mut groups = Vec::with_capacity(Some(count).filter(|count| *count <= GROUPS_MAX)? as usize);
+        for (layout, count) in &self.runs {
+            let (layout, first) = (self.layouts.get(*layout)?, groups.len() as u32);
+            groups.extend((first..first + count).map(|pg| PgInfo { pg: PgId(pg), ..layout.clone() }));
+        }
+        Some(groups)
+    }
+}
+
+impl Reply {
+    fn volumes_mut(&mut self) -> &mut [VolumeInfo] {
+        match self {
+            Reply::Cluster(view) => &mut view.volumes,
+            Reply::Volume(volume) => std::slice::from_mut(volume),
+            Reply::Grant(grant) | Reply::Attended(Attended::Granted(grant)) => {
+                std::slice::from_mut(&mut grant.volume)
+            }
+            _ => &mut [],
+        }
+    }
+
+    /// The same reply for a client that knows [`Reply::Packed`].
+    pub(crate) fn packed(mut self) -> Reply {
+        let pack = |volume: &mut VolumeInfo| PackedGroups::pack(&std::mem::take(&mut volume.pgs));
+        let groups: Vec<PackedGroups> = self.volumes_mut().iter_mut().map(pack).collect();
+        if groups.is_empty() { self } else { Reply::Packed { reply: Box::new(self), groups } }
+    }
+
+    /// Undoes [`Reply::packed`]; `None` if the reply is malformed.
+    pub(crate) fn unpacked(self) -> Option<Reply> {
+        let Reply::Packed { mut reply, groups } = self else { return Some(self) };
+        let volumes = Some(reply.volumes_mut()).filter(|volumes| volumes.len() == groups.len())?;
+        for (volume, groups) in volumes.iter_mut().zip(groups) {
+            volume.pgs = groups.unpack()?;
+        }
+        Some(*reply)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_redo::{AzId, MembershipEpoch, SegmentKind};
+
+    use super::*;
+    use crate::Member;
+
+    fn group(pg: u32, first_node: u64) -> PgInfo {
+        let addr = ([10, 0, 0, 1], 5471).into();
+        let member =
+            |node| Member { node: NodeId(node), az: AzId(0), addr, created: true, kind: SegmentKind::Full };
+        let members = (first_node..first_node + 6).map(member).collect();
+        PgInfo {
+            pg: PgId(pg),
+            membership: MembershipEpoch(1),
+            members,
+            replacements: Vec::new(),
+            former: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn groups_come_out_as_they_went_in_and_equal_ones_take_no_room() {
+        let mut groups: Vec<PgInfo> =
+            (0..13_000).map(|pg| group(pg, if pg < 100 { u64::from(pg % 3) } else { 0 })).collect();
+        groups[500].members[2].created = false;
+        groups[600].membership = MembershipEpoch(3);
+        groups[700].former = vec![NodeId(9)];
+        let packed = PackedGroups::pack(&groups);
+        assert!(serde_json::to_vec(&packed).expect("JSON").len() < 5000);
+        assert!(packed.unpack() == Some(groups));
+    }
+
+    #[test]
+    fn malformed_runs_are_refused() {
+        for run in [(1, 1), (0, u32::MAX)] {
+            assert_eq!(PackedGroups { layouts: vec![group(0, 0)], runs: vec![run] }.unpack(), None);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Sums over all segments of a node, kept up to date so that an append does not pay for the number of segments.
+
+use std::collections::BTreeMap;
+
+use sextant_redo::SegmentId;
+
+use super::SegmentSlot;
+
+type Slots = BTreeMap<SegmentId, SegmentSlot>;
+
+/// What memory holds.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Counts {
+    pub(super) pending_records: usize,
+    pub(super) batches: usize,
+    pub(super) cached_blocks: usize,
+    pub(super) dirty_blocks: usize,
+}
+
+impl Counts {
+    fn of(slot: &SegmentSlot) -> Counts {
+        Counts {
+            pending_records: slot.pages.pending_records(),
+            batches: slot.segment.chain().batch_count(),
+            cached_blocks: slot.pages.map().cached_blocks(),
+            dirty_blocks: slot.pages.map().dirty_blocks(),
+        }
+    }
+
+    fn combine(self, other: Counts, by: fn(usize, usize) -> usize) -> Counts {
+        Counts {
+            pending_records: by(self.pending_records, other.pending_records),
+            batches: by(self.batches, other.batches),
+            cached_blocks: by(self.cached_blocks, other.cached_blocks),
+            dirty_blocks: by(self.dirty_blocks, other.dirty_blocks),
+        }
+    }
+}
+
+/// The sums. One segment at a time may change without notice: it is left out of `others` and counted whenever somebody asks.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Totals {
+    others: Counts,
+    changing: Option<SegmentId>,
+}
+
+impl Totals {
+    /// Counts all segments.
+    pub(super) fn of(slots: &Slots) -> Totals {
+        let add = |sum: Counts, slot| sum.combine(Counts::of(slot), usize::saturating_add);
+        Totals { others: slots.values().fold(Counts::default(), add), changing: None }
+    }
+
+    /// To be called before a segment is changed, added or removed.
+    pub(super) fn will_change(&mut self, id: SegmentId, slots: &Slots) {
+        if self.changing != Some(id) {
+            let its = slots.get(&id).map(Counts::of).unwrap_or_default();
+            *self =
+                Totals { others: self.get(slots).combine(its, usize::saturating_sub), changing: Some(id) };
+        }
+    }
+
+    pub(super) fn get(&self, slots: &Slots) -> Counts {
+        let changing = self.changing.and_then(|id| slots.get(&id)).map(Counts::of);
+        self.others.combine(changing.unwrap_or_default(), usize::saturating_add)
+    }
+}
