@@ -14,11 +14,14 @@ groups:
           summary: Commits to protection group {{ $labels.pg }} wait
           runbook: docs/operations.md#commits-wait
 
-      # A volume that nobody has opened yet is no fault, nor one that a rewind left behind.
+      # A volume that nobody has opened yet is no fault, nor one that a rewind left behind, nor one that within a week was opened only
+      # by the metadata leader, to repair it.
       # By the metadata leader's word; by the engines' own while it has none to give, or an engine cannot open its volume.
       - alert: SextantNoSql
         expr: |
-          max by (volume) (sextant_meta_volume_epoch{volume!~".+[.]before-rewind-.+"} > 0) unless max by (volume) (sextant_meta_writer_up) > 0
+          max by (volume) (sextant_meta_volume_epoch{volume!~".+[.]before-rewind-.+"} > 0)
+          and max by (volume) (present_over_time(sextant_meta_writer_up{engine!~"caretaker-[0-9]+"}[7d]))
+          unless max by (volume) (sextant_meta_writer_up) > 0
           or on () (count(up{job="sextant-engine"}) > 0 unless sum(sextant_engine_writer) > 0)
         for: 10s
         labels: {severity: critical}

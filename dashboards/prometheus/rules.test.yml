@@ -219,6 +219,8 @@ tests:
       - {series: 'sextant_meta_volume_epoch{volume="main", instance="meta-1"}', values: 3x30}
       - {series: 'sextant_meta_writer_up{volume="main", instance="meta-1"}', values: 1x30}
       - {series: 'sextant_meta_volume_epoch{volume="clone", instance="meta-1"}', values: 0x30}
+      - {series: 'sextant_meta_volume_epoch{volume="repaired", instance="meta-1"}', values: 0x2 1x27}
+      - {series: 'sextant_meta_writer_up{volume="repaired", engine="caretaker-1", instance="meta-1"}', values: _x3 1x2 stale}
       - {series: 'sextant_meta_volume_epoch{volume="main.before-rewind-2026-12-20T22:46:09Z", instance="meta-1"}', values: 2x30}
     alert_rule_test:
       - {alertname: SextantNoSql, eval_time: 2m, exp_alerts: []}
