@@ -16,7 +16,7 @@ use crate::buffer::{BufferPool, Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
 /// Where every engine page says what it is.
-pub const PAGE_TYPE: usize = 24;
+pub const PAGE_TYPE: usize = sextant_layout::node::PAGE_TYPE;
 
 /// What an engine page is: the byte at [`PAGE_TYPE`].
 pub mod page_type {
@@ -27,7 +27,7 @@ pub mod page_type {
     /// Lists free pages.
     pub const TRUNK: u8 = 2;
     /// A node of a B+tree.
-    pub const TREE: u8 = 3;
+    pub const TREE: u8 = sextant_layout::node::TREE;
     /// Was a node of a B+tree and has left it.
     pub const DEAD: u8 = 4;
     /// From here on: pages of the transaction layer.

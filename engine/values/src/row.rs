@@ -1,20 +1,12 @@
 //! Rows as bytes. An update of a fixed-size column changes that column's bytes and nothing else, so its redo is small;
-//! a column added later needs no rewrite, because a row says how many columns it has.
-//!
-//! ```text
-//! u16 LE  columns (14 bits) | has large columns (bit 14) | wide offsets (top bit)
-//! bitmap  one bit a column, set for NULL, ceil(columns / 8) bytes
-//! fixed   the fixed-size columns in order, little-endian, at constant offsets (a NULL keeps its place, zeroed)
-//! ends    one u16 (u32 if wide) LE a variable column: where its bytes end, counted from the start of `data`
-//! data    the variable columns' bytes; char(n) without its trailing blanks; arrays and rows as in `nested`
-//! large   where the values are that were too large for the row (`large`), if it has such columns
-//! ```
+//! a column added later needs no rewrite, because a row says how many columns it has. [`sextant_layout::row`] defines the layout.
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
 use bytes::BytesMut;
+use sextant_layout::row::{FLAGS, LARGE, RowOffsets, Slot, WIDE, end_size, header, is_null, null_bit};
 
 use super::large::{self, PLACE, Place};
 use super::{
@@ -23,9 +15,6 @@ use super::{
 };
 use crate::TypeCatalog;
 
-const WIDE: u16 = 0x8000;
-const LARGE: u16 = 0x4000;
-const FLAGS: u16 = WIDE | LARGE;
 /// More columns than PostgreSQL's 1600 are refused when a table is made.
 const MAX_COLUMNS: usize = !FLAGS as usize;
 
@@ -33,42 +22,17 @@ const MAX_COLUMNS: usize = !FLAGS as usize;
 #[inline]
 #[must_use]
 pub fn has_large(row: &[u8]) -> bool {
-    matches!(row, [a, b, ..] if u16::from_le_bytes([*a, *b]) & LARGE != 0)
+    header(row).is_some_and(|header| header & LARGE != 0)
 }
 
-#[derive(Debug, Clone, Copy)]
-enum Slot {
-    /// Offset from the start of the row.
-    Fixed { at: usize },
-    /// Ordinal among the variable columns.
-    Var { ordinal: usize },
+/// Returns the length of a type's values in a row, or 0 if it varies.
+#[must_use]
+pub fn fixed_len(ty: SqlType) -> usize {
+    if ty.is_fixed() { ty.len() as usize } else { 0 }
 }
 
-/// Where things are in a row of the first so many columns.
-#[derive(Debug, Clone)]
-struct Places {
-    slots: Vec<Slot>,
-    /// Offset of the end offsets.
-    ends: usize,
-    vars: usize,
-}
-
-impl Places {
-    fn new(types: &[SqlType]) -> Places {
-        let mut at = 2 + types.len().div_ceil(8);
-        let mut vars = 0;
-        let mut slots = Vec::with_capacity(types.len());
-        for ty in types {
-            if ty.is_fixed() {
-                slots.push(Slot::Fixed { at });
-                at += ty.len() as usize;
-            } else {
-                slots.push(Slot::Var { ordinal: vars });
-                vars += 1;
-            }
-        }
-        Places { slots, ends: at, vars }
-    }
+fn offsets_of(types: &[SqlType]) -> RowOffsets {
+    RowOffsets::new(types.iter().copied().map(fixed_len))
 }
 
 /// The bytes of one value as a row stores them, for storage outside a row.
@@ -95,7 +59,7 @@ pub struct RowLayout {
     types: Vec<SqlType>,
     /// What a row that is older than a column has there.
     missing: Vec<Datum>,
-    places: Places,
+    places: RowOffsets,
     /// The types among those that users made, and those within them.
     user_types: Arc<UserTypes>,
 }
@@ -105,7 +69,7 @@ impl RowLayout {
     #[must_use]
     pub fn new(columns: impl IntoIterator<Item = (SqlType, Datum)>) -> RowLayout {
         let (types, missing): (Vec<_>, Vec<_>) = columns.into_iter().unzip();
-        let places = Places::new(&types);
+        let places = offsets_of(&types);
         RowLayout { types, missing, places, user_types: Arc::default() }
     }
 
@@ -113,6 +77,20 @@ impl RowLayout {
     #[must_use]
     pub fn with_user_types(self, user_types: UserTypes) -> RowLayout {
         RowLayout { user_types: Arc::new(user_types), ..self }
+    }
+
+    /// The offsets in rows that have all columns.
+    #[inline]
+    #[must_use]
+    pub fn offsets(&self) -> &RowOffsets {
+        &self.places
+    }
+
+    /// The type of a column.
+    #[inline]
+    #[must_use]
+    pub fn column_type(&self, column: usize) -> SqlType {
+        self.types[column]
     }
 
     /// The number of columns.
@@ -180,19 +158,21 @@ impl RowLayout {
         let start = out.len();
         let var_bytes: usize = row.iter().zip(&self.types).map(|(d, ty)| var_size(d, *ty)).sum();
         let wide = var_bytes > usize::from(u16::MAX);
-        let end_size = if wide { 4 } else { 2 };
-        let data = self.places.ends + end_size * self.places.vars;
+        let (end_size, data) = (end_size(wide), self.places.data(wide));
         out.resize(start + data, 0);
         let mut flags = row.len() as u16 | if wide { WIDE } else { 0 };
         let mut large = Vec::new();
         for (n, (datum, ty)) in row.iter().zip(&self.types).enumerate() {
             match datum {
-                Datum::Null => out[start + 2 + n / 8] |= 1 << (n % 8),
+                Datum::Null => {
+                    let (at, mask) = null_bit(n);
+                    out[start + at] |= mask;
+                }
                 Datum::Large(at) => large.push((n, *at)),
                 _ => {}
             }
             match self.places.slots[n] {
-                Slot::Fixed { at } => put_fixed(datum, &mut out[start + at..]),
+                Slot::Fixed { at, .. } => put_fixed(datum, &mut out[start + at..]),
                 Slot::Var { ordinal } => {
                     put_var(datum, *ty, out);
                     let end = (out.len() - start - data) as u32;
@@ -211,16 +191,13 @@ impl RowLayout {
 
     /// Opens a row for reading its columns.
     pub fn read<'a>(&'a self, bytes: &'a [u8]) -> SqlResult<RowReader<'a>> {
-        let flags = match bytes {
-            [a, b, ..] => u16::from_le_bytes([*a, *b]),
-            _ => return Err(SqlError::corrupt("a row shorter than its header")),
-        };
+        let flags = header(bytes).ok_or_else(|| SqlError::corrupt("a row shorter than its header"))?;
         let count = usize::from(flags & !FLAGS);
         if count > self.types.len() {
             return Err(SqlError::corrupt("a row with more columns than its table"));
         }
         // Offsets depend on the number of columns, so an older row has its own.
-        let older = (count < self.types.len()).then(|| Places::new(&self.types[..count]));
+        let older = (count < self.types.len()).then(|| offsets_of(&self.types[..count]));
         let large = match flags & LARGE {
             0 => Vec::new(),
             _ => large::places(bytes).ok_or_else(damaged)?,
@@ -248,7 +225,7 @@ impl RowLayout {
 pub struct RowReader<'a> {
     layout: &'a RowLayout,
     bytes: &'a [u8],
-    older: Option<Places>,
+    older: Option<RowOffsets>,
     wide: bool,
     large: Vec<(usize, Place)>,
 }
@@ -264,35 +241,24 @@ impl RowReader<'_> {
         let Some(slot) = places.slots.get(n) else {
             return self.layout.missing.get(n).cloned().ok_or_else(damaged);
         };
-        let nulls = self.bytes.get(2 + n / 8).ok_or_else(damaged)?;
-        if nulls & 1 << (n % 8) != 0 {
+        if is_null(self.bytes, n).ok_or_else(damaged)? {
             return Ok(Datum::Null);
         }
         let (ty, user_types) = (self.layout.types[n], &*self.layout.user_types);
         match *slot {
-            Slot::Fixed { at } => get_fixed(self.bytes.get(at..).ok_or_else(damaged)?, ty, user_types),
+            Slot::Fixed { at, .. } => get_fixed(self.bytes.get(at..).ok_or_else(damaged)?, ty, user_types),
             Slot::Var { ordinal } => match self.large.iter().find(|(column, _)| *column == n) {
-                None => get_var(self.var_bytes(places, ordinal)?, ty, user_types),
+                None => get_var(
+                    places.var_value(self.bytes, ordinal, self.wide).ok_or_else(damaged)?,
+                    ty,
+                    user_types,
+                ),
                 Some((_, Place::Elsewhere(at))) => Ok(Datum::Large(*at)),
                 Some((_, Place::Here(range))) => {
                     get_var(self.bytes.get(range.clone()).ok_or_else(damaged)?, ty, user_types)
                 }
             },
         }
-    }
-
-    fn var_bytes(&self, places: &Places, ordinal: usize) -> SqlResult<&[u8]> {
-        let size = if self.wide { 4 } else { 2 };
-        let end_of = |ordinal: usize| -> SqlResult<usize> {
-            let at = places.ends + ordinal * size;
-            let raw = self.bytes.get(at..at + size).ok_or_else(damaged)?;
-            let mut word = [0; 4];
-            word[..size].copy_from_slice(raw);
-            Ok(u32::from_le_bytes(word) as usize)
-        };
-        let start = if ordinal == 0 { 0 } else { end_of(ordinal - 1)? };
-        let data = places.ends + size * places.vars;
-        self.bytes.get(data + start..data + end_of(ordinal)?).ok_or_else(damaged)
     }
 }
 

@@ -2,26 +2,15 @@
 //! engine reads that page, and judges it.
 
 use memchr::memmem::Finder;
+use sextant_layout::node::{
+    COUNT, Cell, HIGH, LEVEL, LOW, PAGE_TYPE, PREFIX, ROOT, SLOTS, TREE, fence, u16_at,
+};
+use sextant_layout::row::is_null;
+use sextant_layout::version::{DELETED, HEADER, TRANSACTION};
 
-use super::shape::Shape;
 use super::{ROWS_END, Selection, Test, row_from};
 use crate::codec::{put_byte_string, put_varint};
 use crate::{PAGE_SIZE, page};
-
-/// Type and level of a leaf, and where they and the other fields of a node are.
-const LEAF: [u8; 2] = [3, 0];
-const KIND: usize = 24;
-const COUNT: usize = 26;
-const PREFIX: usize = 32;
-const LOW: usize = 34;
-const HIGH: usize = 38;
-const ROOT: usize = 56;
-const SLOTS: usize = 64;
-
-/// The header of a row's version: its length, a flag of its first byte, where its transaction is.
-const VERSION: usize = 23;
-const DELETED: u8 = 1;
-const WRITER: usize = 7;
 
 /// Makes the excerpts of a selection.
 pub struct Cutter<'s> {
@@ -44,12 +33,11 @@ impl<'s> Cutter<'s> {
 
     /// The excerpt of a page, which is no longer than that.
     pub fn cut(&mut self, page: &[u8; PAGE_SIZE]) -> Option<Vec<u8>> {
-        if page[KIND..][..LEAF.len()] != LEAF {
+        if page[PAGE_TYPE] != TREE || page[LEVEL] != 0 {
             return None;
         }
-        let fence = |at: usize| page.get(number(page, at)?..)?.get(..number(page, at + 2)?);
-        let (low, is_last) = (fence(LOW)?, number(page, HIGH)? == 0);
-        let (first, end) = (row_from(low), if is_last { ROWS_END } else { row_from(fence(HIGH)?) });
+        let (low, is_last) = (fence(page, LOW)?, u16_at(page, HIGH) == 0);
+        let (first, end) = (row_from(low), if is_last { ROWS_END } else { row_from(fence(page, HIGH)?) });
         let mut out = Vec::with_capacity(PAGE_SIZE / 4);
         out.extend(page::lsn(page).0.to_le_bytes());
         out.extend_from_slice(&page[ROOT..SLOTS]);
@@ -58,7 +46,7 @@ impl<'s> Cutter<'s> {
         out.extend([0; 2]);
         let rows = out.len();
         self.writers.clear();
-        self.cut_rows(page, (low.get(..number(page, PREFIX)?)?, first), &mut out)?;
+        self.cut_rows(page, (low.get(..u16_at(page, PREFIX))?, first), &mut out)?;
         let len = (out.len() - rows) as u16;
         out[rows - 2..rows].copy_from_slice(&len.to_le_bytes());
         out.extend_from_slice(self.writers.as_flattened());
@@ -71,22 +59,22 @@ impl<'s> Cutter<'s> {
         let (base, shape) = (more_digits(0, prefix), &self.selection.shape);
         // Cells of a damaged page may overlap, and be any number of times its size.
         let mut room = PAGE_SIZE;
-        for slot in 0..number(page, COUNT)? {
-            let cell = page.get(number(page, SLOTS + 2 * slot)?..)?;
-            let (suffix, rest) = cell.get(4..)?.split_at_checked(number(cell, 0)?)?;
+        for slot in 0..u16_at(page, COUNT) {
+            let cell = Cell::of(page, slot);
+            let (suffix, rest) = page.get(cell.key_at()..)?.split_at_checked(cell.key)?;
             if *prefix.first().or(suffix.first())? >= ROWS_END.to_be_bytes()[0] {
                 break;
             }
-            let (version, row) = rest.get(..number(cell, 2)?)?.split_first_chunk::<VERSION>()?;
-            room = room.checked_sub(VERSION + row.len())?;
+            let (version, row) = rest.get(..cell.value)?.split_first_chunk::<HEADER>()?;
+            room = room.checked_sub(HEADER + row.len())?;
             if prefix.len() + suffix.len() != size_of::<u64>() {
                 return None;
             }
-            let writer = version[WRITER..].first_chunk()?;
+            let writer = version[TRANSACTION..].first_chunk()?;
             if self.writers.last() != Some(writer) {
                 self.writers.push(*writer);
             }
-            let is_plain = shape.fits(row);
+            let is_plain = shape.offsets.is_plain(row);
             if version[0] & DELETED != 0 || is_plain && !self.passes(row)? {
                 continue;
             }
@@ -105,7 +93,8 @@ impl<'s> Cutter<'s> {
     #[inline]
     fn passes(&self, row: &[u8]) -> Option<bool> {
         for ((column, test), finder) in self.selection.tests.iter().zip(&self.finders) {
-            let (is_null, value) = (Shape::is_null(row, *column), self.selection.shape.value(row, *column)?);
+            let (is_null, value) =
+                (is_null(row, *column)?, self.selection.shape.offsets.plain_value(row, *column)?);
             let passes = match test {
                 Test::Null => is_null,
                 _ if is_null => false,
@@ -125,12 +114,6 @@ impl<'s> Cutter<'s> {
         }
         Some(true)
     }
-}
-
-/// The u16 at an offset.
-#[inline]
-fn number(bytes: &[u8], at: usize) -> Option<usize> {
-    bytes.get(at..)?.first_chunk().map(|raw| u16::from_le_bytes(*raw).into())
 }
 
 #[inline]

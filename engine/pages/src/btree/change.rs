@@ -150,7 +150,7 @@ fn write_slots(
 /// Takes entry `n` out.
 pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
     let node = Node(mtr.bytes(h));
-    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).len());
+    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).size());
     if n + 1 < count {
         mtr.copy_within(h, slot_at(n + 1), slot_at(n), SLOT * (count - n - 1));
     }
@@ -170,7 +170,7 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
         replace_elsewhere(mtr, h, n, old, value);
         return true;
     }
-    if node.free() + old.len() < new {
+    if node.free() + old.size() < new {
         return false;
     }
     let mut suffix = Vec::with_capacity(old.key);
@@ -200,7 +200,7 @@ fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, 
     stage_value(mtr, h, new.value_at(), old.value_at(), old.value, value);
     mtr.set(h, new.at + 2, &u16_bytes(value.len()));
     mtr.set(h, slot_at(n), &u16_bytes(new.at));
-    set_counts(mtr, h, count, new.at, garbage + old.len());
+    set_counts(mtr, h, count, new.at, garbage + old.size());
 }
 
 /// Moves all cells and fences to the end of the page, so that all free bytes are in one piece. Costs a few bytes of log
@@ -211,7 +211,7 @@ pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
     let count = node.count();
     // (offset, length, index: of the entry, or `count` for the low and `count + 1` for the high fence)
     let mut pieces: Vec<(usize, usize, usize)> = Vec::with_capacity(count + 2);
-    pieces.extend((0..count).map(|n| (node.cell(n).at, node.cell(n).len(), n)));
+    pieces.extend((0..count).map(|n| (node.cell(n).at, node.cell(n).size(), n)));
     let (low, high) = node.fences();
     pieces.extend((low.0 != 0).then_some((low.0, low.1, count)));
     pieces.extend((high.0 != 0).then_some((high.0, high.1, count + 1)));
@@ -251,7 +251,7 @@ fn move_run(mtr: &mut MiniTxn<'_>, h: PageHandle, (at, len, distance): (usize, u
 /// Leaves only the first `keep` entries.
 pub(super) fn truncate(mtr: &mut MiniTxn<'_>, h: PageHandle, keep: usize) {
     let node = Node(mtr.bytes(h));
-    let dropped: usize = (keep..node.count()).map(|n| node.cell(n).len()).sum();
+    let dropped: usize = (keep..node.count()).map(|n| node.cell(n).size()).sum();
     let (heap, garbage) = (node.heap(), node.garbage());
     set_counts(mtr, h, keep, heap, garbage + dropped);
 }

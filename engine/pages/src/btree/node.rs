@@ -1,50 +1,23 @@
 //! A node as it lies in its page: reading only. Leaves and inner nodes have one format; in an inner node the value of
-//! an entry is the page of the child whose keys start at the entry's key.
-//!
-//! ```text
-//! 24      page type: TREE
-//! 25      level, u8: 0 for a leaf
-//! 26..28  number of entries, u16 LE (as all numbers)
-//! 28..30  heap: offset of the lowest cell
-//! 30..32  garbage: bytes at or above the heap that belong to nothing
-//! 32..34  prefix: the first so many bytes of the low fence start every key and are left out of the entries
-//! 34..38  low fence: offset, length of the least key that may be here; empty: no bound
-//! 38..42  high fence: offset, length of the least key that is too great; offset 0: no bound
-//! 42..48  zero
-//! 48..56  right sibling, u64; 0: none, and then there is no high fence
-//! 56..64  root page of the tree, u64
-//! 64..    slots: u16 offset of each entry's cell, in key order
-//! ..8192  cells and fences, in any order. Cell: u16 key length, u16 value length, key behind the prefix, value
-//! ```
+//! an entry is the page of the child whose keys start at the entry's key. [`sextant_layout::node`] defines the layout.
 //!
 //! Reading is total: in a page that no engine wrote, cells that would reach outside the page are empty.
 
 use std::cmp::Ordering;
 
+pub(crate) use sextant_layout::node::{
+    CELL_HEAD, COUNT, Cell, GARBAGE, HEAP, HIGH, LEVEL, LOW, PREFIX, RIGHT, ROOT, SLOT, SLOTS,
+};
+use sextant_layout::node::{fence, u16_at};
 use sextant_redo::{PAGE_SIZE, PageId};
 
 use crate::space::{PAGE_TYPE, page_type};
-
-pub(crate) const LEVEL: usize = 25;
-pub(crate) const COUNT: usize = 26;
-pub(crate) const HEAP: usize = 28;
-pub(crate) const GARBAGE: usize = 30;
-pub(crate) const PREFIX: usize = 32;
-pub(crate) const LOW: usize = 34;
-pub(crate) const HIGH: usize = 38;
-pub(crate) const RIGHT: usize = 48;
-pub(crate) const ROOT: usize = 56;
-pub(crate) const SLOTS: usize = 64;
 
 /// Bytes for slots, cells and fences.
 pub(crate) const CAPACITY: usize = PAGE_SIZE - SLOTS;
 /// Bytes that loading leaves free in a node: the changes that come later would split nearly every full one, and a split
 /// logs half a page. A tenth, as PostgreSQL's B-trees keep it.
 pub(crate) const SLACK: usize = CAPACITY / 10;
-/// Bytes of a slot.
-pub(crate) const SLOT: usize = 2;
-/// Bytes of a cell in front of its key.
-pub(crate) const CELL_HEAD: usize = 4;
 /// Bytes of an entry besides key and value.
 pub(crate) const ENTRY: usize = SLOT + CELL_HEAD;
 
@@ -52,38 +25,9 @@ pub(crate) const ENTRY: usize = SLOT + CELL_HEAD;
 #[derive(Clone, Copy)]
 pub(crate) struct Node<'a>(pub(crate) &'a [u8; PAGE_SIZE]);
 
-/// Where a cell lies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Cell {
-    /// Offset of its head.
-    pub(crate) at: usize,
-    /// Length of the key behind the prefix.
-    pub(crate) key: usize,
-    /// Length of the value.
-    pub(crate) value: usize,
-}
-
-impl Cell {
-    pub(crate) fn key_at(&self) -> usize {
-        self.at + CELL_HEAD
-    }
-
-    pub(crate) fn value_at(&self) -> usize {
-        self.at + CELL_HEAD + self.key
-    }
-
-    /// Bytes that it takes, its slot not counted.
-    pub(crate) fn len(&self) -> usize {
-        CELL_HEAD + self.key + self.value
-    }
-}
-
 impl<'a> Node<'a> {
     fn u16_at(&self, at: usize) -> usize {
-        match self.0.get(at..at + 2) {
-            Some(raw) => usize::from(u16::from_le_bytes([raw[0], raw[1]])),
-            None => 0,
-        }
+        u16_at(self.0, at)
     }
 
     fn u64_at(&self, at: usize) -> u64 {
@@ -127,13 +71,13 @@ impl<'a> Node<'a> {
     }
 
     pub(crate) fn low(&self) -> &'a [u8] {
-        self.bytes(self.u16_at(LOW), self.u16_at(LOW + 2))
+        fence(self.0, LOW).unwrap_or_default()
     }
 
     pub(crate) fn high(&self) -> Option<&'a [u8]> {
         match self.u16_at(HIGH) {
             0 => None,
-            at => Some(self.bytes(at, self.u16_at(HIGH + 2))),
+            _ => Some(fence(self.0, HIGH).unwrap_or_default()),
         }
     }
 
@@ -168,8 +112,7 @@ impl<'a> Node<'a> {
     }
 
     pub(crate) fn cell(&self, n: usize) -> Cell {
-        let at = self.u16_at(SLOTS + SLOT * n);
-        Cell { at, key: self.u16_at(at), value: self.u16_at(at + 2) }
+        Cell::of(self.0, n)
     }
 
     /// The key of entry `n` behind the prefix.

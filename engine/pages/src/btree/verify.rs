@@ -29,10 +29,10 @@ pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     let mut used = low.1 + high.1;
     for n in 0..count {
         let cell = node.cell(n);
-        if !inside(cell.at, cell.len()) || (node.level() > 0 && cell.value != 8) {
+        if !inside(cell.at, cell.size()) || (node.level() > 0 && cell.value != 8) {
             return Err("a tree node's cell lies outside its heap or is no child's");
         }
-        used += cell.len();
+        used += cell.size();
     }
     if used + node.garbage() != PAGE_SIZE - node.heap() {
         return Err("a tree node's sizes do not add up");

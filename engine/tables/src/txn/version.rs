@@ -1,25 +1,10 @@
-//! The header in front of every row version in a table's tree.
-//!
-//! ```text
-//! 0       flags: bit 0 deleted, bit 1 some of its values lie elsewhere
-//! 1..3    offset of the undo record in its page, u16 LE
-//! 3..7    command id, u32 LE
-//! 7..15   transaction, u64 LE
-//! 15..23  undo page, u64 LE (0: no older version)
-//! 23..    the row
-//! ```
-//!
-//! Fixed in size, so that an update in place moves nothing and logs only the few bytes that differ.
+//! The header in front of every row version in a table's tree. [`sextant_layout::version`] defines its layout.
 
+pub use sextant_layout::version::HEADER;
+use sextant_layout::version::{COMMAND, DELETED, LARGE, TRANSACTION, UNDO_OFFSET, UNDO_PAGE};
 use sextant_redo::PageId;
 
 use super::TxId;
-
-/// Bytes of a header.
-pub const HEADER: usize = 23;
-
-const DELETED: u8 = 1;
-const LARGE: u8 = 2;
 
 /// Where the version before lies.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -54,10 +39,10 @@ impl Header {
     #[must_use]
     pub fn split(value: &[u8]) -> Option<(Header, &[u8])> {
         let flags = *value.first()?;
-        let offset = u16::from_le_bytes(take(value, 1)?);
-        let command = u32::from_le_bytes(take(value, 3)?);
-        let txid = TxId(u64::from_le_bytes(take(value, 7)?));
-        let page = PageId(u64::from_le_bytes(take(value, 15)?));
+        let offset = u16::from_le_bytes(take(value, UNDO_OFFSET)?);
+        let command = u32::from_le_bytes(take(value, COMMAND)?);
+        let txid = TxId(u64::from_le_bytes(take(value, TRANSACTION)?));
+        let page = PageId(u64::from_le_bytes(take(value, UNDO_PAGE)?));
         let undo = (page.0 != 0).then_some(UndoRef { page, offset });
         let header = Header { deleted: flags & DELETED != 0, large: flags & LARGE != 0, command, txid, undo };
         Some((header, &value[HEADER..]))

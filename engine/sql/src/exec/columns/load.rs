@@ -1,63 +1,19 @@
 //! Columns out of stored rows. The layout is that of `sextant_values::row`; rows that are not like most (older than a column, longer
 //! than 64 KiB, with values outside) are read by it.
 
+use sextant_layout::row::is_null;
 use sextant_tables::table::RowBatch;
 use sextant_values::row::RowLayout;
-use sextant_values::{Datum, SqlType, trim_blanks};
+use sextant_values::{Datum, trim_blanks};
 
 use super::decimal::Decimals;
 use super::vector::{Kind, Values, Vector, constant};
 use super::{Odd, Usual};
-use crate::catalog::TableInfo;
-
-/// Where a column's bytes are.
-#[derive(Debug, Clone, Copy)]
-enum Slot {
-    Fixed(usize),
-    /// Where the value before it ends, if there is one, and where it does.
-    Varying(Option<usize>, usize),
-}
-
-/// Where things are in rows that have all columns and no peculiarities.
-#[derive(Debug)]
-pub(super) struct Places {
-    /// The first two bytes of such a row.
-    head: [u8; 2],
-    columns: Vec<(SqlType, Slot)>,
-    /// Where the bytes of values of varying size begin.
-    data: usize,
-}
-
-impl Places {
-    pub(super) fn new(table: &TableInfo) -> Places {
-        let count = table.columns.len();
-        let fixed: usize = table.columns.iter().map(|column| fixed_len(column.ty)).sum();
-        let ends = 2 + count.div_ceil(8) + fixed;
-        let (mut at, mut varying) = (2 + count.div_ceil(8), 0);
-        let slot = |ty: SqlType| {
-            if ty.is_fixed() {
-                at += fixed_len(ty);
-                return (ty, Slot::Fixed(at - fixed_len(ty)));
-            }
-            varying += 1;
-            let end = ends + 2 * (varying - 1);
-            (ty, Slot::Varying((varying > 1).then(|| end - 2), end))
-        };
-        let columns = table.columns.iter().map(|column| column.ty).map(slot).collect();
-        Places { head: (count as u16).to_le_bytes(), columns, data: ends + 2 * varying }
-    }
-}
-
-/// Bytes of each value of a type in a row; zero where that varies.
-pub(super) fn fixed_len(ty: SqlType) -> usize {
-    if ty.is_fixed() { ty.len() as usize } else { 0 }
-}
 
 /// Rows to be read from.
 #[derive(Clone, Copy)]
 pub(super) struct Rows<'a> {
     pub(super) batch: &'a RowBatch,
-    pub(super) places: &'a Places,
     pub(super) layout: &'a RowLayout,
 }
 
@@ -77,7 +33,7 @@ impl<'a> Rows<'a> {
         let values = match kind {
             Kind::Int => {
                 let mut values = Vec::with_capacity(count);
-                let (ty, _) = self.places.columns[column];
+                let ty = self.layout.column_type(column);
                 match ty.len() {
                     8 => self.each(column, picked, &mut nulls, &mut values, |b| {
                         Ok(i64::from_le_bytes(first(b)?))
@@ -188,10 +144,7 @@ impl<'a> Rows<'a> {
     #[inline]
     fn find_null(&self, row: u32, column: usize) -> Result<bool, &'a [u8]> {
         let (_, bytes) = self.batch.get(row as usize);
-        match bytes.get(2 + column / 8) {
-            Some(nulls) if bytes.starts_with(&self.places.head) => Ok(nulls & 1 << (column % 8) != 0),
-            _ => Err(bytes),
-        }
+        is_null(bytes, column).filter(|_| self.layout.offsets().is_plain(bytes)).ok_or(bytes)
     }
 
     #[inline]
@@ -202,17 +155,7 @@ impl<'a> Rows<'a> {
             Ok(false) => {}
             Err(bytes) => return Ok(Found::Other(bytes)),
         }
-        let end = |at: usize| {
-            bytes.get(at..at + 2).map(|raw| usize::from(u16::from_le_bytes([raw[0], raw[1]]))).ok_or(Odd)
-        };
-        let found = match self.places.columns[column].1 {
-            Slot::Fixed(at) => bytes.get(at..),
-            Slot::Varying(before, at) => {
-                let start = before.map_or(Ok(0), end)?;
-                bytes.get(self.places.data + start..self.places.data + end(at)?)
-            }
-        };
-        found.map(Found::Bytes).ok_or(Odd)
+        self.layout.offsets().plain_value(bytes, column).map(Found::Bytes).ok_or(Odd)
     }
 
     #[cold]

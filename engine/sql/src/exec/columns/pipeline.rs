@@ -8,7 +8,7 @@ use super::code::Code;
 use super::compile::Compiler;
 use super::eval::Chunk;
 use super::held::{Held, Typed};
-use super::load::{Places, Rows};
+use super::load::Rows;
 use super::probe::Joining;
 use super::sieve::columns_of;
 use super::{ROWS, Usual};
@@ -19,7 +19,6 @@ use crate::plan::{Join, Scan};
 /// See the module.
 pub(crate) struct Pipeline {
     scan: Arc<Scan>,
-    places: Places,
     filter: Option<Code>,
     /// The innermost first.
     joins: Vec<Joining>,
@@ -37,8 +36,7 @@ impl Pipeline {
             Some(filter) => Some(Compiler { columns: &columns, eval }.condition(filter)?),
             None => None,
         };
-        let places = Places::new(&scan.table);
-        Some(Pipeline { scan: scan.clone(), places, filter, joins: Vec::new(), filled: 0, columns })
+        Some(Pipeline { scan: scan.clone(), filter, joins: Vec::new(), filled: 0, columns })
     }
 
     pub(super) fn columns(&self) -> &[Typed] {
@@ -112,7 +110,7 @@ impl Pipeline {
 
     /// What comes of the next rows of a batch by the joins that have their right rows.
     pub(super) fn chunk<'a>(&'a self, batch: &'a RowBatch, from: usize) -> Usual<Chunk<'a>> {
-        let rows = Rows { batch, places: &self.places, layout: &self.scan.table.layout };
+        let rows = Rows { batch, layout: &self.scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
         if let Some(filter) = &self.filter {
             chunk.sift(filter)?;

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use sextant_tables::table::excerpt::{Column, Selection, Test};
 use sextant_values::Comparison;
+use sextant_values::row::fixed_len;
 
 use super::code::Code;
 use super::compile::Compiler;
-use super::load::fixed_len;
 use super::pattern::Pattern;
 use super::sieve::columns_of;
 use super::vector::{Kind, Values, Vector};

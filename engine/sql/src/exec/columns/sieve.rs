@@ -7,7 +7,7 @@ use super::code::Code;
 use super::compile::Compiler;
 use super::eval::Chunk;
 use super::held::Typed;
-use super::load::{Places, Rows};
+use super::load::Rows;
 use crate::expr::{EvalCx, Expr};
 use crate::plan::Scan;
 
@@ -18,7 +18,6 @@ pub(super) fn columns_of(scan: &Scan) -> Vec<Typed> {
 
 /// See the module.
 pub(crate) struct Sieve {
-    places: Places,
     condition: Code,
 }
 
@@ -34,7 +33,7 @@ impl Sieve {
             (Some(Some(filter)), Some(wanted)) => Code::All(vec![filter, wanted]),
             (Some(Some(one)), None) | (None, Some(one)) => one,
         };
-        Some(Sieve { places: Places::new(&scan.table), condition })
+        Some(Sieve { condition })
     }
 
     /// The places of the rows that pass among the next ones of a batch, and the first place that was not asked. `None` when these rows
@@ -42,7 +41,7 @@ impl Sieve {
     pub(crate) fn passing(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<(Vec<u32>, usize)> {
         #[cfg(test)]
         crate::paths::taken::VECTORIZED.set(crate::paths::taken::VECTORIZED.get() + 1);
-        let rows = Rows { batch, places: &self.places, layout: &scan.table.layout };
+        let rows = Rows { batch, layout: &scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
         let end = from + chunk.len();
         chunk.sift(&self.condition).ok()?;

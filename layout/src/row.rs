@@ -1,0 +1,141 @@
+//! The layout of a stored row.
+//!
+//! ```text
+//! u16 LE  columns (14 bits) | has large columns (bit 14) | wide offsets (top bit)
+//! bitmap  one bit a column, set for NULL, ceil(columns / 8) bytes
+//! fixed   the fixed-size columns in order, little-endian, at constant offsets (a NULL keeps its place, zeroed)
+//! ends    one u16 (u32 if wide) LE a variable column: where its bytes end, counted from the start of `data`
+//! data    the variable columns' bytes; char(n) without its trailing blanks; arrays and rows as in `nested`
+//! large   where the values are that were too large for the row (`large`), if it has such columns
+//! ```
+//!
+//! A *plain* row has all the columns of its table and neither flag. Vectorized scans and storage filters read only plain rows directly.
+
+/// Flags in the first two bytes, beside the number of columns.
+pub const WIDE: u16 = 0x8000;
+pub const LARGE: u16 = 0x4000;
+pub const FLAGS: u16 = WIDE | LARGE;
+
+/// The offset of the NULL bitmap.
+pub const BITMAP: usize = 2;
+
+/// Returns the number of columns together with the flags.
+#[inline]
+pub fn header(row: &[u8]) -> Option<u16> {
+    row.first_chunk().map(|raw| u16::from_le_bytes(*raw))
+}
+
+/// Returns the offset of the byte that holds a column's NULL bit, and the bit's mask.
+#[inline]
+pub fn null_bit(column: usize) -> (usize, u8) {
+    (BITMAP + column / 8, 1 << (column % 8))
+}
+
+/// Whether a column is NULL; `None` if the row is too short.
+#[inline]
+pub fn is_null(row: &[u8], column: usize) -> Option<bool> {
+    let (at, mask) = null_bit(column);
+    row.get(at).map(|bits| bits & mask != 0)
+}
+
+/// Returns the length of one end offset.
+#[inline]
+pub const fn end_size(wide: bool) -> usize {
+    if wide { 4 } else { 2 }
+}
+
+/// Where the value of a column is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Slot {
+    /// At a constant offset from the start of the row.
+    Fixed { at: usize, len: usize },
+    /// After `ordinal` other values of variable length.
+    Var { ordinal: usize },
+}
+
+/// The offsets in a row with a given list of columns.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RowOffsets {
+    pub slots: Vec<Slot>,
+    /// The offset of the array of end offsets.
+    pub ends: usize,
+    /// The number of variable-length columns.
+    pub vars: usize,
+}
+
+impl RowOffsets {
+    /// Computes the offsets from the length of each column, which is 0 for a variable length.
+    pub fn new(lengths: impl ExactSizeIterator<Item = usize>) -> RowOffsets {
+        let (mut at, mut vars) = (BITMAP + lengths.len().div_ceil(8), 0);
+        let slot = |len| {
+            if len == 0 {
+                vars += 1;
+                return Slot::Var { ordinal: vars - 1 };
+            }
+            at += len;
+            Slot::Fixed { at: at - len, len }
+        };
+        let slots = lengths.map(slot).collect();
+        RowOffsets { slots, ends: at, vars }
+    }
+
+    /// Returns the offset of the variable-length values.
+    #[inline]
+    pub fn data(&self, wide: bool) -> usize {
+        self.ends + end_size(wide) * self.vars
+    }
+
+    /// Whether a row is plain.
+    #[inline]
+    pub fn is_plain(&self, row: &[u8]) -> bool {
+        header(row).map(usize::from) == Some(self.slots.len()) && row.len() >= self.data(false)
+    }
+
+    /// Returns the bytes of a column of a plain row; `None` if the row is damaged.
+    #[inline]
+    pub fn plain_value<'r>(&self, row: &'r [u8], column: usize) -> Option<&'r [u8]> {
+        match *self.slots.get(column)? {
+            Slot::Fixed { at, len } => row.get(at..at + len),
+            Slot::Var { ordinal } => self.var_value(row, ordinal, false),
+        }
+    }
+
+    /// Returns the bytes of a variable-length value; `None` if the row is damaged.
+    #[inline]
+    pub fn var_value<'r>(&self, row: &'r [u8], ordinal: usize, wide: bool) -> Option<&'r [u8]> {
+        let end = |n: usize| {
+            let raw = row.get(self.ends + n * end_size(wide)..)?;
+            Some(if wide {
+                u32::from_le_bytes(*raw.first_chunk()?) as usize
+            } else {
+                u16::from_le_bytes(*raw.first_chunk()?).into()
+            })
+        };
+        let start = ordinal.checked_sub(1).map_or(Some(0), end)?;
+        row.get(self.data(wide)..)?.get(start..end(ordinal)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The row (7, 'ab', NULL, 'c') of the columns (smallint, text, smallint, text).
+    const ROW: [u8; 14] = [4, 0, 0b100, 7, 0, 0, 0, 2, 0, 3, 0, b'a', b'b', b'c'];
+
+    #[test]
+    fn columns_are_found_in_a_plain_row() {
+        let offsets = RowOffsets::new([2, 0, 2, 0].into_iter());
+        assert!(offsets.is_plain(&ROW));
+        let values: Vec<_> = (0..4).map(|n| offsets.plain_value(&ROW, n).unwrap()).collect();
+        assert_eq!(values, [&[7, 0][..], b"ab", &[0, 0], b"c"]);
+        assert_eq!((is_null(&ROW, 1), is_null(&ROW, 2)), (Some(false), Some(true)));
+    }
+
+    #[test]
+    fn a_truncated_or_older_row_is_noticed() {
+        let offsets = RowOffsets::new([2, 0, 2, 0].into_iter());
+        assert!((0..ROW.len()).all(|len| offsets.plain_value(&ROW[..len], 3).is_none()));
+        assert!(!RowOffsets::new([2, 0, 2, 0, 1].into_iter()).is_plain(&ROW));
+    }
+}

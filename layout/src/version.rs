@@ -1,0 +1,25 @@
+//! The layout of the header before every row version in a table's tree.
+//!
+//! ```text
+//! 0       flags: bit 0 deleted, bit 1 some of its values lie elsewhere
+//! 1..3    offset of the undo record in its page, u16 LE
+//! 3..7    command id, u32 LE
+//! 7..15   transaction, u64 LE
+//! 15..23  undo page, u64 LE (0: no older version)
+//! 23..    the row
+//! ```
+//!
+//! Fixed in size, so that an update in place moves nothing and logs only the few bytes that differ.
+
+/// The length of the header.
+pub const HEADER: usize = 23;
+
+/// Flags in the first byte.
+pub const DELETED: u8 = 1;
+pub const LARGE: u8 = 2;
+
+/// Offsets of the other fields.
+pub const UNDO_OFFSET: usize = 1;
+pub const COMMAND: usize = 3;
+pub const TRANSACTION: usize = 7;
+pub const UNDO_PAGE: usize = 15;
