@@ -78,7 +78,7 @@ impl Binder<'_> {
     /// Binds the stored expression of a generated column.
     pub(crate) fn stored_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<Expr> {
         let text = column.default.as_deref().unwrap_or("NULL");
-        let bound = self.stored(|binder| binder.generation(table, column, &kept::expression(text)?));
+        let bound = self.stored(|binder| binder.generation(table, column, &kept::expression(text)?, false));
         bound.map_err(|error| {
             error.within(format!("generated column \"{}\" of relation \"{}\"", column.name, table.name))
         })
@@ -114,30 +114,19 @@ impl Binder<'_> {
         Ok(condition)
     }
 
-    /// The value of a generated column that there is. What an earlier build took for immutable stays allowed.
+    /// Binds the expression of a generated column. One that `is_new` must be immutable, although the checks of its domain need not be.
     pub(crate) fn generation(
         &mut self,
         table: &TableInfo,
         column: &ColumnInfo,
         value: &ast::Expr,
+        is_new: bool,
     ) -> SqlResult<Expr> {
         let value = self.generated_of(table, column, value)?;
-        Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
-    }
-
-    /// That of one that is being defined: it must be the same whenever it is computed from the same row.
-    pub(crate) fn new_generation(
-        &mut self,
-        table: &TableInfo,
-        column: &ColumnInfo,
-        value: &ast::Expr,
-    ) -> SqlResult<Expr> {
-        let value = self.generated_of(table, column, value)?;
-        if !value.expr.is_immutable() {
+        if is_new && !value.expr.is_immutable() {
             let message = "generation expression is not immutable";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
-        // The conditions of a domain are asked as those of the table are: they need not be immutable.
         Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
     }
 

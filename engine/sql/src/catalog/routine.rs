@@ -177,6 +177,11 @@ pub struct RoutineInfo {
 }
 
 impl RoutineInfo {
+    /// Returns the names and values of the routine's SET clauses.
+    pub(crate) fn own_settings(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.settings.iter().filter_map(|setting| setting.split_once('='))
+    }
+
     /// The parameters that calls give values for.
     pub fn inputs(&self) -> impl Iterator<Item = &Parameter> {
         self.parameters.iter().filter(|parameter| parameter.way.is_input())

@@ -110,7 +110,7 @@ impl Ddl<'_> {
         let value = kept::expression(text)?;
         let mut binder = self.binder()?.of_text(text);
         binder.spellings = Some(Spellings::default());
-        binder.new_generation(table, column, &value)?;
+        binder.generation(table, column, &value, true)?;
         binder.kept_text(&value)
     }
 

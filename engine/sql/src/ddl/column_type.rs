@@ -100,7 +100,7 @@ impl Ddl<'_> {
             }
             Some(text) => {
                 let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
-                self.binder()?.new_generation(table, &column, &kept::expression(text)?)?
+                self.binder()?.generation(table, &column, &kept::expression(text)?, true)?
             }
             None => self.binder()?.conversion(table, n, &to, using)?,
         };

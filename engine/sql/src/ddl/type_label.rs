@@ -138,7 +138,7 @@ impl Ddl<'_> {
             let Some(text) = column.default.clone() else { continue };
             let of = column.clone();
             let bind = |text: &str, binder: &mut Binder<'_>| match of.generated {
-                true => binder.generation(table, &of, &kept::expression(text)?),
+                true => binder.generation(table, &of, &kept::expression(text)?, false),
                 false => binder.default_of(&ColumnInfo { default: Some(text.to_owned()), ..of.clone() }),
             };
             column.default = Some(rename(&text, &bind)?);

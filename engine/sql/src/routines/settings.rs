@@ -150,8 +150,7 @@ fn set_path(ctx: &mut SessionContext, value: &str) {
 
 /// The path by which a routine finds its names, for one that is checked and does not run.
 pub(crate) fn take_path(ctx: &mut SessionContext, routine: &RoutineInfo) {
-    let own = routine.settings.iter().filter_map(|setting| setting.split_once('='));
-    own.filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
+    routine.own_settings().filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
 }
 
 /// `search_path` as the routine that runs has it, where that may be another than the session's.
@@ -172,7 +171,7 @@ pub(super) fn configure(
     view: &CatalogView,
 ) -> SqlResult<Before> {
     let mut before = Before(Vec::new(), ctx.changed_settings().count());
-    for (name, value) in routine.settings.iter().filter_map(|setting| setting.split_once('=')) {
+    for (name, value) in routine.own_settings() {
         let old = Old::of(ctx, name);
         if name == PATH {
             // Most routines with settings have this one alone: the session need not know.

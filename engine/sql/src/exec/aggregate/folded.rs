@@ -145,10 +145,6 @@ impl Pass {
         if let Some(n) = self.by_key.get(&bytes) {
             return *n;
         }
-        let calls = &self.plan.calls;
-        self.budget.take(bytes.len() + held(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
-        self.groups.push(Group::new(keys, calls));
-        self.by_key.insert(bytes, self.groups.len() - 1);
-        self.groups.len() - 1
+        self.add_group(bytes, keys)
     }
 }

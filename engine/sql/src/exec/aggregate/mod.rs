@@ -251,11 +251,17 @@ impl Pass {
         if self.budget.is_full() && self.may_partition && self.level < LEVELS && !self.groups.is_empty() {
             return Ok(None);
         }
-        self.budget
-            .take(key.len() + held(keys) + plan.calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
-        self.groups.push(Group::new(keys.split_off(0), &plan.calls));
-        self.by_key.insert(key.clone(), self.groups.len() - 1);
-        Ok(Some(self.groups.len() - 1))
+        let (key, keys) = (key.clone(), keys.split_off(0));
+        Ok(Some(self.add_group(key, keys)))
+    }
+
+    /// Adds a group, charges it to the memory budget and returns its number. `key` is the encoding of `keys`.
+    fn add_group(&mut self, key: Vec<u8>, keys: Vec<Datum>) -> usize {
+        let calls = &self.plan.calls;
+        self.budget.take(key.len() + held(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
+        self.groups.push(Group::new(keys, calls));
+        self.by_key.insert(key, self.groups.len() - 1);
+        self.groups.len() - 1
     }
 
     /// Adds a row to its group. True when the arguments that are to be sorted need room.

@@ -1,8 +1,7 @@
 //! numeric as integers with a common scale. The scale is what the calculation needs; how many digits a number shows is kept beside it,
 //! for 1.50 is not shown as 1.5.
 
-use bytes::BytesMut;
-use sextant_values::{Datum, Numeric, SqlType, encode_binary};
+use sextant_values::Numeric;
 
 use super::vector::{numeric_of, place, zip};
 use super::{Odd, Usual};
@@ -78,11 +77,8 @@ pub(super) fn product(a: i128, b: i128) -> Option<i128> {
 impl Decimals {
     /// A single number; `None` for what is none, or has too many digits.
     pub(super) fn of(n: &Numeric) -> Option<Decimals> {
-        let mut bytes = BytesMut::new();
-        encode_binary(&Datum::numeric(n.clone()), SqlType::NUMERIC, &mut bytes);
-        let mut one = Decimals::default();
-        one.push(&bytes).ok()?;
-        Some(one)
+        let (unscaled, scale) = n.small_parts().filter(|(_, scale)| (*scale as usize) < POWERS.len())?;
+        Some(Decimals { values: vec![unscaled.into()], scale, shown: vec![scale as u16] })
     }
 
     /// Appends a stored number.
