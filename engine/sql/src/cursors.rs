@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use sextant_executor::{Keeping, KeptRows};
 use sextant_parser::ast::FetchDirection as To;
+use sextant_query::{CursorInfo, CursorOptions, OpenDatabase, RowPlace, SessionContext};
 use sextant_redo::Lsn;
 use sextant_tables::txn::{Attached, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
 
-use crate::exec::{Keeping, KeptRows};
+use crate::Prepared;
 use crate::prepare::Execution;
-use crate::{CursorInfo, CursorOptions, Database, Prepared, RowPlace, SessionContext};
 
 /// One of them.
 pub struct RoutineCursor {
@@ -66,7 +67,7 @@ pub fn only_forward() -> SqlError {
 impl RoutineCursor {
     /// Before its first row.
     pub(crate) fn new(
-        (db, ctx): (&Arc<Database>, &SessionContext),
+        (db, ctx): (&Arc<OpenDatabase>, &SessionContext),
         (prepared, execution): (Arc<Prepared>, Execution),
         scroll: Option<bool>,
         variable: &str,

@@ -2,17 +2,21 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::quoted;
+use sextant_query::OpenDatabase;
+use sextant_query::system::procedures;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-
-use crate::system::procedures;
-use crate::{Database, quoted};
 
 /// A statement that calls a function, whose arguments are its parameters; and their types.
 ///
 /// # Errors
 /// 42883 where there is no function of that OID.
-pub fn call_of(db: &Arc<Database>, txn: Option<&mut Transaction>, oid: u32) -> SqlResult<(String, Vec<u32>)> {
+pub fn call_of(
+    db: &Arc<OpenDatabase>,
+    txn: Option<&mut Transaction>,
+    oid: u32,
+) -> SqlResult<(String, Vec<u32>)> {
     let view = db.catalog.view(txn);
     let (schema, name, types) = if let Some(known) = procedures::by_oid(oid).filter(|known| known.kind == "f")
     {

@@ -1,100 +1,63 @@
-//! The language: text to statements, statements to plans, plans to rows.
+//! The SQL engine's interface, and the statements that drive the executor: DDL, COPY, VACUUM and routines.
 //!
-//! | step | module |
+//! | job | module |
 //! | --- | --- |
-//! | what there is | [`catalog`]; as SQL shows it: `system` |
-//! | text to statements | [`parse()`] |
-//! | names and types bound | `bind` |
-//! | what is computed over many rows | `aggregates` |
-//! | what is known of tables' rows | `analyze` |
-//! | plans: how rows are found and made | `plan` |
-//! | running them | `exec` |
+//! | opening a database and connecting to it | `handle` |
+//! | preparing and executing a statement | `prepare`; deferred checks before COMMIT: `commit` |
+//! | changes of the catalog | `ddl` |
 //! | functions, procedures and triggers | `routines`; the cursors that they open: `cursors` |
-//! | changes of the catalog | `ddl`; who hears of them: `audit` |
-//! | SQL that the catalog keeps | `kept`; as PostgreSQL writes it: `deparse` |
-//! | what is done along with a change, or instead of it | `rules` |
+//! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
-//! | values that are read and written in parts | `large_objects` |
 //!
-//! What must hold: a prepared plan is immutable and shared; it names the catalog version that it was made for and is
-//! made again when that changed. A statement sees one snapshot, and either all of it happens or its transaction fails.
+//! The layers below are the crates `sextant-executor`, `sextant-query` and `sextant-catalog`. This crate re-exports the part of them that
+//! a server needs; their other public items are internal to the SQL engine.
+//!
+//! Invariants: a prepared plan is immutable and shared. It records the catalog version that it was planned for and is planned again when
+//! that version changes. A statement sees one snapshot, and either all of it takes effect or its transaction fails.
 
-mod aggregates;
-mod analyze;
-mod audit;
-mod bind;
-pub mod catalog;
-mod chance;
 mod check;
-mod context;
+mod commit;
+mod copy;
 mod cursors;
-mod database;
-mod database_name;
-mod databases;
 mod ddl;
-pub(crate) mod deferred;
-mod deparse;
-mod encoding;
-mod exec;
-mod explain;
-mod expr;
-mod formula;
 mod function_call;
-mod kept;
-mod large_objects;
-mod limits;
-mod modes;
-mod names;
-mod operators;
-mod parse;
+mod handle;
 mod password;
-mod paths;
-mod plan;
 mod prepare;
-mod reach;
-mod replication;
-mod roles;
 mod routines;
-mod rules;
-mod statement;
-mod statements;
-mod subquery;
-mod system;
 #[cfg(test)]
 mod tests;
+mod vacuum;
 
-pub use audit::{AuditTrail, AuditedChange, ChangeClass, failed as audited_failure};
-pub use context::{
-    Channels, CursorInfo, Encryption, PreparedInfo, PreparedStatements, RowPlace, SessionContext,
-    SessionInfo, SessionSettings, SessionState, Sessions, SettingInfo,
-};
+/// The catalog: descriptions of tables, indexes and the other objects of a database.
+pub mod catalog {
+    pub use sextant_catalog::*;
+    pub use sextant_query::BoundCatalog as Catalog;
+}
+
+pub use commit::{set_constraints, settle};
+pub use copy::{CopyIn, CopyPlace};
 pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, has_cursor, only_forward, routine_cursors, take_cursor,
 };
-pub use database::Database;
-pub use databases::Entered;
 pub use ddl::{drop_temporary, has_temporary, reindex, reindex_all, reindex_concurrently};
-pub use encoding::CopyEncoding;
-pub use exec::{CopyIn, CopyPlace, Keeping, KeptRows, allow_processors, set_constraints, settle, vacuum};
-pub use formula::Formula;
-pub(crate) use formula::view_columns;
 pub use function_call::call_of;
-pub use limits::STACK_BYTES;
-pub use modes::{IsolationLevel, TransactionModes};
-pub(crate) use names::quoted;
-pub use names::search_path;
-pub use parse::{ExecutedWithin, parse, parse_with_backslashes};
+pub use handle::{Database, Entered};
 pub use password::set_first_password;
 pub use prepare::{
     Execution, Prepared, change_databases, create_database, execute, index_concurrently, prepare,
     rename_database, type_oids,
 };
-pub use reach::{checkpoint, may_connect};
-pub use replication::{FollowerState, ReceiverState, Replication};
-pub use roles::{Identity, Login, identity, login};
-pub use statement::{
-    Column, ConstraintSettings, CopyFormat, CopySpec, CursorOptions, Notice, ParsedStatement, ReindexSpec,
-    Reindexed, RowBatch, StatementKind, VacuumSpec,
+pub use sextant_catalog::{
+    FollowerState, Formula, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
-pub use statements::Statements;
-pub use system::{HostRule, HostRuleColumns};
+pub use sextant_executor::{Keeping, KeptRows, allow_processors};
+pub use sextant_query::{
+    AuditTrail, AuditedChange, ChangeClass, Channels, Column, ConstraintSettings, CopyEncoding, CopyFormat,
+    CopySpec, CursorInfo, CursorOptions, Encryption, ExecutedWithin, HostRule, HostRuleColumns, Identity,
+    IsolationLevel, Login, Notice, OpenDatabase, ParsedStatement, PreparedInfo, PreparedStatements,
+    ReindexSpec, Reindexed, RowPlace, SessionContext, SessionInfo, SessionSettings, SessionState, Sessions,
+    SettingInfo, StatementKind, Statements, TransactionModes, VacuumSpec, audited_failure, checkpoint,
+    identity, login, may_connect, parse, parse_with_backslashes,
+};
+pub use vacuum::vacuum;

@@ -1,17 +1,16 @@
 //! The superuser's first password.
 
+use sextant_catalog::{RoleInfo, SUPERUSER};
+use sextant_query::OpenDatabase;
 use sextant_tables::txn::Isolation;
 use sextant_values::SqlResult;
 use sextant_values::password::Verifier;
-
-use crate::Database;
-use crate::catalog::{RoleInfo, SUPERUSER};
 
 /// Gives the first superuser a password, unless some superuser has one already; whether it did.
 ///
 /// # Errors
 /// The catalog cannot be written.
-pub async fn set_first_password(db: &Database, password: &Verifier) -> SqlResult<bool> {
+pub async fn set_first_password(db: &OpenDatabase, password: &Verifier) -> SqlResult<bool> {
     let view = db.catalog.view(None);
     let has_password = view.roles().any(|role| role.superuser && role.password.is_some());
     let Some(superuser) = view.role(SUPERUSER).filter(|_| !has_password) else { return Ok(false) };

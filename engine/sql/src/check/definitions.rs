@@ -2,20 +2,21 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{
+    Body, CatalogView, Definition, FIRST_USER_OID, Names, Relation, RoutineInfo, TableInfo, TypeInfo, quoted,
+    signature, stored_expr,
+};
+use sextant_executor::Cx;
+use sextant_query::bind::{Binder, rule_variables};
+use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlResult};
 
 use super::{Finding, as_json};
-use crate::bind::{Binder, signature};
-use crate::catalog::{
-    Body, CatalogView, Definition, FIRST_USER_OID, Names, Relation, RoutineInfo, TableInfo, TypeInfo,
-};
 use crate::ddl::check_sql_body;
-use crate::exec::Cx;
-use crate::{Database, SessionContext, kept, quoted};
 
 struct Checker<'a> {
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     view: Arc<CatalogView>,
     checked: i64,
@@ -153,7 +154,7 @@ impl Checker<'_> {
             let (object, repair) =
                 (format!("the default of domain {name}"), format!("ALTER DOMAIN {name} DROP DEFAULT;"));
             self.bind(object, repair, |mut binder| {
-                binder.domain_default(&info.name, domain, &kept::expression(default)?)
+                binder.domain_default(&info.name, domain, &stored_expr::expression(default)?)
             });
         }
         for check in &domain.checks {
@@ -163,7 +164,7 @@ impl Checker<'_> {
                 format!("ALTER DOMAIN {name} DROP CONSTRAINT {own};"),
             );
             self.bind(object, repair, |mut binder| {
-                binder.domain_check(domain.base, &kept::expression(&check.condition)?)
+                binder.domain_check(domain.base, &stored_expr::expression(&check.condition)?)
             });
         }
     }
@@ -178,11 +179,14 @@ impl Checker<'_> {
             let binder = || Binder::new(db, ctx, view.clone(), &[]);
             return self.bind(format!("rule {on}"), format!("DROP RULE {on};"), |_| {
                 if let Some(condition) = &rule.condition {
-                    binder()?.check_rule_condition(&kept::expression(condition)?, rule.variables(&view))?;
+                    binder()?.check_rule_condition(
+                        &stored_expr::expression(condition)?,
+                        rule_variables(rule, &view),
+                    )?;
                 }
                 let mut actions = rule.actions.iter();
                 actions.try_for_each(|action| {
-                    binder()?.check_action(&kept::statement(action)?, rule.variables(&view))
+                    binder()?.check_action(&stored_expr::statement(action)?, rule_variables(rule, &view))
                 })
             });
         }

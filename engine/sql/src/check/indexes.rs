@@ -4,6 +4,8 @@
 
 use std::ops::Bound;
 
+use sextant_catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, quoted, relation, stored};
+use sextant_executor::Cx;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, TableLock};
@@ -11,10 +13,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::rows::{CheckedTable, Row, ctid, violation};
 use super::{Finding, describe};
-use crate::catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, relation, stored};
-use crate::exec::Cx;
 use crate::prepare::lock_tables;
-use crate::quoted;
 
 pub(super) async fn check(
     of: &CheckedTable,

@@ -14,11 +14,9 @@ mod indexes;
 mod rows;
 
 use serde_json::{Value, json};
+use sextant_catalog::{CHECK_DEFINITIONS, CHECK_ROWS, RoutineInfo, RowBatch};
+use sextant_executor::{Cx, Returned, ReturnedRows};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
-
-use crate::RowBatch;
-use crate::catalog::{CHECK_DEFINITIONS, CHECK_ROWS, RoutineInfo};
-use crate::exec::{Cx, Returned, ReturnedRows};
 
 /// One problem that a check found.
 struct Finding {

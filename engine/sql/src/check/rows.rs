@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{CatalogView, ColumnInfo, Commented, TableInfo, quoted, stored};
+use sextant_executor::{ApplyRules, Cx, check_not_null, check_row, is_there, key_to_ask};
+use sextant_query::SessionContext;
+use sextant_query::bind::{Binder, Link, Rules};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::turn;
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
 
 use super::{Finding, as_json, describe, indexes};
-use crate::bind::{Binder, Link, Rules};
-use crate::catalog::{CatalogView, ColumnInfo, Commented, TableInfo, stored};
-use crate::exec::{Cx, check_not_null, check_row, is_there, key_to_ask};
 use crate::prepare::lock_tables;
-use crate::{SessionContext, quoted};
+use crate::routines::plain_cx;
 
 /// A table with everything that its rows must satisfy. Constraints that are NOT VALID, or cannot be bound, are left out.
 pub(super) struct CheckedTable {
@@ -41,7 +42,7 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -
     };
     let (checked, snapshot) = CheckedTable::lock(table, cx).await?;
     let owner = checked.as_owner(cx.ctx)?;
-    let mut cx = Cx::plain(cx.db, &owner, cx.txn, &snapshot);
+    let mut cx = plain_cx(cx.db, &owner, cx.txn, &snapshot);
     let table = &checked.table;
     let mut scan = TableScan::part(snapshot.clone(), RowId(first), RowId(u64::MAX));
     let (mut batch, mut count, mut findings) = (RowBatch::new(), 0, Vec::new());

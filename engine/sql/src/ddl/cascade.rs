@@ -1,9 +1,9 @@
 //! What keeps something from being dropped without CASCADE, and what goes along with it.
 
+use sextant_query::Notice;
 use sextant_values::{SqlError, sqlstate};
 
 use super::Ddl;
-use crate::Notice;
 
 /// 2BP01: `what` stays, for each of `lines` says what depends on what.
 pub(super) fn others_depend(what: &str, lines: impl IntoIterator<Item = String>) -> SqlError {

@@ -2,23 +2,23 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::identifiers::shown;
+use sextant_catalog::stored_expr::names_collation;
+use sextant_catalog::{
+    CatalogView, CollationInfo, ColumnInfo, Commented, FIRST_USER_OID, Relation, TypeInfo, TypeKind,
+    is_by_bytes, of_library, undefined_collation,
+};
 use sextant_parser::ast::{At, CreateCollation, DefinitionOption, Drop, ObjectName, ObjectReference};
+use sextant_query::Notice;
+use sextant_query::bind::{find_collation, position};
+use sextant_query::parse::boolean;
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, TextOrder, sqlstate};
 
 use super::Ddl;
 use super::cascade::others_depend;
-use super::type_drop::{Need, of_tables};
-use crate::Notice;
-use crate::bind::{find_collation, position};
-use crate::catalog::{
-    CatalogView, CollationInfo, ColumnInfo, Commented, FIRST_USER_OID, Relation, TypeInfo, TypeKind,
-    is_by_bytes, of_library, undefined_collation,
-};
-use crate::kept::names_collation;
-use crate::names::shown;
-use crate::parse::boolean;
+use super::types::drop::{Need, of_tables};
 
 /// What the options of CREATE COLLATION say.
 #[derive(Default)]
@@ -321,7 +321,7 @@ fn types_of(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
 }
 
 /// What of tables is ordered by a collation, but for columns of types that are.
-fn needs(view: &CatalogView, oid: u32) -> Vec<(Arc<crate::catalog::TableInfo>, Need)> {
+fn needs(view: &CatalogView, oid: u32) -> Vec<(Arc<sextant_catalog::TableInfo>, Need)> {
     let of_type =
         |column: &ColumnInfo| column.domain().is_some_and(|domain| domain.base.collation.oid == oid);
     let has = |column: &ColumnInfo| column.ty.collation.oid == oid && !of_type(column);

@@ -1,12 +1,12 @@
 //! COMMENT ON.
 
+use sextant_catalog::{Commented, Extension, Relation};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
+use sextant_query::Notice;
+use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use crate::Notice;
-use crate::bind::{find_collation, find_type, undefined_table, undefined_type};
-use crate::catalog::{Commented, Extension, Relation};
 
 impl Ddl<'_> {
     pub(super) async fn comment(&mut self, comment: &Comment) -> SqlResult<()> {

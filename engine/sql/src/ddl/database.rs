@@ -3,22 +3,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_catalog::{Commented, DatabaseInfo, DatabaseLocale, FIRST_USER_OID};
 use sextant_parser::ast::{
     AlterDatabase, At, CreateDatabase, DatabaseChange, DefinitionOption, DropDatabase, RoleName, Statement,
 };
+use sextant_query::bind::position;
+use sextant_query::database::sessions::{Dropping, KeptOut, in_use, undefined_database};
+use sextant_query::functions::may_stop;
+use sextant_query::parse::boolean;
+use sextant_query::{CopyEncoding, Notice, OpenDatabase, SessionContext};
 use sextant_redo::PageId;
 use sextant_tables::txn::Isolation;
 use sextant_values::collation::ICU_VERSION;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::role::denied;
-use crate::bind::position;
-use crate::catalog::{Commented, DatabaseInfo, DatabaseLocale, FIRST_USER_OID};
-use crate::databases::{Dropping, KeptOut, in_use, undefined_database};
-use crate::expr::functions::may_stop;
-use crate::parse::boolean;
-use crate::{CopyEncoding, Database, Notice, SessionContext};
+use super::privileges::role::denied;
 
 const DUPLICATE_DATABASE: &str = "42P04";
 /// The template of databases for which none is named.
@@ -177,7 +177,7 @@ fn refuse_encoding(name: Option<&str>, source: &str, at: At) -> SqlResult<()> {
 
 /// Runs CREATE or DROP DATABASE.
 pub(crate) async fn change_databases(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     (statement, source): (&Statement, &str),
     lock_timeout: Option<Duration>,
@@ -208,7 +208,7 @@ pub(crate) async fn change_databases(
 
 /// ALTER DATABASE RENAME. The only database of a volume may be renamed by those who are in it.
 pub(crate) async fn rename_database(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     (from, to): (&str, &str),
     lock_timeout: Option<Duration>,
@@ -329,7 +329,10 @@ impl Ddl<'_> {
     }
 
     /// What is dropped once the transaction commits, with its sessions kept out.
-    async fn drop_database(&mut self, drop: &DropDatabase) -> SqlResult<Option<(Arc<Database>, KeptOut)>> {
+    async fn drop_database(
+        &mut self,
+        drop: &DropDatabase,
+    ) -> SqlResult<Option<(Arc<OpenDatabase>, KeptOut)>> {
         let name = &drop.name;
         if self.view().has_several_databases() {
             self.lock_databases().await?;

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{
+    CatalogView, Commented, IndexInfo, Object, PG_CATALOG, Relation, SequenceInfo, TableInfo, identifiers,
+    quoted,
+};
 use sextant_parser::ast::{At, Drop, ObjectKind, ObjectName, ObjectReference};
+use sextant_query::bind::find_relation;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::cascade::{cascades, others_depend};
 use super::view::refuse_system_view;
 use super::{Ddl, refuse_pending, refuse_system};
-use crate::bind::find_relation;
-use crate::catalog::{
-    CatalogView, Commented, IndexInfo, Object, PG_CATALOG, Relation, SequenceInfo, TableInfo,
-};
-use crate::{names, quoted};
 
 impl Ddl<'_> {
     /// DROP; the command tag.
@@ -91,7 +91,7 @@ impl Ddl<'_> {
         name: &ObjectName,
         if_exists: bool,
     ) -> SqlResult<()> {
-        let shown = names::shown(name);
+        let shown = identifiers::shown(name);
         let message = format!("{word} \"{shown}\" does not exist");
         self.skip_or(SqlError::new(code, message), if_exists)
     }

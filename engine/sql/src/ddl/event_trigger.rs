@@ -2,18 +2,17 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{CatalogEvent, CatalogView, Commented, EventTrigger};
 use sextant_parser::ast::{
     AlterEventTrigger, CreateEventTrigger, Drop, FiringState, ObjectKind, ObjectReference, RoleName,
     Statement,
 };
+use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use crate::catalog::{CatalogEvent, CatalogView, Commented, EventTrigger};
-use crate::exec::Cx;
-use crate::routines::fire_event;
-use crate::{Database, SessionContext};
+use crate::routines::{fire_event, plain_cx};
 
 const START: &str = "ddl_command_start";
 const END: &str = "ddl_command_end";
@@ -174,14 +173,14 @@ pub(super) struct Watched {
 
 /// Calls those that are for the beginning of a statement; `None` where nothing watches it.
 pub(super) async fn begin(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
     statement: &Statement,
 ) -> SqlResult<Option<Watched>> {
     let before = db.catalog.view(Some(txn));
     let mut triggers = before.event_triggers();
-    triggers.retain(|one| crate::catalog::fires(&one.state, ctx.is_replica()));
+    triggers.retain(|one| sextant_catalog::fires(&one.state, ctx.is_replica()));
     let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
     let watched = Watched { triggers, tag, before };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
@@ -193,7 +192,7 @@ impl Watched {
     /// Calls those that are for what the statement dropped, and for its end.
     pub(super) async fn end(
         &self,
-        db: &Arc<Database>,
+        db: &Arc<OpenDatabase>,
         ctx: &SessionContext,
         txn: &mut Transaction,
     ) -> SqlResult<()> {
@@ -219,14 +218,14 @@ impl Watched {
     }
 
     /// What the statement made; of one that made nothing, what it changed of the kind that it names.
-    fn changed(&self, now: &CatalogView) -> Vec<(String, crate::catalog::EventObject)> {
+    fn changed(&self, now: &CatalogView) -> Vec<(String, sextant_catalog::EventObject)> {
         let (made, changed): (Vec<_>, Vec<_>) =
             now.beyond(&self.before).into_iter().partition(|(is_new, _)| *is_new);
         let Some((verb, kind)) = self.tag.split_once(' ') else { return Vec::new() };
         let kind = kind.trim_end_matches(" AS").to_lowercase();
-        let is_named = |object: &crate::catalog::EventObject| object.kind == kind;
+        let is_named = |object: &sextant_catalog::EventObject| object.kind == kind;
         if verb == "CREATE" && !made.is_empty() {
-            let one = |(_, object): (bool, crate::catalog::EventObject)| {
+            let one = |(_, object): (bool, sextant_catalog::EventObject)| {
                 let own = format!("CREATE {}", object.kind.to_uppercase());
                 (if is_named(&object) { self.tag.clone() } else { own }, object)
             };
@@ -242,7 +241,7 @@ impl Watched {
     async fn fire(
         &self,
         event: CatalogEvent,
-        db: &Arc<Database>,
+        db: &Arc<OpenDatabase>,
         ctx: &SessionContext,
         txn: &mut Transaction,
     ) -> SqlResult<()> {
@@ -253,7 +252,7 @@ impl Watched {
             };
             txn.begin_statement();
             let snapshot = txn.snapshot();
-            fire_event(&routine, event.clone(), &mut Cx::plain(db, ctx, txn, &snapshot)).await?;
+            fire_event(&routine, event.clone(), &mut plain_cx(db, ctx, txn, &snapshot)).await?;
         }
         txn.begin_statement();
         Ok(())
@@ -263,7 +262,7 @@ impl Watched {
 /// The tag of a statement that is watched.
 fn watched_tag(statement: &Statement) -> Option<String> {
     let is_watched = |tag: &String| is_known(tag) && !APART.iter().any(|kind| tag.ends_with(kind));
-    crate::parse::tag::of_definition(statement).filter(is_watched)
+    sextant_query::parse::tag::of_definition(statement).filter(is_watched)
 }
 
 /// Whether WHEN TAG IN may name it.

@@ -1,13 +1,13 @@
 //! CREATE, ALTER and DROP EXTENSION.
 
+use sextant_catalog::{Commented, Extension};
 use sextant_parser::ast::{
     AlterExtension, CreateExtension, Drop, ExtensionChange, ObjectName, ObjectReference,
 };
+use sextant_query::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
-use crate::Notice;
-use crate::catalog::{Commented, Extension};
 
 fn missing(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("extension \"{name}\" does not exist"))

@@ -1,12 +1,13 @@
 //! ALTER, GRANT ON and COMMENT ON LARGE OBJECT.
 
+use sextant_catalog::{Acl, Commented, Granting, Kind};
+use sextant_executor::large_objects;
+use sextant_executor::large_objects::Object;
 use sextant_parser::ast::{Grant, ObjectReference, SetOwner};
 use sextant_values::{SqlError, SqlResult};
 
 use super::Ddl;
-use super::grant::Wanted;
-use crate::catalog::{Acl, Commented, Granting, Kind};
-use crate::large_objects::{self, Object};
+use super::privileges::grant::Wanted;
 
 impl Ddl<'_> {
     async fn large_object(&mut self, object: &ObjectReference) -> SqlResult<Object> {

@@ -10,14 +10,14 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use sextant_catalog::{
+    CatalogView, Object, PartitionBound, TableInfo, concurrent_ddl, is_concurrent_ddl, system_tables,
+};
+use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::SqlResult;
 
 use super::{Ddl, Given};
-use crate::catalog::{
-    CatalogView, Object, PartitionBound, TableInfo, concurrent_ddl, is_concurrent_ddl, system,
-};
-use crate::{Database, Notice, SessionContext};
 
 /// A role is locked as a row of `pg_authid`, whose locks all databases share, under a number that no real row has.
 const ROLE_ROWS: u64 = 1 << 62;
@@ -33,7 +33,7 @@ pub(super) struct Attempt {
 
 /// Runs a statement until an attempt does not lose a race with other DDL. Returns the command tag.
 pub(super) async fn run_attempts(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
     given: Given<'_>,
@@ -131,7 +131,7 @@ impl Ddl<'_> {
             Object::Role(oid) => {
                 let lock = if to_remove { RowLock::Update } else { RowLock::KeyShare };
                 let row = ROLE_ROWS | u64::from(oid);
-                Ok(self.txn.lock_row_key(system::PG_AUTHID.oid, row, lock, LockWait::Block).await?)
+                Ok(self.txn.lock_row_key(system_tables::PG_AUTHID.oid, row, lock, LockWait::Block).await?)
             }
         }
     }

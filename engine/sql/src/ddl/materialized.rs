@@ -2,18 +2,21 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{
+    Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition, system_tables,
+};
+use sextant_executor::{Cx, Remembered, become_rows};
 use sextant_parser::ast::{CreateTableAs, Persistence, Query, RefreshMaterializedView};
+use sextant_query::bind::undefined_table;
+use sextant_query::plan;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::create_as::{Asked, Source};
-use super::temporary::is_temporary;
+use super::table::create_as::{Asked, Source};
 use super::view::refuse_locking;
-use crate::bind::undefined_table;
-use crate::catalog::{Commented, IndexInfo, Materialized, Relation, TableInfo, ViewDefinition, system};
-use crate::exec::{Cx, Remembered, become_rows};
-use crate::plan;
+use crate::routines::plain_cx;
+use sextant_catalog::is_temporary;
 
 fn unsupported(message: &str) -> SqlError {
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -89,7 +92,7 @@ impl Ddl<'_> {
         if refresh.with_data {
             let source = self.source(Asked::View(&view)).await?;
             // As in PostgreSQL, older snapshots see the new rows.
-            let classes = self.view().table(system::PG_CLASS.oid).map(|classes| classes.store.clone());
+            let classes = self.view().table(system_tables::PG_CLASS.oid).map(|classes| classes.store.clone());
             let store = changed.store.frozen(classes.as_ref().unwrap_or(&table.store)).await?;
             self.fill(&TableInfo { store, ..changed.clone() }, source).await?;
             self.txn.begin_statement();
@@ -107,7 +110,7 @@ impl Ddl<'_> {
         let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = Remembered::default();
-        let plain = Cx::plain(self.db, self.ctx, self.txn, &snapshot);
+        let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = Cx { remembered: Some(&remembered), ..plain };
         let answers = source.before.run(&mut cx, None).await?;
         let mut cx = Cx { subqueries: &answers, ..cx.part() };
@@ -124,7 +127,8 @@ fn key_to_refresh_by(table: &TableInfo, populated: bool) -> SqlResult<Arc<IndexI
         index.unique && index.valid && index.predicate.is_none() && index.plain_columns().is_some()
     };
     table.indexes.iter().find(fits).cloned().ok_or_else(|| {
-        let name = format!("{}.{}", crate::quoted(&table.schema), crate::quoted(&table.name));
+        let name =
+            format!("{}.{}", sextant_catalog::quoted(&table.schema), sextant_catalog::quoted(&table.name));
         let message = format!("cannot refresh materialized view \"{name}\" concurrently");
         SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message).hint(
             "Create a unique index with no WHERE clause on one or more columns of the materialized view.",

@@ -1,11 +1,12 @@
 //! DROP of what there is none of here: functions, triggers, extensions and the like. Scripts drop them to be sure, with IF EXISTS.
 
+use sextant_catalog::identifiers;
 use sextant_parser::ast::{Drop, FunctionSignature, ObjectKind, ObjectName, ObjectReference, TypeName};
+use sextant_query::Notice;
+use sextant_query::bind::undefined_table;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use crate::bind::undefined_table;
-use crate::{Notice, names};
 
 /// What an object of a kind is called in messages.
 fn word(kind: ObjectKind) -> String {
@@ -56,7 +57,7 @@ impl Ddl<'_> {
                     ObjectKind::ForeignTable => sqlstate::UNDEFINED_TABLE,
                     _ => sqlstate::UNDEFINED_OBJECT,
                 };
-                let shown = names::shown(name);
+                let shown = identifiers::shown(name);
                 let encoding = if kind == ObjectKind::Collation { " for encoding \"UTF8\"" } else { "" };
                 SqlError::new(code, format!("{} \"{shown}\"{encoding} does not exist", word(kind)))
             }
@@ -65,7 +66,7 @@ impl Ddl<'_> {
             ObjectReference::Using(name, method) => undefined(format!(
                 "{} \"{}\" does not exist for access method \"{method}\"",
                 word(kind),
-                names::shown(name)
+                identifiers::shown(name)
             )),
             ObjectReference::Cast(from, to) => {
                 let (from, to) = (self.type_shown(from)?, self.type_shown(to)?);
@@ -80,7 +81,7 @@ impl Ddl<'_> {
         kind: ObjectKind,
         signature: &FunctionSignature,
     ) -> SqlResult<SqlError> {
-        let name = names::shown(&signature.name);
+        let name = identifiers::shown(&signature.name);
         let Some(args) = signature.input_types() else {
             let message = format!("could not find a {} named \"{name}\"", word(kind));
             return Ok(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message));

@@ -28,105 +28,60 @@
 //! What must hold: a relation is described anew after its lock was had, because whoever held it before may have
 //! changed it.
 
-mod aggregate;
-mod allowed;
-mod alter;
-mod alter_below;
-mod alter_order;
 mod cascade;
-mod cast;
-mod check;
-mod cluster;
 mod collation;
-mod column;
-mod column_type;
 mod comment;
-mod composite;
-mod concurrent;
-mod constraint;
-mod create_as;
-mod create_table;
 mod database;
-mod definition;
-mod domain;
 mod drop;
-mod drop_below;
-mod drop_column;
 mod event_trigger;
 mod extension;
-mod foreign_key;
-mod grant;
-mod grant_later;
-mod identity;
 mod index;
-mod inherit;
 mod large_object;
-mod like;
 mod locks;
 mod materialized;
-mod membership;
 mod missing;
 mod object;
-mod operator;
-mod operator_class;
-mod options;
-mod owned;
-mod owner;
-mod partition;
-mod partition_index;
-mod partition_repair;
 mod policy;
-mod reindex;
-mod reindex_beside;
+mod privileges;
 mod rename;
-mod retype;
-mod rewrite;
-mod role;
-mod role_setting;
 mod routine;
-mod routine_body;
 mod rule;
 mod schema;
 mod sequence;
 mod statistics;
-mod temporary;
+mod table;
 mod trigger;
 mod trigger_state;
-mod truncate;
-mod type_drop;
-mod type_enum;
-mod type_label;
-mod typed;
+mod types;
 mod view;
 mod view_options;
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
+pub(crate) use database::{change_databases, rename_database};
+pub(crate) use index::concurrent::{create_concurrently, drop_concurrently};
+pub use index::reindex::{reindex, reindex_all};
+pub use index::reindex_concurrently::reindex_concurrently;
+pub(crate) use routine::body::check_sql_body;
+use sextant_catalog::deferred::Deferred;
+use sextant_catalog::stored_expr::Spellings;
+use sextant_catalog::{CatalogView, Commented, Relation, TableInfo, identifiers};
 use sextant_parser::ast::{ObjectName, Statement};
+use sextant_query::bind::{Binder, Use, Variables, find_relation, undefined_table};
+use sextant_query::session::audit;
+use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
+pub(crate) use table::temporary::{before_commit, drop_leftovers};
+pub use table::temporary::{drop_temporary, has_temporary};
 
 use self::locks::{Attempt, run_attempts};
-use crate::bind::{Binder, Use, Variables, find_relation, undefined_table};
-use crate::catalog::{CatalogView, Commented, Relation, TableInfo};
-use crate::deferred::Deferred;
-use crate::kept::Spellings;
-use crate::{Database, Notice, SessionContext, audit, names};
-
-pub(crate) use concurrent::{create_concurrently, drop_concurrently};
-pub(crate) use database::{change_databases, rename_database};
-pub use reindex::{reindex, reindex_all};
-pub use reindex_beside::reindex_concurrently;
-pub(crate) use routine_body::check_sql_body;
-pub(crate) use temporary::{before_commit, drop_leftovers, is_temporary};
-pub use temporary::{drop_temporary, has_temporary};
-pub(crate) use view::columns as columns_of_view;
 
 /// A DDL statement being run.
 struct Ddl<'a> {
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
     notices: &'a mut Vec<Notice>,
@@ -144,7 +99,7 @@ struct Ddl<'a> {
 impl<'a> Ddl<'a> {
     /// One without a text.
     fn new(
-        db: &'a Arc<Database>,
+        db: &'a Arc<OpenDatabase>,
         ctx: &'a SessionContext,
         txn: &'a mut Transaction,
         notices: &'a mut Vec<Notice>,
@@ -184,7 +139,7 @@ pub(crate) struct Params<'a> {
 
 /// Runs a DDL statement; its command tag.
 pub(crate) fn run<'a>(
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
     given: Given<'a>,
@@ -203,7 +158,7 @@ pub(crate) fn run<'a>(
 
 /// The same as part of another statement, which event triggers see as one.
 fn run_part<'a>(
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
     given: Given<'a>,
@@ -213,7 +168,7 @@ fn run_part<'a>(
 }
 
 async fn run_watched(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
     given: Given<'_>,
@@ -358,7 +313,7 @@ impl Ddl<'_> {
             }
         };
         self.ctx.may_create_in(&view, namespace)?;
-        if namespace == crate::catalog::PG_CATALOG {
+        if namespace == sextant_catalog::PG_CATALOG {
             let message = format!("permission denied to create \"pg_catalog.{name}\"");
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
                 .detail("System catalog modifications are currently disallowed."));
@@ -417,7 +372,7 @@ impl Ddl<'_> {
     /// A name for an index, constraint or sequence that is not taken: `t_a_key`, `t_a_key1` ...
     fn free_name(&mut self, namespace: u32, table: &str, columns: &str, label: &str) -> String {
         let view = self.view();
-        let mut names = names::made_up(table, columns, label);
+        let mut names = identifiers::made_up(table, columns, label);
         names.find(|name| view.find(namespace, name).is_none()).unwrap_or_default()
     }
 
@@ -426,7 +381,7 @@ impl Ddl<'_> {
         let view = self.view();
         let is_free =
             |name: &String| !table.has_constraint(name) && view.find(table.namespace, name).is_none();
-        names::made_up(&table.name, columns, label).find(is_free).unwrap_or_default()
+        identifiers::made_up(&table.name, columns, label).find(is_free).unwrap_or_default()
     }
 }
 

@@ -1,12 +1,12 @@
 //! RENAME and SET SCHEMA, which objects of all kinds have.
 
+use sextant_catalog::Relation;
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, Rename, SetSchema};
+use sextant_query::bind::{undefined_table, undefined_type};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
-use crate::bind::{undefined_table, undefined_type};
-use crate::catalog::Relation;
 
 /// The command tag of ALTER; 0A000 for a kind of which nothing can be altered here.
 pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{
+    Commented, PolicyCommand as Command, PolicyCondition, PolicyInfo, RowSecurity, TableInfo,
+    policy_condition,
+};
 use sextant_parser::ast::{AlterPolicy, CreatePolicy, Drop, Expr, ObjectName, ObjectReference, RoleName};
+use sextant_query::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::cascade::others_depend;
-use crate::Notice;
-use crate::catalog::{
-    Commented, PolicyCommand as Command, PolicyCondition, PolicyInfo, RowSecurity, TableInfo,
-    policy_condition,
-};
 
 fn missing(name: &str, table: &str) -> SqlError {
     let message = format!("policy \"{name}\" for table \"{table}\" does not exist");
@@ -138,7 +138,7 @@ impl Ddl<'_> {
 
     /// What COMMENT ON POLICY is about.
     pub(super) fn policy_commented(&mut self, name: &str, on: &ObjectName) -> SqlResult<Commented> {
-        let found = self.find(on)?.ok_or_else(|| crate::bind::undefined_table(on))?;
+        let found = self.find(on)?.ok_or_else(|| sextant_query::bind::undefined_table(on))?;
         let view = self.view();
         let policy = view.policies_on(found.oid()).iter().find(|policy| policy.name == name);
         policy.map(|policy| Commented::Policy(policy.oid)).ok_or_else(|| missing(name, found.name().1))

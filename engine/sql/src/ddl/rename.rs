@@ -3,17 +3,18 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::{
+    Commented, Formula, IndexInfo, KeySource, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
+    stored_expr,
+};
 use sextant_parser::ast::ObjectName;
+use sextant_query::bind::{Scope, undefined_table};
+use sextant_query::expr::immutable::tree_of;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
-use crate::bind::{Scope, undefined_table};
-use crate::catalog::{
-    Commented, IndexInfo, KeySource, PG_CATALOG, Relation, SequenceInfo, TableInfo, ViewInfo,
-};
-use crate::formula::Formula;
-use crate::kept::{self, Renaming, rename};
 
 impl Ddl<'_> {
     /// RENAME COLUMN, in the partitions and heirs of the table, too.
@@ -196,7 +197,7 @@ impl Ddl<'_> {
         self.rename_own_constraint(&table, from, to).await?;
         while let Some(follower) = below.pop() {
             let follower =
-                self.lock(&super::partition::name_of(&follower), TableLock::AccessExclusive).await?;
+                self.lock(&super::table::partition::name_of(&follower), TableLock::AccessExclusive).await?;
             if gives(&follower) {
                 self.rename_own_constraint(&follower, from, to).await?;
                 below.extend(self.view().followers_of(follower.oid));
@@ -231,8 +232,8 @@ impl Ddl<'_> {
         let mut binder = self.binder()?;
         let mut write = |text: &mut String| {
             let new = rename(text, what)?;
-            let was = binder.over_row(&kept::expression(text)?, &before)?;
-            if new != *text && binder.over_row(&kept::expression(&new)?, &after).ok() != Some(was) {
+            let was = binder.over_row(&stored_expr::expression(text)?, &before)?;
+            if new != *text && binder.over_row(&stored_expr::expression(&new)?, &after).ok() != Some(was) {
                 return Err(SqlError::unsupported(format!("a new name inside the expression {text}")));
             }
             *text = new;
@@ -264,9 +265,9 @@ impl Ddl<'_> {
 }
 
 fn same_expressions(a: &IndexInfo, b: &IndexInfo) -> bool {
-    let exprs = |index: &IndexInfo| -> Vec<crate::expr::Expr> {
+    let exprs = |index: &IndexInfo| -> Vec<sextant_query::expr::Expr> {
         let of_columns = index.columns.iter().filter_map(|part| part.formula());
-        of_columns.chain(index.predicate.as_ref()).map(|formula| formula.expr().clone()).collect()
+        of_columns.chain(index.predicate.as_ref()).map(|formula| tree_of(formula).clone()).collect()
     };
     exprs(a) == exprs(b)
 }

@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{
+    Body, CacheSlot, ColumnInfo, DeclaredType, Events, Language, PG_CATALOG, Relation, RoutineInfo, RuleInfo,
+    stored_expr,
+};
 use sextant_parser::ast::{
     Assignment, ColumnTarget, CreateRule, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference,
     Statement,
 };
 use sextant_parser::{Node, walk_expression, walk_statement};
+use sextant_query::bind::rule_variables;
+use sextant_query::rewrite::spelled_out;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
-use crate::catalog::{
-    Body, ColumnInfo, DeclaredType, Events, Language, PG_CATALOG, Relation, RoutineInfo, RuleInfo,
-};
-use crate::kept;
-use crate::routines::Program;
-use crate::rules::spelled_out;
 
 fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
@@ -28,7 +28,7 @@ fn unsupported(message: &str) -> SqlError {
 
 /// An action with another name for a column of a table, where it is clear that the column is meant.
 fn renamed(mut action: Statement, table: u32, from: &str, to: &str) -> Statement {
-    let is_it = |name: &ObjectName| name.schema().and_then(kept::relation_of_schema) == Some(table);
+    let is_it = |name: &ObjectName| name.schema().and_then(stored_expr::relation_of_schema) == Some(table);
     let (mut called, mut relations) = (Vec::new(), 0);
     walk_statement(&mut action, &mut |node| {
         if let Node::Relation(name) = node {
@@ -104,13 +104,13 @@ impl Ddl<'_> {
         for routine in view.rules() {
             let Some(rule) = routine.rule() else { continue };
             let mut actions = rule.actions.clone();
-            for text in actions.iter_mut().filter(|action| kept::names_relation(action, table)) {
-                let action = kept::statement(text)?;
-                if self.binder()?.check_action(&action, rule.variables(&view)).is_ok() {
+            for text in actions.iter_mut().filter(|action| stored_expr::names_relation(action, table)) {
+                let action = stored_expr::statement(text)?;
+                if self.binder()?.check_action(&action, rule_variables(rule, &view)).is_ok() {
                     continue;
                 }
                 let action = renamed(action, table, from, to);
-                if self.binder()?.check_action(&action, rule.variables(&view)).is_err() {
+                if self.binder()?.check_action(&action, rule_variables(rule, &view)).is_err() {
                     let name = routine.rule_name();
                     let message = format!("another name for column \"{from}\", which rule \"{name}\" uses,");
                     return Err(SqlError::unsupported(message));
@@ -119,7 +119,7 @@ impl Ddl<'_> {
             }
             if actions != rule.actions {
                 let body = Body::Rule(Box::new(RuleInfo { actions, ..rule.clone() }));
-                let changed = RoutineInfo { body, program: Program::default(), ..(**routine).clone() };
+                let changed = RoutineInfo { body, program: CacheSlot::default(), ..(**routine).clone() };
                 self.db.catalog.alter_routine(self.txn, changed).await?;
             }
         }
@@ -161,7 +161,7 @@ impl Ddl<'_> {
             state: "O".to_owned(),
             known,
         };
-        let rows = rule.variables(&view);
+        let rows = rule_variables(&rule, &view);
         if let Some(condition) = &create.condition {
             if create.actions.iter().any(|action| matches!(action, Statement::Notify(_))) {
                 let message =
@@ -216,7 +216,7 @@ impl Ddl<'_> {
             rows: 0.0,
             settings: Vec::new(),
             body: Body::Rule(Box::new(rule)),
-            program: Program::default(),
+            program: CacheSlot::default(),
         };
         match old {
             Some(_) => self.db.catalog.alter_routine(self.txn, new).await,

@@ -1,11 +1,11 @@
 //! CREATE SCHEMA and its elements, and ALTER SCHEMA.
 
+use sextant_catalog::{Commented, PG_CATALOG, Relation, Rights};
 use sextant_parser::ast::{CreateSchema, ObjectName, Statement};
+use sextant_query::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
-use crate::Notice;
-use crate::catalog::{Commented, PG_CATALOG, Relation, Rights};
 
 impl Ddl<'_> {
     pub(super) async fn create_schema(&mut self, create: &CreateSchema) -> SqlResult<()> {

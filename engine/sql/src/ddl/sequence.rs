@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{
+    Commented, NewColumn, NewSequence, Relation, SequenceInfo, TableInfo, identifiers, stored_expr,
+};
 use sextant_parser::ast::{AlterSequence, CreateSequence, ObjectName, SequenceOption};
+use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
-use crate::catalog::{Commented, NewColumn, NewSequence, Relation, SequenceInfo, TableInfo};
-use crate::expr::Expr;
-use crate::{kept, names};
 
 /// Options as they were given, in any order.
 #[derive(Default)]
@@ -47,7 +48,7 @@ impl<'a> Options<'a> {
         for option in options {
             match option {
                 SequenceOption::As(ty) => {
-                    let known = names::system_type(ty)?.filter(|ty| range(*ty).is_some());
+                    let known = identifiers::system_type(ty)?.filter(|ty| range(*ty).is_some());
                     let refusal = || refused("sequence type must be smallint, integer, or bigint");
                     once(&mut given.ty, known.ok_or_else(refusal)?)?;
                 }
@@ -192,7 +193,7 @@ impl Ddl<'_> {
                 self.skip_missing(&alter.name);
                 return Ok(());
             }
-            return Err(crate::bind::undefined_table(&alter.name));
+            return Err(sextant_query::bind::undefined_table(&alter.name));
         };
         self.change_sequence(&sequence, &Options::of(&alter.options)?).await
     }
@@ -328,7 +329,7 @@ impl Ddl<'_> {
     pub(super) async fn keep_by_number(&mut self, sequence: u32) -> SqlResult<()> {
         for (table, n) in self.drawing_from(sequence)? {
             let Some(text) = table.columns[n].default.clone() else { continue };
-            let by_number = self.binder()?.kept_text(&kept::expression(&text)?)?;
+            let by_number = self.binder()?.kept_text(&stored_expr::expression(&text)?)?;
             // An older change of the same table is in the view.
             let Some(table) = self.view().table(table.oid).cloned() else { continue };
             if by_number != text {

@@ -1,17 +1,16 @@
 //! CREATE, ALTER and DROP STATISTICS.
 
+use sextant_catalog::{Statistics, identifiers};
 use sextant_parser::ast::{CreateStatistics, Drop, ExprKind, FromItem, ObjectName, ObjectReference};
+use sextant_query::Notice;
+use sextant_query::bind::{Scope, undefined_column};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use crate::Notice;
-use crate::bind::{Scope, undefined_column};
-use crate::catalog::Statistics;
-use crate::names;
 
 fn missing(name: &ObjectName) -> SqlError {
-    let message = format!("statistics object \"{}\" does not exist", names::shown(name));
+    let message = format!("statistics object \"{}\" does not exist", identifiers::shown(name));
     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
 }
 
@@ -99,7 +98,7 @@ impl Ddl<'_> {
             let ObjectReference::Name(name) = object else { continue };
             match self.statistics_named(name)? {
                 Some(one) => {
-                    self.must_own(crate::catalog::Commented::Relation(one.table.oid, 0))?;
+                    self.must_own(sextant_catalog::Commented::Relation(one.table.oid, 0))?;
                     self.db.catalog.comment(self.txn, one.place(), None).await?;
                 }
                 None => self.skip_or(missing(name), drop.if_exists)?,

@@ -2,18 +2,20 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::stored_expr::Renaming;
+use sextant_catalog::{
+    ColumnInfo, Commented, Events, Firing, Relation, Rights, TableInfo, TriggerInfo, stored_expr,
+};
 use sextant_parser::ast::{
     CreateTrigger, Drop, Expr, ExprKind, FiringState, ObjectName, ObjectReference, TriggerEvent, TriggerTime,
 };
 use sextant_parser::{Node, walk_expression};
+use sextant_query::bind::{SystemTrigger, undefined_table};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use super::create_table::twice;
-use crate::bind::{SystemTrigger, undefined_table};
-use crate::catalog::{ColumnInfo, Commented, Events, Firing, Relation, Rights, TableInfo, TriggerInfo};
-use crate::kept::{self, Renaming};
+use super::table::create::twice;
 
 fn invalid(message: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
@@ -156,7 +158,7 @@ impl Ddl<'_> {
         let view = self.view();
         for old in view.triggers_on(table) {
             let Some(text) = &old.condition else { continue };
-            let condition = Some(kept::rename(text, Renaming::Column { from, to })?);
+            let condition = Some(stored_expr::rename(text, Renaming::Column { from, to })?);
             let new = TriggerInfo { condition, ..TriggerInfo::clone(old) };
             self.db.catalog.put_trigger(self.txn, new, Some(old.oid)).await?;
         }
@@ -173,7 +175,7 @@ impl Ddl<'_> {
         for trigger in view.triggers_on(table.oid) {
             let mut is_named = trigger.columns.iter().any(|n| columns.contains(n));
             if let Some(condition) = &trigger.condition {
-                walk_expression(&mut kept::expression(condition)?, &mut |node| {
+                walk_expression(&mut stored_expr::expression(condition)?, &mut |node| {
                     if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
                         is_named |= columns.iter().any(|n| names.last() == Some(&table.columns[*n].name));
                     }

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{Commented, ENABLED, ForeignKeyInfo, TableInfo, TriggerInfo};
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::trigger::{letter, missing};
-use crate::catalog::{Commented, ENABLED, ForeignKeyInfo, TableInfo, TriggerInfo};
 
 impl Ddl<'_> {
     pub(super) async fn set_triggers(

@@ -4,21 +4,21 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use sextant_catalog::{
+    CatalogView, ColumnInfo, Commented, FIRST_USER_OID, Relation, ViewDefinition, ViewInfo,
+};
 use sextant_parser::ast::{
     CommonTable, CreateView, Expr, ExprKind, FromItem, ObjectName, Query, QueryBody, RelationName, Select,
     Statement, Target, With,
 };
+use sextant_query::bind::view_columns;
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_OF;
-use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Ddl;
 use super::cascade::others_depend;
 use super::view_options::{check_option, view_options};
-use crate::Column;
-use crate::catalog::{
-    CatalogView, ColumnInfo, Commented, FIRST_USER_OID, Relation, ViewDefinition, ViewInfo,
-};
 use crate::prepare::lock_tables;
 
 impl Ddl<'_> {
@@ -52,7 +52,7 @@ impl Ddl<'_> {
                 continue;
             }
             let (bound, meant) = bound?;
-            let columns = columns(&bound.columns, &create.columns)?;
+            let columns = view_columns(&bound.columns, &create.columns)?;
             let definition = ViewDefinition::new(&self.spellings.respelled(&query), meant)?;
             if check_option(&options).is_some() {
                 self.refuse_unchecked(&columns, &definition)?;
@@ -211,28 +211,6 @@ fn dependents(
             found.push((view, on.to_owned()));
         }
     }
-}
-
-/// The columns of a view by its query and the list of names behind its own.
-pub(crate) fn columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnInfo>> {
-    if named.len() > bound.len() {
-        return Err(SqlError::syntax("CREATE VIEW specifies more column names than columns"));
-    }
-    let mut columns: Vec<ColumnInfo> = Vec::with_capacity(bound.len());
-    for (n, column) in bound.iter().enumerate() {
-        let name = named.get(n).unwrap_or(&column.name).clone();
-        if columns.iter().any(|c| c.name == name) {
-            let message = format!("column \"{name}\" specified more than once");
-            return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
-        }
-        if column.ty.collation == Collation::INDETERMINATE {
-            let message = format!("could not determine which collation to use for view column \"{name}\"");
-            return Err(SqlError::new("42P22", message)
-                .hint("Use the COLLATE clause to set the collation explicitly."));
-        }
-        columns.push(ColumnInfo::of_type(&name, column.ty));
-    }
-    Ok(columns)
 }
 
 /// 42P16 unless the new columns are the old ones, or those and more.

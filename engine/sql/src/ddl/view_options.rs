@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{ColumnInfo, NewColumn, ViewDefinition, ViewInfo};
 use sextant_parser::ast::{CheckOption, DefinitionOption, Expr, ObjectName};
+use sextant_query::bind::undefined_table;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
-use crate::bind::undefined_table;
-use crate::catalog::{ColumnInfo, NewColumn, ViewDefinition, ViewInfo};
 
 const CHECK: &str = "check_option";
 
@@ -26,7 +26,9 @@ pub(super) fn view_options(
         let value = option.value.as_ref().map_or(Some("true"), |value| value.text()).unwrap_or_default();
         let known = match name.as_str() {
             CHECK => matches!(value, "local" | "cascaded"),
-            "security_barrier" | "security_invoker" => crate::parse::boolean(option.value.as_ref()).is_some(),
+            "security_barrier" | "security_invoker" => {
+                sextant_query::parse::boolean(option.value.as_ref()).is_some()
+            }
             _ => {
                 let message = format!("unrecognized parameter \"{name}\"");
                 return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));

@@ -4,16 +4,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_parser::ast;
+use sextant_query::{Notice, OpenDatabase, ParsedStatement, SessionContext};
 use sextant_values::{SqlError, SqlResult};
 use sextant_volume::BoxFuture;
 
-use crate::ddl::{self, create_concurrently, drop_concurrently};
-use crate::{Database, Notice, ParsedStatement, SessionContext};
+use crate::ddl;
+use crate::ddl::{create_concurrently, drop_concurrently};
 
 /// Runs CREATE or DROP INDEX CONCURRENTLY, outside of any transaction; what it wants to tell. `lock_timeout` bounds each of its
 /// waits for others.
 pub fn index_concurrently<'a>(
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     statement: &'a ParsedStatement,
     lock_timeout: Option<Duration>,
@@ -26,7 +27,7 @@ pub fn index_concurrently<'a>(
 /// # Errors
 /// As PostgreSQL's.
 pub fn change_databases<'a>(
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     statement: &'a ParsedStatement,
     lock_timeout: Option<Duration>,
@@ -45,7 +46,7 @@ pub fn change_databases<'a>(
 ///
 /// # Errors
 /// As CREATE DATABASE.
-pub fn create_database<'a>(db: &'a Arc<Database>, name: &'a str) -> BoxFuture<'a, SqlResult<()>> {
+pub fn create_database<'a>(db: &'a Arc<OpenDatabase>, name: &'a str) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         let create = ast::CreateDatabase { name: name.to_owned(), options: Vec::new() };
         let create = ast::Statement::CreateDatabase(Box::new(create));
@@ -59,7 +60,7 @@ pub fn create_database<'a>(db: &'a Arc<Database>, name: &'a str) -> BoxFuture<'a
 /// # Errors
 /// As PostgreSQL's.
 pub fn rename_database<'a>(
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     names: (&'a str, &'a str),
     lock_timeout: Option<Duration>,
@@ -68,7 +69,7 @@ pub fn rename_database<'a>(
 }
 
 async fn run_concurrently(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     statement: &ParsedStatement,
     lock_timeout: Option<Duration>,

@@ -1,12 +1,11 @@
 //! COPY TO: the rows that it writes.
 
+use sextant_catalog::Relation;
 use sextant_parser::ast;
+use sextant_query::bind::Binder;
+use sextant_query::parse::all_rows;
+use sextant_query::{ParsedStatement, StatementKind};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-
-use crate::bind::Binder;
-use crate::catalog::Relation;
-use crate::parse::all_rows;
-use crate::{ParsedStatement, StatementKind};
 
 /// COPY of a table without its generated columns, if it has any: the reader computes them anew.
 pub(super) fn given_columns(

@@ -4,6 +4,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use sextant_catalog::{RowBatch, conflict};
+use sextant_executor::{Cx, Node, Remembered, ReturnedRows, Unsettled};
+use sextant_query::expr::Answer;
+use sextant_query::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, Suspended, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
@@ -11,16 +15,12 @@ use sextant_volume::BoxFuture;
 use super::lock::lock_tables;
 use super::task::Task;
 use super::{Prepared, prepare};
-use crate::catalog::conflict;
 use crate::ddl::{Given, Params, run as run_ddl};
-use crate::exec::{Cx, Node, Remembered, ReturnedRows, Unsettled};
-use crate::expr::Answer;
-use crate::routines::{rows, run_block};
-use crate::{Database, Notice, RowBatch, SessionContext, StatementKind};
+use crate::routines::{plain_cx, run_block};
 
 /// One run of a statement.
 pub struct Execution {
-    db: Arc<Database>,
+    db: Arc<OpenDatabase>,
     ctx: SessionContext,
     prepared: Arc<Prepared>,
     params: Vec<Datum>,
@@ -52,7 +52,7 @@ enum State {
 /// are NULL.
 #[must_use]
 pub fn execute(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     _txn: &mut Transaction,
     prepared: &Arc<Prepared>,
@@ -144,7 +144,7 @@ impl Execution {
             params: &self.params,
             subqueries: &self.subqueries,
             remembered: Some(&self.remembered),
-            ..Cx::plain(&self.db, &self.ctx, txn, snapshot)
+            ..plain_cx(&self.db, &self.ctx, txn, snapshot)
         };
         let batch = node.next(&mut cx).await;
         if let Some(current) = current {
@@ -226,7 +226,7 @@ impl Execution {
             return Ok(None);
         }
         let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
-        let mut cx = Cx { params: &self.params, ..Cx::plain(&self.db, &self.ctx, txn, &snapshot) };
+        let mut cx = Cx { params: &self.params, ..plain_cx(&self.db, &self.ctx, txn, &snapshot) };
         cx.changes_in_with = prepared.changes_rows();
         if let Task::Explain(explain) = &prepared.task {
             return Box::pin(explain.rows(&prepared.before, &mut cx)).await.map(Some);
@@ -262,7 +262,7 @@ impl Execution {
                 let mut cx = Cx { subqueries: &self.subqueries, ..cx.part() };
                 Box::pin(async {
                     let args = cx.compute(&mut |eval| call.arguments(&[], eval)).await?;
-                    let mut rows = rows(&call.callee, args, None, &mut cx).await?;
+                    let mut rows = cx.routines.rows(&call.callee, args, None, &mut cx).await?;
                     if call.callee.shape.is_some() { rows.next().await } else { Ok(None) }
                 })
                 .await

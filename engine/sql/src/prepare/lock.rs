@@ -1,12 +1,12 @@
 //! The locks that a statement takes before it reads anything.
 
-use sextant_parser::ast::{self, TableLockMode as Mode};
+use sextant_catalog::{CatalogView, Commented, Relation, Rights, ViewInfo};
+use sextant_parser::ast;
+use sextant_parser::ast::TableLockMode as Mode;
+use sextant_query::bind::{Binder, undefined_table};
+use sextant_query::{OpenDatabase, StatementKind};
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-
-use crate::bind::{Binder, undefined_table};
-use crate::catalog::{CatalogView, Commented, Relation, Rights, ViewInfo};
-use crate::{Database, StatementKind};
 
 /// What LOCK TABLE locks.
 pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlResult<Vec<(u32, TableLock)>> {
@@ -82,7 +82,7 @@ pub(crate) async fn lock_tables(txn: &mut Transaction, tables: &[(u32, TableLock
 
 /// Locks the tables of a statement that was bound in catalog `version`. False if the catalog has changed since.
 pub(super) async fn lock_for_planning(
-    db: &Database,
+    db: &OpenDatabase,
     txn: &mut Transaction,
     kind: &StatementKind,
     tables: &[(u32, TableLock)],

@@ -13,31 +13,31 @@ mod apart;
 mod copied;
 mod execution;
 mod lock;
+pub(crate) mod rule_steps;
 mod secret;
 mod task;
 
 use std::sync::Arc;
 
-use sextant_parser::ast;
-use sextant_tables::txn::{LockWait, TableLock, Transaction};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
-
-use crate::bind::{Binder, Use};
-use crate::catalog::{CatalogView, Names, RoutineInfo};
-use crate::ddl::is_temporary;
-use crate::paths::REWRITES;
-use crate::plan;
-use crate::rules::{self, Parameters, Steps};
-use crate::statements::Tally;
-use crate::subquery::Before;
-use crate::{Column, Database, ParsedStatement, RowPlace, SessionContext, SessionInfo, StatementKind};
-
 pub use apart::{change_databases, create_database, index_concurrently, rename_database};
 pub use execution::{Execution, execute};
 use lock::lock_for_planning;
 pub(crate) use lock::lock_tables;
+use sextant_catalog::{CatalogView, Names, RoutineInfo, is_temporary};
+use sextant_executor::subquery::Before;
+use sextant_parser::ast;
+use sextant_query::bind::{Binder, Use};
+use sextant_query::database::statement_stats::Tally;
+use sextant_query::session::debug_switches::REWRITES;
+use sextant_query::{
+    Column, OpenDatabase, ParsedStatement, RowPlace, SessionContext, SessionInfo, StatementKind, plan,
+};
+use sextant_tables::txn::{LockWait, TableLock, Transaction};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use task::Task;
 pub(crate) use task::{may_use_language, undefined_language};
+
+use self::rule_steps::{Parameters, Steps};
 
 /// A statement that is ready to be executed, any number of times.
 pub struct Prepared {
@@ -137,7 +137,9 @@ impl Prepared {
     #[must_use]
     pub fn writing(&self) -> Option<String> {
         let tag = match self.kind {
-            StatementKind::Ddl => self.statement.tree.as_deref().and_then(crate::parse::tag::of_definition),
+            StatementKind::Ddl => {
+                self.statement.tree.as_deref().and_then(sextant_query::parse::tag::of_definition)
+            }
             _ => None,
         };
         let of_query = || self.changes_rows().then_some("SELECT").or(self.locking_clause());
@@ -178,7 +180,7 @@ impl Prepared {
 
     /// True when the catalog has changed since. [`execute`] makes the plan anew by itself, and fails with 0A000 when the
     /// result's columns are no longer the same.
-    pub fn is_stale(&self, db: &Database, txn: Option<&Transaction>) -> bool {
+    pub fn is_stale(&self, db: &OpenDatabase, txn: Option<&Transaction>) -> bool {
         !matches!(self.task, Task::Ddl) && db.catalog.version(txn) != self.view.version
     }
 
@@ -186,7 +188,7 @@ impl Prepared {
     ///
     /// # Errors
     /// A lock timeout or a deadlock.
-    pub async fn lock(&self, db: &Database, txn: &mut Transaction) -> SqlResult<bool> {
+    pub async fn lock(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<bool> {
         lock_for_planning(db, txn, &self.kind, &self.tables, self.view.version).await
     }
 
@@ -251,7 +253,7 @@ impl Prepared {
 /// With a transaction, the statement's tables are locked, and it is bound again if the catalog changed before the locks were granted. So
 /// a statement that waits for DDL sees that DDL's result, also where it would be an error without it.
 pub async fn prepare(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     mut txn: Option<&mut Transaction>,
     statement: &ParsedStatement,
@@ -271,7 +273,7 @@ pub async fn prepare(
 
 /// Binds and plans a statement in one state of the catalog. If that fails, `named` gets the tables that were resolved before.
 async fn bind(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     (txn, view): (Option<&mut Transaction>, Arc<CatalogView>),
     (statement, declared): (&ParsedStatement, &[u32]),
@@ -281,7 +283,7 @@ async fn bind(
     let has_own = statement.variables.as_ref().is_some_and(|variables| !variables.types.is_empty());
     let declared = if has_own { &[][..] } else { declared };
     if view.has_rules()
-        && let Some(made) = Box::pin(rules::prepared(db, ctx, txn, &view, (statement, declared))).await?
+        && let Some(made) = Box::pin(rule_steps::prepared(db, ctx, txn, &view, (statement, declared))).await?
     {
         return Ok(made);
     }
@@ -302,7 +304,7 @@ async fn bind(
             .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.paths().rewrites)), bound.columns)),
         tree => task::task(&mut binder, tree),
     };
-    named.extend(binder.tables.iter().filter(|(oid, _)| *oid >= crate::catalog::FIRST_USER_OID));
+    named.extend(binder.tables.iter().filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
     let (task, mut columns) = bound?;
     let (tables, wait) = match tree {
         ast::Statement::LockTable(lock) => {
@@ -343,7 +345,7 @@ async fn bind(
 
 /// The OIDs of types that a statement names.
 pub fn type_oids(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: Option<&mut Transaction>,
     types: &[ast::TypeName],

@@ -1,10 +1,10 @@
 //! The detail of a broken constraint shows a row or its key. A role that may write a table but not read all of it does not get that.
 
+use sextant_catalog::{Commented, Relation, Rights, TableInfo};
 use sextant_values::{SqlError, sqlstate};
 
 use super::Prepared;
 use super::task::Task;
-use crate::catalog::{Commented, Relation, Rights, TableInfo};
 
 /// The class of SQLSTATEs for constraints.
 const INTEGRITY: &str = "23";

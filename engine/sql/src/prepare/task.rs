@@ -1,20 +1,23 @@
 //! What there is to do for a statement.
 
+use std::sync::Arc;
 use std::time::Instant;
 
+use sextant_catalog::{CatalogView, Commented, Language, Rights};
+use sextant_executor::explain::{Explain, Explained};
+use sextant_executor::{Change, InsteadOf};
 use sextant_parser::ast;
+use sextant_query::bind::{Binder, BoundInstead};
+use sextant_query::expr::RoutineCall;
+use sextant_query::parse::explain::ExplainOptions;
+use sextant_query::plan::Plan;
+use sextant_query::routine_body::Code;
+use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::{Column, SessionContext, plan};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::bind::{Binder, BoundInstead};
-use crate::catalog::{CatalogView, Commented, Language, Rights};
-use crate::exec::{Change, InsteadOf};
-use crate::explain::{Explain, ExplainOptions, Explained};
-use crate::expr::RoutineCall;
-use crate::paths::Rewrites;
-use crate::plan::{self, Plan};
-use crate::routines::Program;
-use crate::rules::Steps;
-use crate::{Column, SessionContext};
+use super::rule_steps::Steps;
+use crate::routines::checked_block;
 
 /// See the module.
 pub(super) enum Task {
@@ -25,7 +28,7 @@ pub(super) enum Task {
     Rules(Steps),
     Explain(Box<Explain>),
     Call(RoutineCall),
-    Do(Program),
+    Do(Arc<Code>),
     Ddl,
     Lock,
 }
@@ -101,7 +104,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             match Language::named(language) {
                 Some(Language::PlPgSql) => {
                     may_use_language(&binder.view, binder.ctx, Language::PlPgSql)?;
-                    (Task::Do(Program::of_block(&block.body)?), Vec::new())
+                    (Task::Do(checked_block(&block.body)?), Vec::new())
                 }
                 Some(_) => {
                     let message = format!("language \"{language}\" does not support inline code execution");

@@ -3,6 +3,7 @@
 //! A block with EXCEPTION is a savepoint: what it did is taken back before its handler runs.
 
 use sextant_parser::plpgsql::{Block, Declaration, Declared, Handler, Statement};
+use sextant_query::Channels;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -10,7 +11,6 @@ use super::conditions::catches;
 use super::frame::{Holds, Slot};
 use super::runner::Runner;
 use super::statement::Flow;
-use crate::Channels;
 
 impl Runner<'_> {
     /// Runs a block. An EXIT with its label ends it.

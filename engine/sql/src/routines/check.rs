@@ -1,11 +1,13 @@
 //! What can be said of a block without running it: that what is written is a variable, and may be.
 
+use std::sync::Arc;
+
+use sextant_catalog::RoutineInfo;
 use sextant_parser::ast::{ColumnTarget, PathStep};
 use sextant_parser::plpgsql::{Block, Declared, Function, Statement, StatementKind as K};
+use sextant_query::bind::not_a_variable;
+use sextant_query::routine_body::{Code, Kind, read, read_block};
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
-
-use crate::bind::not_a_variable;
-use crate::catalog::RoutineInfo;
 
 /// The names of a scope; true for constants.
 #[derive(Default)]
@@ -243,5 +245,22 @@ impl Checker {
             K::ReturnQuery(_) | K::ReturnDynamic { .. } => self.1.ask_rows("RETURN QUERY"),
             _ => Ok(()),
         }
+    }
+}
+
+/// Parses the block of a DO statement and checks it for mistakes.
+pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<Code>> {
+    let code = read_block(text)?;
+    if let Kind::Block(function) = &code.kind {
+        check(function, None)?;
+    }
+    Ok(code)
+}
+
+/// Checks the body of a new routine for mistakes.
+pub(crate) fn check_body(routine: &RoutineInfo) -> SqlResult<()> {
+    match &read(routine)?.kind {
+        Kind::Block(function) => check(function, Some(routine)),
+        Kind::Sql(_) => Ok(()),
     }
 }

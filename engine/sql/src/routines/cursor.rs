@@ -14,8 +14,8 @@ use super::plans::What;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
-use crate::cursors::{self, RoutineCursor};
-use crate::{Prepared, has_cursor, take_cursor};
+use crate::cursors::RoutineCursor;
+use crate::{Prepared, cursors, has_cursor, take_cursor};
 
 /// The cursors of a call that are declared with a query, by the names of their variables.
 #[derive(Default)]

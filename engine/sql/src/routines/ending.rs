@@ -3,11 +3,11 @@
 //! The session's transaction is ended, and another one takes its place, in which the statement goes on. That is for statements that stand
 //! alone: within a transaction block, a function or a block with EXCEPTION it is refused.
 
+use crate::settle;
+use sextant_query::TransactionModes;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::runner::Runner;
-use crate::TransactionModes;
-use crate::exec::settle;
 
 impl Runner<'_> {
     pub(super) async fn end_transaction(&mut self, commit: bool, chain: bool) -> SqlResult<()> {

@@ -5,23 +5,26 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use sextant_catalog::RowBatch;
+use sextant_executor::Cx;
 use sextant_parser::ast::{ColumnTarget, PathStep, Statement};
 use sextant_parser::plpgsql::{DataType, Fragment};
-use sextant_values::cast::{self, Context};
+use sextant_query::bind::{Binder, Typed, Use, Variables, target_of, unassigned};
+use sextant_query::expr::Expr;
+use sextant_query::parse::parse;
+use sextant_query::{SessionContext, SessionInfo};
+use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::{
-    Datum, RowShape, SqlError, SqlResult, SqlType, coerce_length, decode_text, oids, sqlstate, text_of,
+    Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids, sqlstate, text_of,
 };
 
 use super::frame::{Holds, Slot};
-use super::plans::{Planned, What};
+use super::plans::{Planned, Plans, What};
 use super::runner::Runner;
-use crate::bind::{Binder, Typed, Use, Variables, target_of, unassigned};
-use crate::exec::Cx;
-use crate::expr::Expr;
-use crate::parse::parse;
+use crate::Prepared;
 use crate::prepare::prepare;
-use crate::{Prepared, RowBatch, SessionContext, SessionInfo};
+use crate::routines::plain_cx;
 
 /// Gives a bound expression the form that is wanted.
 type Finish<'f> = dyn Fn(&mut Binder<'_>, Typed) -> SqlResult<(Expr, SqlType)> + Sync + 'f;
@@ -63,7 +66,7 @@ impl Runner<'_> {
             Some(seen) => seen.clone(),
             None => self.txn.snapshot(),
         };
-        let mut cx = Cx { params: &params, ..Cx::plain(self.db, &self.ctx, self.txn, &snapshot) };
+        let mut cx = Cx { params: &params, ..plain_cx(self.db, &self.ctx, self.txn, &snapshot) };
         cx.compute(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
     }
 
@@ -71,7 +74,7 @@ impl Runner<'_> {
     fn kept(&mut self, id: u32) -> Option<Arc<Planned>> {
         // Rows that are given as tables are part of the plan.
         let has_tables = !self.frame.tables.is_empty();
-        let planned = if has_tables { None } else { self.ctx.plans().get((self.code.number, id)) }?;
+        let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
         let is_current = planned.version == self.db.catalog.version(Some(&*self.txn))
             && is_same(&planned.session, self.ctx.shared_session())
             && self.frame.are(&planned.used, &planned.types);
@@ -93,7 +96,7 @@ impl Runner<'_> {
         let session = self.ctx.shared_session().clone();
         let planned = Arc::new(Planned { version, session, used, types, what });
         if self.frame.tables.is_empty() {
-            self.ctx.plans().put((self.code.number, id), planned.clone());
+            Plans::of(&self.ctx).put((self.code.number, id), planned.clone());
         }
         planned
     }
@@ -321,7 +324,7 @@ impl Runner<'_> {
         if let Holds::Value(_, Some(rules)) = &slot.holds {
             let rules = rules.clone();
             let snapshot = self.txn.snapshot();
-            let mut cx = Cx::plain(self.db, &self.ctx, self.txn, &snapshot);
+            let mut cx = plain_cx(self.db, &self.ctx, self.txn, &snapshot);
             cx.compute(&mut |eval| rules.ask(&value, eval)).await?;
         }
         self.frame.slots[place].value = value;
@@ -414,6 +417,6 @@ impl Runner<'_> {
     pub(super) async fn give_all(&mut self, rows: RowBatch) -> SqlResult<()> {
         let Some(returned) = &mut self.rows else { return Ok(()) };
         let snapshot = self.txn.snapshot();
-        returned.add(rows, &Cx::plain(self.db, &self.ctx, self.txn, &snapshot)).await
+        returned.add(rows, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
 }

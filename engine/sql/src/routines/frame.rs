@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use sextant_parser::plpgsql::Conflict;
+use sextant_query::bind::{GivenTable, Use, VariableNames, VariableType, Variables};
+use sextant_query::expr::DomainRules;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
-
-use crate::bind::{GivenTable, Use, VariableNames, VariableType, Variables};
-use crate::expr::DomainRules;
 
 /// What a variable can hold.
 #[derive(Debug, Clone)]

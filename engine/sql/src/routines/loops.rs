@@ -2,8 +2,11 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::RowBatch;
+use sextant_executor::{Returned, ReturnedRows};
 use sextant_parser::ast::ColumnTarget;
 use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
+use sextant_query::parse::parse;
 use sextant_tables::turn;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
@@ -13,10 +16,8 @@ use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
 use crate::Prepared;
-use crate::RowBatch;
-use crate::exec::{Cx, Returned, ReturnedRows};
-use crate::parse::parse;
 use crate::prepare::{Execution, prepare};
+use crate::routines::plain_cx;
 
 /// A FOR loop reads this many rows before its first iteration, and [`PREFETCH`] rows at a time after that, as in PostgreSQL. With FOR
 /// UPDATE this decides whether a row is read before or after the loop's body changes it.
@@ -235,7 +236,7 @@ impl Runner<'_> {
         let mut all = Returned::new(width);
         while let Some(batch) = execution.next_batch(self.txn).await? {
             let snapshot = self.txn.snapshot();
-            all.add(batch, &Cx::plain(self.db, &self.ctx, self.txn, &snapshot)).await?;
+            all.add(batch, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await?;
         }
         all.finish().await
     }

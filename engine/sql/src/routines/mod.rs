@@ -1,6 +1,6 @@
 //! Functions, procedures, triggers and DO being run.
 //!
-//! An expression that calls a routine asks for it, and is evaluated again when that has run ([`crate::expr::Callee`]). A routine runs
+//! An expression that calls a routine asks for it, and is evaluated again when that has run ([`sextant_query::expr::Callee`]). A routine runs
 //! statements as a session does, in the transaction around it: each is planned once a session and sees what came before it. One that
 //! is not volatile sees what the statement sees that calls it.
 //!
@@ -9,9 +9,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `program` | bodies, read once for each definition |
 //! | `check` | what is wrong with a block whoever runs it |
-//! | `choice` | blocks that are one expression |
 //! | `plans` | what a session keeps of their statements |
 //! | `sql` | functions in SQL |
 //! | `runner` | calls, their results, and errors' context |
@@ -26,7 +24,6 @@
 
 mod block;
 mod check;
-mod choice;
 mod conditions;
 mod cursor;
 mod ending;
@@ -36,7 +33,6 @@ mod loops;
 mod parts;
 mod plans;
 mod procedure;
-mod program;
 mod queries;
 mod raise;
 mod runner;
@@ -47,53 +43,72 @@ mod trigger;
 
 use std::sync::Arc;
 
-use sextant_tables::txn::Transaction;
+pub(crate) use check::{check_body, checked_block};
+use sextant_executor::routines::{Fired, Routines};
+use sextant_executor::{Cx, ReturnedRows};
+use sextant_query::expr::Callee;
+use sextant_query::routine_body::Code;
+pub(crate) use sextant_query::session::changed_settings::take_path;
+use sextant_query::{CursorInfo, OpenDatabase, SessionContext};
+use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
-
-use crate::exec::{Cx, ReturnedRows};
-use crate::expr::Callee;
-use crate::{Database, SessionContext};
-
-pub(crate) use plans::Plans;
-pub(crate) use program::{Program, check_body};
-pub(crate) use settings::{ChangedSettings, UndoneSettings, own_path, take_path};
 pub(crate) use sql::check_result;
-pub(crate) use trigger::{Fired, fire, fire_event};
+pub(crate) use trigger::fire_event;
 
-/// Calls within calls. Each takes stack for all that is between one and the next.
-pub(crate) const CALL_DEPTH_MAX: u32 = 200;
+/// The interpreter for SQL and PL/pgSQL routines, as the executor sees it.
+struct Interpreter;
 
-/// What a function gives for its arguments.
-pub(crate) fn call<'a>(
-    callee: &'a Arc<Callee>,
-    args: &'a [Datum],
-    cx: &'a mut Cx<'_>,
-) -> BoxFuture<'a, SqlResult<Datum>> {
-    Box::pin(async move { Ok(runner::run(callee, args.to_vec(), None, cx).await?.value) })
+impl Routines for Interpreter {
+    fn call<'a>(
+        &self,
+        callee: &'a Arc<Callee>,
+        args: &'a [Datum],
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Datum>> {
+        Box::pin(async move { Ok(runner::run(callee, args.to_vec(), None, cx).await?.value) })
+    }
+
+    fn rows<'a>(
+        &self,
+        callee: &'a Arc<Callee>,
+        args: Vec<Datum>,
+        declared: Option<&'a Arc<RowShape>>,
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
+        Box::pin(async move {
+            let outcome = runner::run(callee, args, Some(declared), cx).await?;
+            outcome.rows.ok_or_else(|| SqlError::internal("a function without its rows"))
+        })
+    }
+
+    fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo> {
+        crate::cursors::named(txn, name)
+    }
+
+    fn fire<'a>(&self, fired: Fired<'a>, cx: &'a mut Cx<'_>) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>> {
+        Box::pin(trigger::run(fired, cx))
+    }
 }
 
-/// The rows that a function gives, of the columns that the statement declares if it does.
-pub(crate) fn rows<'a>(
-    callee: &'a Arc<Callee>,
-    args: Vec<Datum>,
-    declared: Option<&'a Arc<RowShape>>,
-    cx: &'a mut Cx<'_>,
-) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
-    Box::pin(async move {
-        let outcome = runner::run(callee, args, Some(declared), cx).await?;
-        outcome.rows.ok_or_else(|| SqlError::internal("a function without its rows"))
-    })
+/// Returns an execution context without parameters or subqueries, in which expressions can call routines.
+pub(crate) fn plain_cx<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    txn: &'a mut Transaction,
+    snapshot: &'a Snapshot,
+) -> Cx<'a> {
+    Cx::new(db, ctx, txn, snapshot, &Interpreter)
 }
 
 /// Runs the block of DO.
 pub(crate) fn run_block<'a>(
-    db: &'a Arc<Database>,
+    db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
-    program: &'a Program,
+    code: &'a Arc<Code>,
 ) -> BoxFuture<'a, SqlResult<()>> {
-    Box::pin(runner::run_block(db, ctx, txn, program))
+    Box::pin(runner::run_block(db, ctx, txn, code))
 }
 
 /// A statement that only the session can run.

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use sextant_parser::ast::{self, ExprKind, Literal, PathStep, Subscript};
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, Literal, PathStep, Subscript};
+use sextant_query::bind::{Typed, Use};
+use sextant_query::expr::Expr;
+use sextant_query::parse::parse;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::runner::Runner;
-use crate::bind::{Typed, Use};
-use crate::expr::Expr;
-use crate::parse::parse;
 use crate::prepare::prepare;
 
 impl Runner<'_> {

@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use sextant_query::bind::{Use, VariableType};
+use sextant_query::expr::Expr;
+use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::SqlType;
 
 use super::frame::Holds;
-use crate::bind::{Use, VariableType};
-use crate::expr::Expr;
-use crate::{Prepared, SessionInfo};
+use crate::Prepared;
 
 /// So many statements are kept; when there are more all are forgotten.
 const PLANS_MAX: usize = 4000;
@@ -20,12 +21,6 @@ pub(super) type Place = (u64, u32);
 /// See the module.
 #[derive(Default)]
 pub(crate) struct Plans(Mutex<HashMap<Place, Arc<Planned>>>);
-
-impl std::fmt::Debug for Plans {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Plans")
-    }
-}
 
 /// A piece of a program that is ready to run.
 pub(super) struct Planned {
@@ -47,6 +42,11 @@ pub(super) enum What {
 }
 
 impl Plans {
+    /// Returns the plans of a session.
+    pub(super) fn of(ctx: &SessionContext) -> &Plans {
+        ctx.plans().get_or_init(Plans::default)
+    }
+
     pub(super) fn get(&self, place: Place) -> Option<Arc<Planned>> {
         self.0.lock().get(&place).cloned()
     }

@@ -1,10 +1,9 @@
 //! CALL within PL/pgSQL: what a procedure gives goes into the variables that stand for its OUT and INOUT parameters.
 
+use sextant_catalog::RoutineInfo;
 use sextant_parser::ast::{ColumnTarget, ExprKind, FunctionCall, PathStep};
 use sextant_parser::plpgsql::Into;
 use sextant_values::{SqlError, SqlResult};
-
-use crate::catalog::RoutineInfo;
 
 /// These variables, in the order of the parameters; `None` for a procedure that gives nothing.
 pub(super) fn outputs(procedure: &RoutineInfo, call: &FunctionCall) -> SqlResult<Option<Into>> {

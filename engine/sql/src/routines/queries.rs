@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
+use crate::set_constraints;
 use sextant_parser::plpgsql::{Fragment, Into};
+use sextant_query::bind::Use;
+use sextant_query::parse::parse;
+use sextant_query::{Column, ParsedStatement, Reindexed, StatementKind, checkpoint};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
 use super::plans::{Planned, What};
 use super::runner::Runner;
 use super::{procedure, refused};
-use crate::bind::Use;
-use crate::exec::{set_constraints, vacuum};
-use crate::parse::parse;
 use crate::prepare::{Execution, execute, prepare};
-use crate::{Column, ParsedStatement, Prepared, Reindexed, StatementKind, checkpoint, reindex};
+use crate::{Prepared, reindex, vacuum};
 
 /// The columns of a result as those of a row.
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {

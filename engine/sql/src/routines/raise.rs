@@ -2,11 +2,11 @@
 
 use sextant_parser::ast::ColumnTarget;
 use sextant_parser::plpgsql::{Condition, Level, Raise, RaiseOption};
+use sextant_query::Notice;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::conditions::code_of;
 use super::runner::Runner;
-use crate::Notice;
 
 impl Runner<'_> {
     pub(super) async fn raise(&mut self, raise: &Raise) -> SqlResult<()> {

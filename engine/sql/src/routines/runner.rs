@@ -2,7 +2,14 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{Commented, Names, RoutineInfo, RowBatch, signature};
+use sextant_executor::modify::loading;
+use sextant_executor::{Cx, Returned, ReturnedRows};
 use sextant_parser::plpgsql::Conflict;
+use sextant_query::expr::Callee;
+use sextant_query::routine_body::{Code, Kind, code_of};
+use sextant_query::session::changed_settings::{Before, configure};
+use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
@@ -10,15 +17,9 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog,
 use super::cursor::Cursors;
 use super::evaluate::fit;
 use super::frame::{Frame, Holds, Slot};
-use super::program::{Code, Kind, Program};
-use super::settings::{Before, configure};
 use super::statement::Flow;
-use crate::bind::signature;
-use crate::catalog::{Commented, Names, RoutineInfo};
 use crate::check;
-use crate::exec::{Cx, Returned, ReturnedRows, loading};
-use crate::expr::Callee;
-use crate::{Database, RowBatch, SessionContext};
+use crate::routines::plain_cx;
 
 /// What a call came to.
 #[derive(Default)]
@@ -40,7 +41,7 @@ pub(super) struct Wanted {
 
 /// A routine being run.
 pub(super) struct Runner<'a> {
-    pub(super) db: &'a Arc<Database>,
+    pub(super) db: &'a Arc<OpenDatabase>,
     pub(super) ctx: SessionContext,
     pub(super) txn: &'a mut Transaction,
     /// What it sees if it only reads.
@@ -97,7 +98,7 @@ pub(super) async fn run(
         let rows = Box::pin(check::run(routine, &args, cx)).await?;
         return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
     }
-    let code = routine.program.of(routine)?;
+    let code = code_of(routine)?;
     let mut ctx = cx.ctx.deeper()?;
     if !routine.is_procedure || routine.definer || !routine.settings.is_empty() {
         ctx.let_end(false);
@@ -134,12 +135,11 @@ pub(super) async fn run(
 
 /// Runs DO.
 pub(super) async fn run_block(
-    db: &Arc<Database>,
+    db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     txn: &mut Transaction,
-    program: &Program,
+    code: &Arc<Code>,
 ) -> SqlResult<()> {
-    let code = program.code()?;
     let wanted = Wanted {
         ty: SqlType::VOID,
         columns: None,
@@ -158,7 +158,7 @@ pub(super) async fn run_block(
 
 impl<'a> Runner<'a> {
     pub(super) fn new(
-        db: &'a Arc<Database>,
+        db: &'a Arc<OpenDatabase>,
         ctx: SessionContext,
         txn: &'a mut Transaction,
         code: Arc<Code>,
@@ -270,7 +270,7 @@ impl<'a> Runner<'a> {
         let mut one = RowBatch::new(row.len());
         one.push(row);
         let snapshot = self.txn.snapshot();
-        rows.add(one, &Cx::plain(self.db, &self.ctx, self.txn, &snapshot)).await
+        rows.add(one, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
 
     /// Takes what it came to.

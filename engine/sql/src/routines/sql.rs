@@ -2,6 +2,10 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::{Names, RoutineInfo, RowBatch};
+use sextant_query::bind::Variables;
+use sextant_query::expr::Callee;
+use sextant_query::{Column, ParsedStatement, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::evaluate::fit;
@@ -9,11 +13,7 @@ use super::frame::Slot;
 use super::plans::What;
 use super::queries::{not_here, shape_of};
 use super::runner::Runner;
-use crate::bind::Variables;
-use crate::catalog::{Names, RoutineInfo};
-use crate::expr::Callee;
 use crate::prepare::prepare;
-use crate::{Column, ParsedStatement, RowBatch, StatementKind};
 
 impl Runner<'_> {
     pub(super) async fn run_statements(

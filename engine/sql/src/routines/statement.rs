@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
+use sextant_catalog::RowBatch;
 use sextant_parser::plpgsql::{Fragment, Statement, StatementKind as K};
+use sextant_query::parse::parse;
 use sextant_tables::turn;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
@@ -10,8 +12,6 @@ use sextant_volume::BoxFuture;
 use super::plans::What;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
-use crate::RowBatch;
-use crate::parse::parse;
 use crate::prepare::prepare;
 
 /// Where a statement leads.

@@ -2,40 +2,22 @@
 
 use std::sync::Arc;
 
-use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_catalog::{CatalogEvent, Firing, RoutineInfo, signature};
+use sextant_executor::Cx;
+use sextant_executor::modify::loading;
+use sextant_executor::routines::Fired;
+use sextant_query::routine_body::{Kind, code_of};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::frame::{Holds, Slot};
-use super::program::Kind;
 use super::runner::{Runner, Wanted, configured};
-use crate::bind::{GivenTable, signature};
-use crate::catalog::{CatalogEvent, Events, Firing, RoutineInfo, TriggerInfo};
-use crate::exec::{Cx, loading};
 
-/// What a trigger fires for.
-pub(crate) struct Fired<'a> {
-    pub(crate) trigger: &'a TriggerInfo,
-    pub(crate) routine: &'a Arc<RoutineInfo>,
-    pub(crate) event: Events,
-    /// Schema, name and OID of the relation.
-    pub(crate) relation: &'a (String, String, u32),
-    /// The statement's rows, by the names that REFERENCING gives them.
-    pub(crate) tables: Vec<GivenTable>,
-    /// What its rows are.
-    pub(crate) shape: &'a Arc<RowShape>,
-    pub(crate) old: Option<&'a [Datum]>,
-    pub(crate) new: Option<&'a [Datum]>,
-}
-
-/// Calls the function of a trigger: the row that it gives, `None` for NULL.
-pub(crate) fn fire<'a>(fired: Fired<'a>, cx: &'a mut Cx<'_>) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>> {
-    Box::pin(run(fired, cx))
-}
-
-async fn run(fired: Fired<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+/// Calls the function of a trigger and returns its row, or `None` for NULL.
+pub(super) async fn run(fired: Fired<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
     // It may look for rows that the statement has inserted.
     loading::settle(cx.txn).await?;
-    let code = fired.routine.program.of(fired.routine)?;
+    let code = code_of(fired.routine)?;
     let Kind::Block(function) = &code.kind else {
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
     };
@@ -80,7 +62,7 @@ pub(crate) fn fire_event<'a>(
 }
 
 async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mut Cx<'_>) -> SqlResult<()> {
-    let code = routine.program.of(routine)?;
+    let code = code_of(routine)?;
     let Kind::Block(function) = &code.kind else {
         return Err(SqlError::internal("a trigger function that is not in PL/pgSQL"));
     };

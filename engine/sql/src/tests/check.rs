@@ -1,9 +1,9 @@
 //! The functions behind `sextant check` find damage that is made here below the level of SQL, and their repairs remove it.
 
 use serde_json::Value;
+use sextant_catalog::{TableInfo, relation};
 
 use super::*;
-use crate::catalog::{TableInfo, relation};
 
 impl Client {
     fn table(&self, name: &str) -> Arc<TableInfo> {

@@ -1,11 +1,11 @@
 //! Text that is ordered by the rules of languages: databases with a locale, what outlives a crash, and rules that change. What PostgreSQL
 //! says of collations is in `tests/answers/collations.sql`.
 
+use sextant_catalog::Commented;
 use sextant_values::collation::ICU_VERSION;
 use sextant_values::sqlstate;
 
 use super::*;
-use crate::catalog::Commented;
 
 /// A session in another database.
 async fn connect(client: &Client, name: &str) -> (Client, Entered) {

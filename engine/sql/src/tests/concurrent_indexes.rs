@@ -1,11 +1,11 @@
 //! CREATE and DROP INDEX CONCURRENTLY where an engine is killed on the way. What sessions see of each other is in the isolation
 //! suite's scripts.
 
+use sextant_catalog::Relation;
 use sextant_pages::btree::Tree;
 use sextant_tables::testing::account;
 
 use super::*;
-use crate::catalog::Relation;
 
 /// Of the index `t_n`: valid, ready; nothing when there is none.
 const FLAGS: &str =

@@ -2,10 +2,10 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use sextant_catalog::{Entries, IndexInfo, PUBLIC, Relation, TableInfo};
 use sextant_tables::table::{IndexScan, RowBatch as Stored};
 
 use super::*;
-use crate::catalog::{Entries, IndexInfo, PUBLIC, Relation, TableInfo};
 
 /// A small generator: tests need variety, not quality.
 struct Dice(u64);

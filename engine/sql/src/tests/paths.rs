@@ -1,7 +1,8 @@
 //! Each `sextant.debug_*` setting makes statements take its path, and the results stay the same.
 
+use sextant_executor::vectorized::counters::{VECTORIZED, WORKERS};
+
 use super::*;
-use crate::paths::taken::{VECTORIZED, WORKERS};
 
 async fn filled(store: &Arc<MemoryStore>, rows: u32) -> Client {
     let mut c = open(store).await;

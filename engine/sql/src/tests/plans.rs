@@ -243,7 +243,7 @@ async fn entries_of_rows_that_left_a_partial_index_are_cleaned_up() {
     .await;
     let cleaned = async || {
         let view = c.db.catalog.view(None);
-        let Some(crate::catalog::Relation::Index(index)) = view.find(crate::catalog::PUBLIC, "t_n") else {
+        let Some(sextant_catalog::Relation::Index(index)) = view.find(sextant_catalog::PUBLIC, "t_n") else {
             panic!("t_n is gone")
         };
         let Some(table) = view.table(index.table) else { panic!("t is gone") };

@@ -164,13 +164,13 @@ async fn rows_of_a_label_that_is_newer_than_the_plan_are_read() {
     let mut c = fresh().await;
     c.run(&["create type mood as enum ('sad')", "create table t (a int primary key, m mood)"]).await;
     let old = c.db.catalog.view(None);
-    let Some(crate::catalog::Relation::Table(old)) = old.find(crate::catalog::PUBLIC, "t").cloned() else {
+    let Some(sextant_catalog::Relation::Table(old)) = old.find(sextant_catalog::PUBLIC, "t").cloned() else {
         panic!("t is there");
     };
     c.run(&["alter type mood add value 'new' before 'sad'", "insert into t values (1, 'new')"]).await;
     let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
-    let rows = crate::catalog::relation::scan(txn.snapshot(), &old).await.unwrap();
+    let rows = sextant_catalog::relation::scan(txn.snapshot(), &old).await.unwrap();
     let Datum::Enum(label) = &rows[0][1] else { panic!("{rows:?}") };
     assert_eq!(&*label.name, "new");
     txn.rollback();

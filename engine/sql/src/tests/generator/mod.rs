@@ -94,7 +94,8 @@ fn generated_statements_have_the_same_results_on_every_path() {
     let (mut failures, mut with_rows) = (Vec::new(), 0);
     for seed in seeds() {
         // The stack is as large as that of a session's thread.
-        let thread = std::thread::Builder::new().name(format!("seed {seed}")).stack_size(crate::STACK_BYTES);
+        let thread =
+            std::thread::Builder::new().name(format!("seed {seed}")).stack_size(sextant_catalog::STACK_BYTES);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         match thread.spawn(move || runtime.block_on(play(seed))).unwrap().join() {
             Ok(Ok(count)) => with_rows += count,

@@ -1,0 +1,181 @@
+//! Makes the catalog of a new volume.
+//!
+//! All of it is one transaction; the control page names pg_class once that has committed. A crash before leaves a
+//! volume without a catalog, which the next open gives one.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use sextant_pages::space::Roots;
+use sextant_redo::PageId;
+use sextant_tables::txn::{Isolation, Transaction, TransactionSystem, TxnError};
+use sextant_values::key::KeyOrder;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids};
+
+use super::change::rows;
+use super::model::{ConstraintTiming, TableInfo};
+use super::{AccessMethod, CatalogView, Entries, load, relation};
+use crate::objects::index;
+use crate::objects::index::{IndexColumn, IndexInfo};
+use crate::privileges::role;
+use crate::system_tables;
+use crate::system_tables::SystemTable;
+
+/// The root page of pg_class, made if need be.
+pub(super) async fn ensure(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
+    let pool = system.pool();
+    let root = pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)?;
+    if root != 0 {
+        return Ok(PageId(root));
+    }
+    let root = create(system).await?;
+    let (_, lsn) = pool.write(|mtr| Roots::set(mtr, Roots::CATALOG, root.0)).await.map_err(TxnError::from)?;
+    pool.store().durable(lsn).await.map_err(|error| TxnError::Storage(error.into()))?;
+    Ok(root)
+}
+
+async fn create(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
+    let mut txn = system.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    let tables = tables(&mut txn, &system_tables::ALL).await?;
+    let mut all = describe(tables.values());
+    all.extend(types());
+    all.extend(schemas());
+    all.extend(role::missing(&CatalogView::default()));
+    for (def, row) in all {
+        relation::insert(&mut txn, &tables[&def.oid], &row).await?;
+    }
+    let root = tables[&system_tables::PG_CLASS.oid].store.tree.root;
+    txn.commit().await?;
+    Ok(root)
+}
+
+/// Makes the system tables and roles that a catalog lacks because it is older than they are; whether there were any.
+pub(super) async fn complete(system: &Arc<TransactionSystem>, view: &CatalogView) -> SqlResult<bool> {
+    let lacks = |def: &&'static SystemTable| view.table(def.oid).is_none();
+    let missing: Vec<&'static SystemTable> = system_tables::ALL.into_iter().filter(lacks).collect();
+    let roles = role::missing(view);
+    if missing.is_empty() && roles.is_empty() {
+        return Ok(false);
+    }
+    let mut txn = system.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    let tables = tables(&mut txn, &missing).await?;
+    for (def, row) in describe(tables.values()).into_iter().chain(roles) {
+        let table = view.table(def.oid).map(AsRef::as_ref).or(tables.get(&def.oid));
+        let table = table.ok_or_else(|| SqlError::corrupt(format!("the catalog has no {}", def.name)))?;
+        relation::insert(&mut txn, table, &row).await?;
+    }
+    txn.commit().await?;
+    Ok(true)
+}
+
+/// Makes the catalog of an empty database beside others, whose `shared` tables it names; the root page of its pg_class.
+pub(super) async fn create_beside(txn: &mut Transaction, shared: &[Arc<TableInfo>]) -> SqlResult<PageId> {
+    let own: Vec<&'static SystemTable> = system_tables::own().collect();
+    let tables = tables(txn, &own).await?;
+    let mut all = describe(tables.values().chain(shared.iter().map(|table| &**table)));
+    all.extend(types());
+    all.extend(schemas());
+    for (def, row) in all {
+        relation::insert(txn, &tables[&def.oid], &row).await?;
+    }
+    Ok(tables[&system_tables::PG_CLASS.oid].store.tree.root)
+}
+
+fn schemas() -> impl Iterator<Item = Row> {
+    [("pg_catalog", super::PG_CATALOG), ("public", super::PUBLIC)]
+        .into_iter()
+        .map(|(name, oid)| rows::of_namespace(name, oid))
+}
+
+/// Empty system tables by OID.
+pub(super) async fn tables(
+    txn: &mut Transaction,
+    defs: &[&'static SystemTable],
+) -> SqlResult<HashMap<u32, TableInfo>> {
+    let mut tables: HashMap<u32, TableInfo> = HashMap::new();
+    for def in defs {
+        let root = txn.create_tree().await?.root;
+        let mut table = load::system_table(txn.system(), def, root);
+        for def_index in def.indexes {
+            let columns: Vec<IndexColumn> = def_index
+                .columns
+                .iter()
+                .map(|name| IndexColumn::of(&table.columns, def.column(name), KeyOrder::default()))
+                .collect();
+            let root = txn.create_tree().await?.root;
+            table.indexes.push(Arc::new(IndexInfo {
+                oid: def_index.oid,
+                namespace: super::PG_CATALOG,
+                name: def_index.name.to_owned(),
+                table: def.oid,
+                method: AccessMethod::Btree,
+                entries: Entries::Ordered,
+                unique: true,
+                nulls_equal: false,
+                primary: false,
+                constraint: false,
+                exclusion: None,
+                timing: ConstraintTiming::Fixed,
+                clustered: false,
+                valid: true,
+                ready: true,
+                store: index::store(
+                    def_index.oid,
+                    root,
+                    (Entries::Ordered, true, false),
+                    &columns,
+                    None,
+                    &table.columns,
+                ),
+                predicate: None,
+                inputs: index::inputs(&columns, None),
+                columns,
+                include: Vec::new(),
+                version: None,
+            }));
+        }
+        tables.insert(def.oid, table);
+    }
+    Ok(tables)
+}
+
+/// The rows that describe system tables.
+pub(super) fn describe<'t>(tables: impl Iterator<Item = &'t TableInfo>) -> Vec<Row> {
+    let mut all = Vec::new();
+    for table in tables {
+        all.extend(rows::of_table(table));
+        for index in &table.indexes {
+            all.extend(rows::of_index(index));
+        }
+    }
+    all
+}
+
+/// A row of a system table.
+type Row = (&'static SystemTable, Vec<Datum>);
+
+fn types() -> Vec<Row> {
+    let one = |(ty, name): (SqlType, &'static str)| {
+        let preferred =
+            [oids::BOOL, oids::TEXT, oids::FLOAT8, oids::OID, oids::TIMESTAMPTZ].contains(&ty.oid);
+        let pseudo = ty.oid == oids::VOID || ty.oid == oids::UNKNOWN;
+        let row = system_tables::PG_TYPE.row(&[
+            ("oid", Datum::Oid(ty.oid)),
+            ("typname", Datum::text(name)),
+            ("typnamespace", Datum::Oid(super::PG_CATALOG)),
+            ("typowner", Datum::Oid(rows::OWNER)),
+            ("typlen", Datum::Int2(ty.len())),
+            ("typbyval", Datum::Bool((1..=8).contains(&ty.len()))),
+            ("typtype", Datum::text(if pseudo { "p" } else { "b" })),
+            ("typcategory", Datum::text(rows::category(ty))),
+            ("typispreferred", Datum::Bool(preferred)),
+            ("typisdefined", Datum::Bool(true)),
+            ("typdelim", Datum::text(",")),
+            ("typtypmod", Datum::Int4(-1)),
+        ]);
+        (&system_tables::PG_TYPE, row)
+    };
+    SqlType::all().map(one).collect()
+}

@@ -1,0 +1,236 @@
+//! Stored definitions that could not be loaded, such as an index whose function is gone.
+//!
+//! The loader puts a placeholder into the catalog for each of them and records the cause here. The database opens, the statements that
+//! need the definition fail with an error that names it, and DDL can drop or replace it.
+//!
+//! What must hold: no statement computes a result or writes a row from a placeholder, and the stored rows of a broken definition stay as
+//! they are until it is dropped or replaced.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::model::{CatalogView, Change, ForeignKeyInfo, Relation, TableInfo};
+use super::partition::PartitionBound;
+use crate::quoted;
+
+/// A stored definition that can fail to load.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Definition {
+    /// A schema that was dropped although objects were left in it.
+    Schema(u32),
+    Type(u32),
+    Routine(u32),
+    /// A table and the position of its column, from 0.
+    Column(u32, usize),
+    /// The partition key of a table.
+    PartitionKey(u32),
+    /// The bound of a partition.
+    PartitionBound(u32),
+    Index(u32),
+    /// The query of a view or a materialized view.
+    View(u32),
+    /// A table and its policy.
+    Policy(u32, u32),
+}
+
+/// The cause of each failure.
+pub(super) type LoadFailures = BTreeMap<Definition, SqlError>;
+
+/// A stored definition that could not be loaded, as an operator is told of it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BrokenDefinition {
+    /// The kind and the qualified name of the object: `index public.orders_total`.
+    pub object: String,
+    /// Why it could not be loaded.
+    pub cause: String,
+    /// Which statements fail because of it.
+    pub effect: &'static str,
+    /// The statement that removes or replaces it. Parts in angle brackets are for the operator to fill in.
+    pub repair: String,
+}
+
+impl BrokenDefinition {
+    /// The error for a statement that needs the definition.
+    fn error(&self) -> SqlError {
+        let message = format!("the definition of {} cannot be loaded: {}", self.object, self.cause);
+        SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+            .detail(format!("No rows are lost. {}", self.effect))
+            .hint(format!("Repair it with: {}", self.repair))
+    }
+}
+
+impl TableInfo {
+    /// The table's name with its schema, quoted for SQL.
+    pub fn qualified_name(&self) -> String {
+        format!("{}.{}", quoted(&self.schema), quoted(&self.name))
+    }
+}
+
+impl CatalogView {
+    /// An object's name with its schema, quoted for SQL.
+    pub fn qualified_name(&self, (namespace, name): (u32, &str)) -> String {
+        format!("{}.{}", quoted(self.namespace_name(namespace).unwrap_or_default()), quoted(name))
+    }
+
+    /// Every definition of this database that could not be loaded and still exists.
+    #[must_use]
+    pub fn broken_definitions(&self) -> Vec<BrokenDefinition> {
+        self.load_failures.keys().filter_map(|definition| self.describe_broken(*definition)).collect()
+    }
+
+    pub fn is_broken(&self, definition: Definition) -> bool {
+        self.load_failures.contains_key(&definition)
+    }
+
+    /// Fails with 55000 if the definition could not be loaded.
+    pub fn require(&self, definition: Definition) -> SqlResult<()> {
+        self.describe_broken(definition).map_or(Ok(()), |broken| Err(broken.error()))
+    }
+
+    /// Fails if a definition that is needed to read the table's rows could not be loaded.
+    pub fn require_readable(&self, table: &TableInfo) -> SqlResult<()> {
+        let oid = table.oid;
+        let columns = Definition::Column(oid, 0)..=Definition::Column(oid, usize::MAX);
+        let policies = Definition::Policy(oid, 0)..=Definition::Policy(oid, u32::MAX);
+        let mut needed = self.load_failures.range(columns).chain(self.load_failures.range(policies));
+        needed.try_for_each(|(definition, _)| self.require(*definition))
+    }
+
+    /// Fails if a definition that is needed to accept a new row of the table could not be loaded.
+    pub fn require_writable(&self, table: &TableInfo) -> SqlResult<()> {
+        if self.load_failures.is_empty() {
+            return Ok(());
+        }
+        self.require_readable(table)?;
+        table.indexes.iter().try_for_each(|index| self.require(Definition::Index(index.oid)))?;
+        table.foreign_keys.iter().try_for_each(|key| self.require_referenced(key))
+    }
+
+    /// Fails if a definition that is needed to look up the rows that a foreign key refers to could not be loaded.
+    pub fn require_referenced(&self, key: &ForeignKeyInfo) -> SqlResult<()> {
+        self.require(Definition::Index(key.index))
+    }
+
+    /// Forgets the failures of definitions that a change has just dropped or replaced.
+    pub(super) fn forget_repaired(&mut self, change: &Change) {
+        if self.load_failures.is_empty() {
+            return;
+        }
+        let is_replaced = |definition: Definition| match (definition, change) {
+            (Definition::Routine(oid), Change::PutRoutine(new)) => new.oid == oid,
+            _ => false,
+        };
+        let mut failures = LoadFailures::clone(&self.load_failures);
+        failures.retain(|definition, _| !is_replaced(*definition) && self.still_has(*definition));
+        self.load_failures = Arc::new(failures);
+    }
+
+    /// Whether the catalog still has the placeholder of a definition.
+    fn still_has(&self, definition: Definition) -> bool {
+        match definition {
+            Definition::View(oid) => {
+                self.relation(oid).and_then(Relation::definition).is_some_and(|of| of.query().is_err())
+            }
+            Definition::PartitionBound(oid) => {
+                let of = self.table(oid).and_then(|table| table.partition_of.as_ref());
+                of.is_some_and(|of| matches!(of.bound, PartitionBound::Unreadable(_)))
+            }
+            other => self.describe_broken(other).is_some(),
+        }
+    }
+
+    /// The failure of a definition, with the names that objects have now.
+    fn describe_broken(&self, definition: Definition) -> Option<BrokenDefinition> {
+        let cause = self.load_failures.get(&definition)?.message.clone();
+        let table_name = |oid: u32| self.table(oid).map(|table| table.qualified_name());
+        let (object, effect, repair) = match definition {
+            Definition::Schema(oid) => {
+                let name = quoted(self.namespace_name(oid)?);
+                let effect = "Its objects can be used under this schema name, and moved with SET SCHEMA.";
+                (format!("schema {name}"), effect, format!("DROP SCHEMA {name} CASCADE;"))
+            }
+            Definition::Type(oid) => {
+                let info = self.type_info(oid)?;
+                let name = self.qualified_name((info.namespace, &info.name));
+                (
+                    format!("type {name}"),
+                    "Statements that use the type fail.",
+                    format!("DROP TYPE {name} CASCADE;"),
+                )
+            }
+            Definition::Routine(oid) => {
+                let routine = self.routine(oid)?;
+                let name = self.qualified_name((routine.namespace, &routine.name));
+                (format!("routine {name}"), "Calls of it fail.", format!("DROP ROUTINE {name};"))
+            }
+            Definition::Column(oid, n) => {
+                let column = self.table(oid)?.columns.get(n).filter(|column| !column.dropped)?;
+                let (column, table) = (quoted(&column.name), table_name(oid)?);
+                (
+                    format!("column {column} of table {table}"),
+                    "Statements that read or write the table fail.",
+                    format!("ALTER TABLE {table} DROP COLUMN {column};"),
+                )
+            }
+            Definition::PartitionKey(oid) => {
+                let table = table_name(oid)?;
+                let detach = |part: &Arc<TableInfo>| {
+                    format!("ALTER TABLE {table} DETACH PARTITION {}; ", part.qualified_name())
+                };
+                (
+                    format!("the partition key of table {table}"),
+                    "Queries read every partition, and INSERT and UPDATE fail.",
+                    self.parts_of(oid).iter().map(detach).collect::<String>()
+                        + &format!("DROP TABLE {table};"),
+                )
+            }
+            Definition::PartitionBound(oid) => {
+                let (part, parent) =
+                    (table_name(oid)?, table_name(self.table(oid)?.partition_of.as_ref()?.parent)?);
+                (
+                    format!("the bound of partition {part}"),
+                    "Queries read every partition, and rows that may belong to this one are refused.",
+                    format!("ALTER TABLE {parent} ATTACH PARTITION {part} FOR VALUES <its original bound>;"),
+                )
+            }
+            Definition::Index(oid) => {
+                let Relation::Index(index) = self.relation(oid)? else { return None };
+                let name = self.qualified_name((index.namespace, &index.name));
+                let repair = match index.constraint {
+                    true => format!(
+                        "ALTER TABLE {} DROP CONSTRAINT {};",
+                        table_name(index.table)?,
+                        quoted(&index.name)
+                    ),
+                    false => format!("DROP INDEX {name};"),
+                };
+                (
+                    format!("index {name}"),
+                    "Queries do not use it, and INSERT and UPDATE of its table fail.",
+                    repair,
+                )
+            }
+            Definition::View(oid) => {
+                let view = self.relation(oid)?;
+                let (word, name) = (view.word(), self.qualified_name(view.name()));
+                (
+                    format!("{word} {name}"),
+                    "Its query cannot be run.",
+                    format!("DROP {} {name};", word.to_uppercase()),
+                )
+            }
+            Definition::Policy(table, oid) => {
+                let policy = self.policies_on(table).iter().find(|policy| policy.oid == oid)?;
+                let (policy, table) = (quoted(&policy.name), table_name(table)?);
+                (
+                    format!("policy {policy} on table {table}"),
+                    "Statements that read or write the table fail.",
+                    format!("DROP POLICY {policy} ON {table};"),
+                )
+            }
+        };
+        Some(BrokenDefinition { object, cause, effect, repair })
+    }
+}

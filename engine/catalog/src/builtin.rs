@@ -1,0 +1,53 @@
+//! The system's own views. They are part of the program and not of the catalog's tables.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_values::SqlResult;
+
+use super::model::{CatalogView, Change, Relation};
+use super::query_layer::{INFORMATION_SCHEMA, SystemView};
+use crate::objects::view::{ViewDefinition, ViewInfo};
+use crate::stored_expr;
+
+/// Views by their OID and that of their schema. They are the same in all databases, and a replica loads its catalog at every change.
+static MADE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::new(BTreeMap::new());
+
+/// Adds them to a state that has the system's tables. A schema of the user's that is called information_schema stays as it is.
+pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
+    // Queries are read in a shared state, which is nobody else's again by the time that it is changed.
+    let mut view = Arc::new(view);
+    let (standard, oid) = INFORMATION_SCHEMA;
+    if view.namespace(standard).is_none() {
+        Arc::make_mut(&mut view).apply(&Change::PutNamespace(standard.to_owned(), oid));
+    }
+    for one in view.query_layer()?.system_views() {
+        let (oid, schema, name, _) = one;
+        let Some(namespace) = view.namespace(schema).filter(|n| view.find(*n, name).is_none()) else {
+            continue;
+        };
+        let known = MADE.lock().get(&(*oid, namespace)).cloned();
+        let info = known.map_or_else(|| make(one, namespace, &view), Ok)?;
+        MADE.lock().insert((*oid, namespace), info.clone());
+        Arc::make_mut(&mut view).apply(&Change::Put(Relation::View(info)));
+    }
+    Ok(Arc::unwrap_or_clone(view))
+}
+
+fn make(
+    (oid, schema, name, text): &SystemView,
+    namespace: u32,
+    view: &Arc<CatalogView>,
+) -> SqlResult<Arc<ViewInfo>> {
+    let query = stored_expr::query(text)?;
+    Ok(Arc::new(ViewInfo {
+        oid: *oid,
+        namespace,
+        schema: (*schema).to_owned(),
+        name: (*name).to_owned(),
+        columns: view.query_layer()?.view_columns(&query, view)?,
+        definition: Arc::new(ViewDefinition::new(&query, Vec::new())?),
+        options: Vec::new(),
+    }))
+}

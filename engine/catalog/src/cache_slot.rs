@@ -1,0 +1,28 @@
+//! A slot in which a higher layer caches what it derives from an object of a lower layer.
+
+use std::any::Any;
+use std::sync::OnceLock;
+
+/// Holds one value whose type the owner of the slot does not know. Every use of a slot must name the same type.
+#[derive(Default)]
+pub struct CacheSlot(OnceLock<Box<dyn Any + Send + Sync>>);
+
+impl CacheSlot {
+    /// Returns the cached value, and computes it on the first call.
+    pub fn get_or_init<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> &T {
+        self.0.get_or_init(|| Box::new(compute())).downcast_ref().expect("a slot is used with one type")
+    }
+}
+
+/// A clone starts empty, because its owner is cloned in order to be changed.
+impl Clone for CacheSlot {
+    fn clone(&self) -> CacheSlot {
+        CacheSlot::default()
+    }
+}
+
+impl std::fmt::Debug for CacheSlot {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("CacheSlot")
+    }
+}

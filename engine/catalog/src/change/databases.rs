@@ -1,0 +1,221 @@
+//! Databases that are made, changed and dropped.
+
+use std::sync::Arc;
+
+use sextant_pages::btree::Tree;
+use sextant_pages::mtr::MiniTxn;
+use sextant_pages::space;
+use sextant_pages::space::Roots;
+use sextant_tables::txn::{LockWait, TableLock, Transaction, TxnError};
+use sextant_values::{Datum, SqlResult};
+
+use super::Catalog;
+use crate::copy::Copied;
+use crate::model::{Change, Relation};
+use crate::objects::comment;
+use crate::objects::database::{DatabaseChange, DatabaseInfo};
+use crate::privileges::acl::{Acl, EVERYBODY, Given};
+use crate::privileges::kinds::{Kind, Rights};
+use crate::privileges::ownership::OwnershipChange;
+use crate::privileges::role::SUPERUSER;
+use crate::{Commented, DatabaseLocale, bootstrap, system_tables};
+
+/// The databases that new ones are copied from: OID, name, whether anybody may connect, and what is said of them.
+const TEMPLATES: [(u32, &str, bool, &str); 2] = [
+    (1, "template1", true, "default template for new databases"),
+    (4, "template0", false, "unmodifiable empty database"),
+];
+
+/// Whether a volume with several databases has one of that name by itself.
+pub fn is_template(name: &str) -> bool {
+    TEMPLATES.iter().any(|(_, template, ..)| *template == name)
+}
+
+impl Catalog {
+    /// The trees that no other database has.
+    pub fn own_trees(&self) -> Vec<Tree> {
+        let view = self.view(None);
+        let is_shared = |oid: u32| system_tables::SHARED.iter().any(|shared| shared.oid == oid);
+        let mut trees = vec![self.sequences.tree()];
+        for relation in view.relations() {
+            if let Relation::Table(table) = relation
+                && !is_shared(table.oid)
+            {
+                trees.push(table.store.tree);
+                trees.extend(table.indexes.iter().map(|index| index.store.tree));
+            }
+        }
+        trees
+    }
+
+    /// Keeps others from changing the list of databases, and makes that list if there is none yet; `name` is what the only database is
+    /// called in it. Builds that know one database refuse the volume from then on.
+    pub async fn lock_databases(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
+        let list = system_tables::PG_DATABASE.oid;
+        txn.lock_table(list, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
+        txn.begin_statement();
+        if !self.view(Some(txn)).has_several_databases() {
+            self.list_databases(txn, name).await?;
+        }
+        Ok(())
+    }
+
+    async fn list_databases(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
+        space::raise_format(self.system.pool(), space::WITH_DATABASES).await.map_err(TxnError::from)?;
+        let before = self.view(Some(txn));
+        let tables = bootstrap::tables(txn, &system_tables::OF_SEVERAL).await?;
+        self.add(txn, bootstrap::describe(tables.values())).await?;
+        for table in tables.into_values() {
+            for index in &table.indexes {
+                self.put(txn, Relation::Index(index.clone()));
+            }
+            self.put(txn, Relation::Table(Arc::new(table)));
+        }
+        for ((class, oid, part), text) in
+            before.comments().filter(|((class, ..), _)| comment::is_shared(*class))
+        {
+            let key = [Datum::Oid(*oid), Datum::Oid(*class), Datum::Int4(*part)];
+            self.delete(txn, &system_tables::PG_DESCRIPTION, 0, &key).await?;
+            let row = system_tables::PG_SHDESCRIPTION.row(&[
+                ("objoid", Datum::Oid(*oid)),
+                ("classoid", Datum::Oid(*class)),
+                ("objsubid", Datum::Int4(*part)),
+                ("description", Datum::text(&**text)),
+            ]);
+            self.add(txn, vec![(&system_tables::PG_SHDESCRIPTION, row)]).await?;
+        }
+        let on = before.this_database();
+        let (class, oid, part) = on.place();
+        let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
+        self.delete(txn, &system_tables::PG_SHDEPEND, 0, &key).await?;
+        let catalog = self.system_table(&system_tables::PG_CLASS, txn)?.store.tree.root;
+        let only = DatabaseInfo {
+            oid,
+            name: name.to_owned(),
+            is_template: false,
+            allows_connections: true,
+            connection_limit: -1,
+            catalog,
+            sequences: self.sequences.tree().root,
+        };
+        let acl = before.acl_kept(on.place());
+        self.add(txn, vec![only.row(before.owner_of(on), acl.as_deref())]).await?;
+        self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(only))));
+        txn.begin_statement();
+        for (oid, name, allows_connections, about) in TEMPLATES {
+            let view = self.view(Some(txn));
+            let shared = system_tables::SHARED.iter().filter_map(|def| view.table(def.oid).cloned());
+            let catalog = bootstrap::create_beside(txn, &shared.collect::<Vec<_>>()).await?;
+            let sequences = txn.create_tree().await?.root;
+            let template = DatabaseInfo {
+                oid,
+                name: name.to_owned(),
+                is_template: true,
+                allows_connections,
+                connection_limit: -1,
+                catalog,
+                sequences,
+            };
+            // Everybody may connect, and make nothing there.
+            let given = |to, rights| Given { to, by: SUPERUSER, rights, options: Rights::NONE };
+            let acl = vec![given(EVERYBODY, Rights::CONNECT), given(SUPERUSER, Kind::Database.rights())];
+            self.list_database(txn, template, SUPERUSER, Some(Acl(acl))).await?;
+            self.comment(txn, Commented::Database(oid), Some(about)).await?;
+        }
+        Ok(())
+    }
+
+    async fn list_database(
+        &self,
+        txn: &mut Transaction,
+        new: DatabaseInfo,
+        owner: u32,
+        acl: Option<Acl>,
+    ) -> SqlResult<()> {
+        self.add(txn, vec![new.row(owner, acl.as_ref())]).await?;
+        let place = Commented::Database(new.oid).place();
+        self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(new))));
+        let owned = OwnershipChange::Object(place, owner, acl.map(Arc::new));
+        self.change(txn, Change::Ownership(owned));
+        txn.begin_statement();
+        Ok(())
+    }
+
+    /// Lists a new database over what was copied for it. Its OID is given here.
+    pub async fn create_database(
+        &self,
+        txn: &mut Transaction,
+        new: DatabaseInfo,
+        copied: Copied,
+        (owner, locale): (u32, &DatabaseLocale),
+    ) -> SqlResult<()> {
+        let Copied { catalog, sequences } = copied;
+        let oid = self.fresh_oid();
+        let new = DatabaseInfo { oid, catalog, sequences, ..new };
+        self.list_database(txn, new, owner, None).await?;
+        self.set_locale(txn, oid, locale).await
+    }
+
+    /// Says what a database orders text by.
+    pub async fn set_locale(
+        &self,
+        txn: &mut Transaction,
+        database: u32,
+        locale: &DatabaseLocale,
+    ) -> SqlResult<()> {
+        if *locale == self.view(Some(txn)).locale_of(database) {
+            return Ok(());
+        }
+        self.comment(txn, Commented::Locale(database), Some(&locale.text())).await
+    }
+
+    /// Describes a database as `changed` does.
+    pub async fn alter_database(&self, txn: &mut Transaction, changed: DatabaseInfo) -> SqlResult<()> {
+        let view = self.view(Some(txn));
+        let on = Commented::Database(changed.oid);
+        let acl = view.acl_kept(on.place());
+        let row = changed.row(view.owner_of(on), acl.as_deref());
+        self.replace(txn, 0, &[Datum::Oid(changed.oid)], row).await?;
+        self.change(txn, Change::Database(DatabaseChange::Put(Arc::new(changed))));
+        txn.begin_statement();
+        Ok(())
+    }
+
+    /// Takes away a database, of which `content` is the catalog: all of its trees are freed in the background once this is committed.
+    pub async fn drop_database(
+        &self,
+        txn: &mut Transaction,
+        database: &DatabaseInfo,
+        content: &Catalog,
+    ) -> SqlResult<()> {
+        for tree in content.own_trees() {
+            txn.drop_tree(tree).await?;
+        }
+        let own = self.view(Some(txn)).database(self.view(None).own_database()).cloned();
+        if let Some(own) = own {
+            let pool = self.system.pool();
+            // The next start begins with this one; each leads to what all share.
+            let enter = |mtr: &mut MiniTxn<'_>| {
+                Roots::set(mtr, Roots::CATALOG, own.catalog.0)?;
+                Roots::set(mtr, Roots::SEQUENCES, own.sequences.0)
+            };
+            let first = pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)?;
+            if first == database.catalog.0 {
+                pool.write(enter).await.map_err(TxnError::from)?;
+            }
+        }
+        let on = Commented::Database(database.oid);
+        for (place, _) in self.view(Some(txn)).all_role_settings().filter(|((of, _), _)| *of == database.oid)
+        {
+            self.set_role_settings(txn, place, Vec::new()).await?;
+        }
+        self.comment(txn, on, None).await?;
+        self.comment(txn, Commented::Locale(database.oid), None).await?;
+        self.delete(txn, &system_tables::PG_DATABASE, 0, &[Datum::Oid(database.oid)]).await?;
+        let owned = OwnershipChange::Object(on.place(), 0, None);
+        self.change(txn, Change::Ownership(owned));
+        self.change(txn, Change::Database(DatabaseChange::Remove(database.oid)));
+        txn.begin_statement();
+        Ok(())
+    }
+}

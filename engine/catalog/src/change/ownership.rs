@@ -1,0 +1,148 @@
+//! Owners and rights that are given, changed and dropped.
+
+use std::sync::Arc;
+
+use sextant_redo::Lsn;
+use sextant_tables::txn::{Attached, Transaction};
+use sextant_values::{Datum, SqlResult};
+
+use super::Catalog;
+use crate::model::Change;
+use crate::objects::comment::{Commented, Place};
+use crate::privileges::acl::Acl;
+use crate::privileges::ownership::{DefaultPlace, OwnershipChange};
+use crate::privileges::role::SUPERUSER;
+use crate::system_tables;
+
+/// The role that owns what a transaction makes.
+struct Maker(u32);
+
+impl Attached for Maker {
+    fn committed(&mut self, _: Lsn) {}
+
+    fn mark(&self) -> usize {
+        0
+    }
+
+    fn rollback_to(&mut self, _: usize) {}
+}
+
+impl Catalog {
+    /// Lets a role own what is made from now on.
+    pub fn make_as(&self, txn: &mut Transaction, role: u32) {
+        match txn.attached_mut::<Maker>() {
+            Some(maker) => maker.0 = role,
+            None if role == SUPERUSER => {}
+            None => txn.attach(Box::new(Maker(role))),
+        }
+    }
+
+    /// Gives something new its owner, and the rights that this one wants to be given on it.
+    pub(super) async fn claim(&self, txn: &mut Transaction, on: Commented, namespace: u32) -> SqlResult<()> {
+        let owner = txn.attached::<Maker>().map_or(SUPERUSER, |maker| maker.0);
+        let view = self.view(Some(txn));
+        let acl = view.acl_of_new(owner, namespace, view.kind_of(on));
+        if owner == SUPERUSER && acl.is_none() {
+            return Ok(());
+        }
+        self.set_rights(txn, on.place(), owner, acl).await
+    }
+
+    /// Gives an object another owner, who takes the place of the old one in what was given on it and its parts.
+    pub async fn set_owner(&self, txn: &mut Transaction, on: Commented, owner: u32) -> SqlResult<()> {
+        let view = self.view(Some(txn));
+        let old = view.owner_of(on);
+        if old == owner {
+            return Ok(());
+        }
+        let acl = view.acl_kept(on.place()).map(|acl| acl.of_new_owner(old, owner));
+        self.set_rights(txn, on.place(), owner, acl).await?;
+        if let Commented::Relation(oid, 0) = on {
+            for column in view.columns_given(oid) {
+                let place = Commented::Relation(oid, column).place();
+                let acl = view.acl_kept(place).map(|acl| acl.of_new_owner(old, owner));
+                self.set_rights(txn, place, 0, acl).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Says what was given on an object; `None` for nothing but the usual.
+    pub async fn set_acl(&self, txn: &mut Transaction, on: Commented, acl: Option<Acl>) -> SqlResult<()> {
+        let owner = self.view(Some(txn)).owner_kept(on.place());
+        self.set_rights(txn, on.place(), owner, acl).await
+    }
+
+    async fn set_rights(
+        &self,
+        txn: &mut Transaction,
+        place: Place,
+        owner: u32,
+        acl: Option<Acl>,
+    ) -> SqlResult<()> {
+        let (class, oid, part) = place;
+        let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
+        let view = self.view(Some(txn));
+        let database = view.database(oid).filter(|_| class == system_tables::PG_DATABASE.oid);
+        if let Some(database) = database {
+            self.replace(txn, 0, &[Datum::Oid(oid)], database.row(owner, acl.as_ref())).await?;
+        } else {
+            self.delete(txn, &system_tables::PG_SHDEPEND, 0, &key).await?;
+        }
+        if database.is_none() && (owner != 0 || acl.is_some()) {
+            let row = system_tables::PG_SHDEPEND.row(&[
+                ("classid", Datum::Oid(class)),
+                ("objid", Datum::Oid(oid)),
+                ("objsubid", Datum::Int4(part)),
+                ("owner", Datum::Oid(owner)),
+                ("acl", acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.stored()))),
+            ]);
+            self.add_again(txn, (&system_tables::PG_SHDEPEND, row)).await?;
+        }
+        self.change(txn, Change::Ownership(OwnershipChange::Object(place, owner, acl.map(Arc::new))));
+        txn.begin_statement();
+        Ok(())
+    }
+
+    /// Forgets owner and rights of something that goes, and those of its columns.
+    pub(super) async fn drop_rights(&self, txn: &mut Transaction, on: Commented) -> SqlResult<()> {
+        let (class, oid, _) = on.place();
+        let view = self.view(Some(txn));
+        let mut places: Vec<Place> = view.columns_given(oid).map(|column| (class, oid, column)).collect();
+        if view.owner_kept(on.place()) != 0 || view.has_acl(on.place()) {
+            places.push(on.place());
+        }
+        if places.is_empty() {
+            return Ok(());
+        }
+        self.delete(txn, &system_tables::PG_SHDEPEND, 0, &[Datum::Oid(oid), Datum::Oid(class)]).await?;
+        for place in places {
+            self.change(txn, Change::Ownership(OwnershipChange::Object(place, 0, None)));
+        }
+        Ok(())
+    }
+
+    /// Says what is given on later objects; `None` for nothing but the usual.
+    pub async fn set_default_acl(
+        &self,
+        txn: &mut Transaction,
+        place: DefaultPlace,
+        acl: Option<Acl>,
+    ) -> SqlResult<()> {
+        let (role, namespace, kind) = place;
+        let key = [Datum::Oid(role), Datum::Oid(namespace), Datum::text(kind.letter())];
+        self.delete(txn, &system_tables::PG_DEFAULT_ACL, 0, &key).await?;
+        if let Some(acl) = &acl {
+            let row = system_tables::PG_DEFAULT_ACL.row(&[
+                ("defaclrole", Datum::Oid(role)),
+                ("defaclnamespace", Datum::Oid(namespace)),
+                ("defaclobjtype", Datum::text(kind.letter())),
+                ("defaclacl", Datum::text(acl.stored())),
+            ]);
+            self.add_again(txn, (&system_tables::PG_DEFAULT_ACL, row)).await?;
+        }
+        self.change(txn, Change::Ownership(OwnershipChange::Default(place, acl.map(Arc::new))));
+        txn.begin_statement();
+        Ok(())
+    }
+}

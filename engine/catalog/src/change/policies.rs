@@ -1,0 +1,48 @@
+//! Policies that are made, changed and dropped.
+
+use std::sync::Arc;
+
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
+
+use super::Catalog;
+use crate::model::Change;
+use crate::{Commented, PolicyInfo, system_tables};
+
+impl Catalog {
+    /// A policy that is new, when it has no OID yet, or not as it was.
+    pub async fn put_policy(&self, txn: &mut Transaction, new: PolicyInfo) -> SqlResult<()> {
+        let new = match new.oid {
+            0 => {
+                let new = PolicyInfo { oid: self.fresh_oid(), ..new };
+                self.add(txn, vec![new.row()]).await?;
+                new
+            }
+            oid => {
+                self.replace(txn, 0, &[Datum::Oid(oid)], new.row()).await?;
+                new
+            }
+        };
+        self.change(txn, Change::PutPolicy(Arc::new(new)));
+        txn.begin_statement();
+        Ok(())
+    }
+
+    /// Removes a policy.
+    pub async fn drop_policy(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
+        self.drop_comments(txn, Commented::Policy(oid)).await?;
+        self.delete(txn, &system_tables::PG_POLICY, 0, &[Datum::Oid(oid)]).await?;
+        self.change(txn, Change::RemovePolicy(oid));
+        txn.begin_statement();
+        Ok(())
+    }
+
+    /// Removes the policies on a table that goes.
+    pub(super) async fn drop_policies(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
+        let view = self.view(Some(txn));
+        for policy in view.policies_on(table) {
+            self.drop_policy(txn, policy.oid).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,87 @@
+//! Roles, memberships, and the settings that sessions of a role begin with.
+
+use std::sync::Arc;
+
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
+
+use super::Catalog;
+use crate::model::Change;
+use crate::privileges::role::{Membership, RoleChange, RoleInfo, SettingsPlace};
+use crate::{Commented, system_tables};
+
+impl Catalog {
+    fn change_roles(&self, txn: &mut Transaction, change: RoleChange) {
+        self.change(txn, Change::Role(change));
+        txn.begin_statement();
+    }
+
+    /// A new role, whose OID is given here. Returns it.
+    pub async fn create_role(&self, txn: &mut Transaction, new: RoleInfo) -> SqlResult<Arc<RoleInfo>> {
+        let role = Arc::new(RoleInfo { oid: self.fresh_oid(), ..new });
+        self.add(txn, vec![role.row()]).await?;
+        self.change_roles(txn, RoleChange::Put(role.clone()));
+        Ok(role)
+    }
+
+    /// A role as it is from now on.
+    pub async fn alter_role(&self, txn: &mut Transaction, changed: RoleInfo) -> SqlResult<()> {
+        self.replace(txn, 0, &[Datum::Oid(changed.oid)], changed.row()).await?;
+        self.change_roles(txn, RoleChange::Put(Arc::new(changed)));
+        Ok(())
+    }
+
+    /// Takes away a role with its memberships, its settings and the comment on it.
+    pub async fn drop_role(&self, txn: &mut Transaction, role: u32) -> SqlResult<()> {
+        let view = self.view(Some(txn));
+        for one in view.memberships().filter(|one| one.role == role || one.member == role) {
+            self.leave_role(txn, one.role, one.member).await?;
+        }
+        for (place, _) in view.all_role_settings().filter(|((_, of), _)| *of == role) {
+            self.set_role_settings(txn, place, Vec::new()).await?;
+        }
+        self.drop_comments(txn, Commented::Role(role)).await?;
+        self.delete(txn, &system_tables::PG_AUTHID, 0, &[Datum::Oid(role)]).await?;
+        self.change_roles(txn, RoleChange::Remove(role));
+        Ok(())
+    }
+
+    /// Makes a role a member of another, or changes how it is one.
+    pub async fn join_role(&self, txn: &mut Transaction, one: Membership) -> SqlResult<()> {
+        let key = [Datum::Oid(one.role), Datum::Oid(one.member)];
+        self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
+        self.add(txn, vec![one.row()]).await?;
+        self.change_roles(txn, RoleChange::Join(one));
+        Ok(())
+    }
+
+    /// Ends a membership.
+    pub async fn leave_role(&self, txn: &mut Transaction, role: u32, member: u32) -> SqlResult<()> {
+        let key = [Datum::Oid(role), Datum::Oid(member)];
+        self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
+        self.change_roles(txn, RoleChange::Leave(role, member));
+        Ok(())
+    }
+
+    /// The settings, as `name=value`, that sessions begin with; none when empty.
+    pub async fn set_role_settings(
+        &self,
+        txn: &mut Transaction,
+        place: SettingsPlace,
+        settings: Vec<String>,
+    ) -> SqlResult<()> {
+        let (database, role) = place;
+        let key = [Datum::Oid(database), Datum::Oid(role)];
+        self.delete(txn, &system_tables::PG_DB_ROLE_SETTING, 0, &key).await?;
+        if !settings.is_empty() {
+            let row = system_tables::PG_DB_ROLE_SETTING.row(&[
+                ("setdatabase", Datum::Oid(database)),
+                ("setrole", Datum::Oid(role)),
+                ("setconfig", Datum::text(serde_json::json!(settings).to_string())),
+            ]);
+            self.add(txn, vec![(&system_tables::PG_DB_ROLE_SETTING, row)]).await?;
+        }
+        self.change_roles(txn, RoleChange::Settings(place, settings));
+        Ok(())
+    }
+}

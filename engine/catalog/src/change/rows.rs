@@ -1,0 +1,469 @@
+//! The rows that describe a relation in the system's tables.
+
+use sextant_values::types::ARRAY_OF;
+use sextant_values::{Datum, Formatting, SqlType, oids, row, text_of};
+
+use super::types::{of_domain_check, of_label};
+use crate::model::{CheckInfo, ColumnInfo, ForeignKeyInfo, SequenceInfo, TableInfo};
+use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
+use crate::objects::stored_type::to_kept;
+use crate::objects::types::{TypeInfo, TypeKind};
+use crate::objects::view::{ViewDefinition, ViewInfo};
+use crate::objects::{collation, inverted};
+use crate::partition::{PartitionOf, Partitioning, bound};
+use crate::stored_expr::to_stored;
+use crate::system_tables::SystemTable;
+use crate::{PG_CATALOG, TEMPORARY, system_tables};
+
+/// The role that owns everything, as PostgreSQL numbers its bootstrap superuser.
+pub const OWNER: u32 = 10;
+
+/// A row and the system table it belongs to.
+pub type Row = (&'static SystemTable, Vec<Datum>);
+
+fn class(
+    oid: u32,
+    name: &str,
+    namespace: u32,
+    kind: &str,
+    columns: usize,
+    root: u64,
+) -> Vec<(&'static str, Datum)> {
+    vec![
+        ("oid", Datum::Oid(oid)),
+        ("relname", Datum::text(name)),
+        ("relnamespace", Datum::Oid(namespace)),
+        ("relowner", Datum::Oid(OWNER)),
+        (
+            "relam",
+            Datum::Oid(match kind {
+                "r" | "m" => 2,
+                "i" => 403,
+                _ => 0,
+            }),
+        ),
+        ("relfilenode", Datum::Oid(oid)),
+        ("reltuples", Datum::Float4(-1.0)),
+        ("relpersistence", Datum::text("p")),
+        ("relkind", Datum::text(kind)),
+        ("relnatts", Datum::Int2(columns as i16)),
+        ("relispopulated", Datum::Bool(true)),
+        ("relreplident", Datum::text(if namespace == PG_CATALOG { "n" } else { "d" })),
+        ("relroot", Datum::Int8(root as i64)),
+    ]
+}
+
+/// A table's row in pg_class.
+pub(crate) fn class_of_table(table: &TableInfo) -> Row {
+    let root = table.store.tree.root.0;
+    let kind = match (&table.partitioning, &table.materialized) {
+        (Some(_), _) => "p",
+        (None, Some(_)) => "m",
+        (None, None) => "r",
+    };
+    let mut set = class(table.oid, &table.name, table.namespace, kind, table.columns.len(), root);
+    set.push(("reloftype", Datum::Oid(table.of_type)));
+    set.push(("relispartition", Datum::Bool(table.partition_of.is_some())));
+    set.push(("relrowsecurity", Datum::Bool(table.security.enabled)));
+    set.push(("relforcerowsecurity", Datum::Bool(table.security.forced)));
+    set.push(("relhasindex", Datum::Bool(!table.indexes.is_empty())));
+    set.push(("relchecks", Datum::Int2(table.checks.len() as i16)));
+    if let Some(of) = &table.materialized {
+        set.push(("relhasrules", Datum::Bool(true)));
+        set.push(("relispopulated", Datum::Bool(of.populated)));
+    }
+    if table.schema.starts_with(TEMPORARY) {
+        set.push(("relpersistence", Datum::text("t")));
+    }
+    set.extend(options(&table.options));
+    (&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))
+}
+
+fn options(options: &[String]) -> Option<(&'static str, Datum)> {
+    (!options.is_empty()).then(|| ("reloptions", Datum::text(format!("{{{}}}", options.join(",")))))
+}
+
+/// An index's row in pg_class.
+pub(crate) fn class_of_index(index: &IndexInfo) -> Row {
+    let root = index.store.tree.root.0;
+    let mut set = class(index.oid, &index.name, index.namespace, "i", index.columns.len(), root);
+    set.push(("relam", Datum::Oid(index.method.oid())));
+    (&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))
+}
+
+/// A table with all that is its own.
+pub(crate) fn of_whole_table(table: &TableInfo) -> Vec<Row> {
+    let mut rows = of_table(table);
+    rows.extend(table.indexes.iter().flat_map(|index| of_index(index)));
+    rows.extend(table.checks.iter().map(|check| of_check(table, check)));
+    rows.extend(table.foreign_keys.iter().map(|key| of_foreign_key(table, key)));
+    rows
+}
+
+/// A table with its columns and their defaults; indexes apart.
+pub fn of_table(table: &TableInfo) -> Vec<Row> {
+    let mut rows = vec![class_of_table(table)];
+    rows.extend(table.partitioning.as_ref().map(|by| of_partitioning(table, by)));
+    rows.extend(table.partition_of.as_ref().map(|of| of_partition(table, of)));
+    rows.extend(table.inherits.iter().enumerate().map(|(n, parent)| of_heir(table, n, *parent)));
+    rows.extend(table.materialized.as_ref().map(|of| of_query(table.oid, &of.definition)));
+    for (n, column) in table.columns.iter().enumerate() {
+        rows.extend(of_column(table.oid, n, column));
+    }
+    rows
+}
+
+fn of_partitioning(table: &TableInfo, by: &Partitioning) -> Row {
+    let texts = by.keys.iter().filter_map(|key| Some(to_stored(key.formula()?.text())));
+    let texts: Vec<String> = texts.collect();
+    let row = system_tables::PG_PARTITIONED_TABLE.row(&[
+        ("partrelid", Datum::Oid(table.oid)),
+        ("partstrat", Datum::text(by.strategy.letter())),
+        ("partnatts", Datum::Int2(by.keys.len() as i16)),
+        ("partattrs", vector(by.keys.iter().map(|key| key.column().map_or(0, |n| n as i64 + 1)))),
+        ("partexprs", if texts.is_empty() { Datum::Null } else { Datum::text(text_list(texts)) }),
+    ]);
+    (&system_tables::PG_PARTITIONED_TABLE, row)
+}
+
+fn of_partition(table: &TableInfo, of: &PartitionOf) -> Row {
+    let row = system_tables::PG_INHERITS.row(&[
+        ("inhrelid", Datum::Oid(table.oid)),
+        ("inhparent", Datum::Oid(of.parent)),
+        ("inhseqno", Datum::Int4(1)),
+        ("inhbound", Datum::text(bound::encode(of))),
+    ]);
+    (&system_tables::PG_INHERITS, row)
+}
+
+/// A table that another one inherits as the n-th from 0.
+fn of_heir(table: &TableInfo, n: usize, parent: u32) -> Row {
+    let row = system_tables::PG_INHERITS.row(&[
+        ("inhrelid", Datum::Oid(table.oid)),
+        ("inhparent", Datum::Oid(parent)),
+        ("inhseqno", Datum::Int4(n as i32 + 1)),
+    ]);
+    (&system_tables::PG_INHERITS, row)
+}
+
+/// A column in pg_attribute, and its default. `n` counts from 0.
+pub(crate) fn of_column(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row> {
+    let number = Datum::Int2(n as i16 + 1);
+    let mut rows = vec![attribute(table, n, column)];
+    if let Some(default) = &column.default {
+        // One OID a default is not needed: nothing refers to it.
+        let row = system_tables::PG_ATTRDEF.row(&[
+            ("oid", Datum::Oid(0)),
+            ("adrelid", Datum::Oid(table)),
+            ("adnum", number),
+            ("adbin", Datum::text(to_stored(default))),
+        ]);
+        rows.push((&system_tables::PG_ATTRDEF, row));
+    }
+    rows
+}
+
+/// A column in pg_attribute. `n` counts from 0.
+pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
+    let missing = match &column.missing {
+        Datum::Null => Datum::Null,
+        // A label may get another name.
+        Datum::Enum(label) => Datum::text(label.oid.to_string()),
+        value if column.declared.is_some() && (column.ty.is_array() || column.ty.is_row()) => {
+            let bytes = row::stored(value, column.ty);
+            Datum::text(text_of(&Datum::Bytea(bytes.into()), SqlType::BYTEA, &Formatting::default()))
+        }
+        value => Datum::text(text_of(value, to_kept(column.ty), &Formatting::default())),
+    };
+    let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
+    let kept = to_kept(column.ty);
+    // Arrays of a domain are arrays of its base to all but the column.
+    let of_domain = column.declared.as_ref().filter(|own| declared.is_none() && own.domain().is_some());
+    let of_domain = of_domain.map(|domain| domain.oid + ARRAY_OF);
+    let ty = declared.map_or(of_domain.unwrap_or(kept.oid), |declared| declared.oid);
+    let identity = column.identity.map_or(String::new(), String::from);
+    let row = system_tables::PG_ATTRIBUTE.row(&[
+        ("attrelid", Datum::Oid(table)),
+        ("attname", Datum::text(column.name.as_str())),
+        ("atttypid", Datum::Oid(ty)),
+        ("attstattarget", Datum::Int4(-1)),
+        ("attlen", Datum::Int2(column.ty.len())),
+        ("attnum", Datum::Int2(n as i16 + 1)),
+        ("atttypmod", Datum::Int4(if column.domain().is_some() { -1 } else { kept.typmod })),
+        ("attbyval", Datum::Bool((1..=8).contains(&column.ty.len()))),
+        ("attalign", Datum::text(alignment(column.ty))),
+        ("attstorage", Datum::text(storage(column.ty))),
+        ("attnotnull", Datum::Bool(column.not_null)),
+        ("atthasdef", Datum::Bool(column.default.is_some())),
+        ("atthasmissing", Datum::Bool(!column.missing.is_null())),
+        ("attidentity", Datum::text(identity)),
+        ("attgenerated", Datum::text(if column.generated { "s" } else { "" })),
+        ("attisdropped", Datum::Bool(column.dropped)),
+        ("attislocal", Datum::Bool(true)),
+        // How many parents have it is counted when it is shown.
+        ("attinhcount", Datum::Int4(column.merged.into())),
+        ("attcollation", kept_collation(column.ty)),
+        ("attmissingval", missing),
+    ]);
+    (&system_tables::PG_ATTRIBUTE, row)
+}
+
+/// The collation of a type; 0 for the default, which stays that wherever the definition is copied to.
+fn kept_collation(ty: SqlType) -> Datum {
+    Datum::Oid(if ty.collation.is_default() { 0 } else { ty.collation.oid })
+}
+
+/// How PostgreSQL would store long values of a type.
+pub fn storage(ty: SqlType) -> &'static str {
+    match ty.oid {
+        _ if ty.len() > 0 => "p",
+        oids::NUMERIC | oids::INET | oids::CIDR => "m",
+        _ => "x",
+    }
+}
+
+fn alignment(ty: SqlType) -> &'static str {
+    match ty.len() {
+        1 | 64 => "c",
+        2 => "s",
+        8 => "d",
+        _ => "i",
+    }
+}
+
+fn vector(numbers: impl Iterator<Item = i64>) -> Datum {
+    Datum::text(numbers.map(|n| n.to_string()).collect::<Vec<_>>().join(" "))
+}
+
+/// Several texts as one, JSON.
+fn text_list(texts: Vec<String>) -> String {
+    serde_json::Value::from(texts).to_string()
+}
+
+/// An index in pg_class and pg_index, and its constraint if it has one.
+pub fn of_index(index: &IndexInfo) -> Vec<Row> {
+    // 0 stands for an expression.
+    let keys = || vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)));
+    let texts = index.columns.iter().filter_map(|part| match &part.source {
+        KeySource::Column(_) => None,
+        KeySource::Expr(formula) => Some(to_stored(formula.text())),
+    });
+    let texts: Vec<String> = texts.collect();
+    let predicate = index.predicate.as_ref();
+    let count = index.columns.len();
+    let included = index.include.iter().map(|n| *n as i64 + 1);
+    let all = vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)).chain(included));
+    let option = |part: &IndexColumn| {
+        let order = i64::from(part.order.descending) | i64::from(part.order.nulls_first) << 1;
+        order | inverted::option(index, part)
+    };
+    let row = system_tables::PG_INDEX.row(&[
+        ("indexrelid", Datum::Oid(index.oid)),
+        ("indrelid", Datum::Oid(index.table)),
+        ("indnatts", Datum::Int2((count + index.include.len()) as i16)),
+        ("indnkeyatts", Datum::Int2(count as i16)),
+        ("indisunique", Datum::Bool(index.unique)),
+        ("indnullsnotdistinct", Datum::Bool(index.nulls_equal)),
+        ("indisprimary", Datum::Bool(index.primary)),
+        ("indimmediate", Datum::Bool(!index.timing.is_deferrable())),
+        ("indisclustered", Datum::Bool(index.clustered)),
+        ("indisvalid", Datum::Bool(index.valid)),
+        ("indisready", Datum::Bool(index.ready)),
+        ("indislive", Datum::Bool(true)),
+        ("indkey", all),
+        ("indoption", vector(index.columns.iter().map(option))),
+        ("indexprs", if texts.is_empty() { Datum::Null } else { Datum::text(text_list(texts)) }),
+        ("indpred", predicate.map_or(Datum::Null, |predicate| Datum::text(to_stored(predicate.text())))),
+    ]);
+    let mut rows = vec![class_of_index(index), (&system_tables::PG_INDEX, row)];
+    rows.extend(collation::of_index(index));
+    if index.constraint {
+        let kind = match (index.primary, &index.exclusion) {
+            (true, _) => "p",
+            (false, Some(_)) => "x",
+            (false, None) => "u",
+        };
+        let exclusion = index.exclusion.as_ref();
+        let row = system_tables::PG_CONSTRAINT.row(&[
+            // The index's own OID: OIDs are unique per table only.
+            ("oid", Datum::Oid(index.oid)),
+            ("conname", Datum::text(index.name.as_str())),
+            ("connamespace", Datum::Oid(index.namespace)),
+            ("contype", Datum::text(kind)),
+            ("condeferrable", Datum::Bool(index.timing.is_deferrable())),
+            ("condeferred", Datum::Bool(index.timing.is_deferred())),
+            ("convalidated", Datum::Bool(true)),
+            ("conrelid", Datum::Oid(index.table)),
+            ("conindid", Datum::Oid(index.oid)),
+            ("confupdtype", Datum::text(" ")),
+            ("confdeltype", Datum::text(" ")),
+            ("confmatchtype", Datum::text(" ")),
+            ("conislocal", Datum::Bool(true)),
+            ("connoinherit", Datum::Bool(true)),
+            ("conkey", keys()),
+            ("conbin", exclusion.map_or(Datum::Null, |of| Datum::text(of.stored()))),
+        ]);
+        rows.push((&system_tables::PG_CONSTRAINT, row));
+    }
+    rows
+}
+
+/// A CHECK constraint in pg_constraint.
+pub fn of_check(table: &TableInfo, check: &CheckInfo) -> Row {
+    let row = system_tables::PG_CONSTRAINT.row(&[
+        ("oid", Datum::Oid(check.oid)),
+        ("conname", Datum::text(check.name.as_str())),
+        ("connamespace", Datum::Oid(table.namespace)),
+        ("contype", Datum::text("c")),
+        ("convalidated", Datum::Bool(check.valid)),
+        ("conrelid", Datum::Oid(table.oid)),
+        ("confupdtype", Datum::text(" ")),
+        ("confdeltype", Datum::text(" ")),
+        ("confmatchtype", Datum::text(" ")),
+        ("conislocal", Datum::Bool(true)),
+        ("coninhcount", Datum::Int4(check.merged.into())),
+        ("connoinherit", Datum::Bool(check.alone)),
+        ("conbin", Datum::text(to_stored(&check.condition))),
+    ]);
+    (&system_tables::PG_CONSTRAINT, row)
+}
+
+/// A FOREIGN KEY constraint in pg_constraint.
+pub fn of_foreign_key(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
+    let numbers = |columns: &[usize]| vector(columns.iter().map(|n| *n as i64 + 1));
+    let row = system_tables::PG_CONSTRAINT.row(&[
+        ("oid", Datum::Oid(key.oid)),
+        ("conname", Datum::text(key.name.as_str())),
+        ("connamespace", Datum::Oid(table.namespace)),
+        ("contype", Datum::text("f")),
+        ("condeferrable", Datum::Bool(key.timing.is_deferrable())),
+        ("condeferred", Datum::Bool(key.timing.is_deferred())),
+        ("convalidated", Datum::Bool(key.valid)),
+        ("conrelid", Datum::Oid(table.oid)),
+        ("conindid", Datum::Oid(key.index)),
+        ("confrelid", Datum::Oid(key.parent)),
+        ("confupdtype", Datum::text(key.on_update.letter())),
+        ("confdeltype", Datum::text(key.on_delete.letter())),
+        ("confmatchtype", Datum::text(if key.full { "f" } else { "s" })),
+        ("conislocal", Datum::Bool(true)),
+        ("connoinherit", Datum::Bool(true)),
+        ("conkey", numbers(&key.columns)),
+        ("confkey", numbers(&key.parent_columns)),
+        ("conbin", if key.set_on_delete.is_empty() { Datum::Null } else { numbers(&key.set_on_delete) }),
+    ]);
+    (&system_tables::PG_CONSTRAINT, row)
+}
+
+/// A view with its columns and its query.
+pub fn of_view(view: &ViewInfo) -> Vec<Row> {
+    let mut set = class(view.oid, &view.name, view.namespace, "v", view.columns.len(), 0);
+    set.push(("relhasrules", Datum::Bool(true)));
+    set.push(("relfilenode", Datum::Oid(0)));
+    set.push(("relreplident", Datum::text("n")));
+    set.extend(options(&view.options));
+    let mut rows = vec![(&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))];
+    rows.extend(view.columns.iter().enumerate().flat_map(|(n, column)| of_column(view.oid, n, column)));
+    rows.push(of_query(view.oid, &view.definition));
+    rows
+}
+
+/// The query of a view, materialized or not.
+fn of_query(view: u32, definition: &ViewDefinition) -> Row {
+    let rule = system_tables::PG_REWRITE.row(&[
+        // The view's own OID: OIDs are unique per table only.
+        ("oid", Datum::Oid(view)),
+        ("rulename", Datum::text("_RETURN")),
+        ("ev_class", Datum::Oid(view)),
+        ("ev_type", Datum::text("1")),
+        ("ev_enabled", Datum::text("O")),
+        ("is_instead", Datum::Bool(true)),
+        ("ev_action", Datum::text(definition.stored())),
+    ]);
+    (&system_tables::PG_REWRITE, rule)
+}
+
+/// As pg_type.typcategory has it.
+pub(crate) fn category(ty: SqlType) -> &'static str {
+    ty.class().letter()
+}
+
+/// A type that a user made, in pg_type, with its labels.
+pub fn of_type(info: &TypeInfo) -> Vec<Row> {
+    let mut set = vec![
+        ("oid", Datum::Oid(info.oid)),
+        ("typname", Datum::text(info.name.as_str())),
+        ("typnamespace", Datum::Oid(info.namespace)),
+        ("typowner", Datum::Oid(OWNER)),
+        ("typisdefined", Datum::Bool(true)),
+        ("typdelim", Datum::text(",")),
+        ("typtypmod", Datum::Int4(-1)),
+    ];
+    let mut rows = Vec::new();
+    match &info.kind {
+        TypeKind::Enum(of) => {
+            set.push(("typlen", Datum::Int2(4)));
+            set.push(("typbyval", Datum::Bool(true)));
+            set.push(("typtype", Datum::text("e")));
+            set.push(("typcategory", Datum::text("E")));
+            rows.extend(of.labels().iter().map(|label| of_label(of, label)));
+        }
+        TypeKind::Domain(domain) => {
+            let base = domain.base;
+            let kept = to_kept(base);
+            let below = domain.below.as_ref().map_or(kept.oid, |below| below.oid);
+            let typmod = if domain.below.is_some() { -1 } else { kept.typmod };
+            set.push(("typlen", Datum::Int2(base.len())));
+            set.push(("typbyval", Datum::Bool((1..=8).contains(&base.len()))));
+            set.push(("typtype", Datum::text("d")));
+            set.push(("typcategory", Datum::text(category(base))));
+            set.push(("typbasetype", Datum::Oid(below)));
+            set.push(("typtypmod", Datum::Int4(typmod)));
+            set.push(("typnotnull", Datum::Bool(domain.not_null)));
+            set.push(("typcollation", kept_collation(base)));
+            set.push((
+                "typdefault",
+                domain.default.as_deref().map_or(Datum::Null, |text| Datum::text(to_stored(text))),
+            ));
+            rows.extend(domain.checks.iter().map(|check| of_domain_check(info, check)));
+        }
+        TypeKind::Composite(fields) => {
+            set.push(("typlen", Datum::Int2(-1)));
+            set.push(("typtype", Datum::text("c")));
+            set.push(("typcategory", Datum::text("C")));
+            set.push(("typrelid", Datum::Oid(info.oid)));
+            rows.extend(fields.iter().enumerate().map(|(n, field)| attribute(info.oid, n, field)));
+        }
+    }
+    rows.push((&system_tables::PG_TYPE, system_tables::PG_TYPE.row(&set)));
+    rows
+}
+
+/// A schema.
+pub(crate) fn of_namespace(name: &str, oid: u32) -> Row {
+    let row = system_tables::PG_NAMESPACE.row(&[
+        ("oid", Datum::Oid(oid)),
+        ("nspname", Datum::text(name)),
+        ("nspowner", Datum::Oid(OWNER)),
+    ]);
+    (&system_tables::PG_NAMESPACE, row)
+}
+
+/// A sequence in pg_class and pg_sequence.
+pub fn of_sequence(s: &SequenceInfo) -> Vec<Row> {
+    let (owner, column) = s.owner.unwrap_or((0, 0));
+    let row = system_tables::PG_SEQUENCE.row(&[
+        ("seqrelid", Datum::Oid(s.oid)),
+        ("seqtypid", Datum::Oid(s.ty.oid)),
+        ("seqstart", Datum::Int8(s.start)),
+        ("seqincrement", Datum::Int8(s.increment)),
+        ("seqmax", Datum::Int8(s.max)),
+        ("seqmin", Datum::Int8(s.min)),
+        ("seqcache", Datum::Int8(s.cache)),
+        ("seqcycle", Datum::Bool(s.cycle)),
+        ("seqowner", Datum::Oid(owner)),
+        ("seqownatt", Datum::Int2(column)),
+    ]);
+    let mut set = class(s.oid, &s.name, s.namespace, "S", 3, 0);
+    set.push(("relfilenode", Datum::Oid(s.file)));
+    vec![(&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set)), (&system_tables::PG_SEQUENCE, row)]
+}

@@ -1,0 +1,150 @@
+//! A database's content, copied for another one: CREATE DATABASE with a template.
+//!
+//! All of it is written by the transaction that makes the database, in trees that are freed unless it commits. OIDs stay as they are, and
+//! so does every row of the catalog but for where trees begin.
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
+
+use sextant_pages::btree::{Direction, Edit, Resume, Tree};
+use sextant_pages::buffer::Stop;
+use sextant_redo::PageId;
+use sextant_tables::table::{RowBatch, RowBytes, RowId, TableScan};
+use sextant_tables::turn;
+use sextant_tables::txn::{Transaction, TxnError};
+use sextant_values::row::has_large;
+use sextant_values::{Datum, SqlResult};
+
+use super::model::{Relation, TableInfo};
+use super::{Catalog, bootstrap, relation, stored};
+use crate::objects::index::IndexInfo;
+use crate::system_tables;
+use crate::system_tables::{SystemRow, SystemTable};
+
+/// Where a copy begins.
+#[derive(Debug, Clone, Copy)]
+pub struct Copied {
+    /// The root page of its pg_class.
+    pub catalog: PageId,
+    /// The root page of the values of its sequences.
+    pub sequences: PageId,
+}
+
+impl Catalog {
+    /// Copies everything that is committed in the database, which nobody changes meanwhile. Each index is sorted within `memory` bytes.
+    pub async fn copy(&self, txn: &mut Transaction, memory: usize) -> SqlResult<Copied> {
+        let view = self.view(None);
+        let mut roots = HashMap::new();
+        for relation in view.relations() {
+            if let Relation::Table(table) = relation
+                && (!table.is_system() || system_tables::is_read_apart(table.oid))
+            {
+                self.copy_table(txn, table, memory, &mut roots).await?;
+            }
+        }
+        let own = system_tables::own().filter(|def| !system_tables::is_read_apart(def.oid));
+        let own: Vec<&'static SystemTable> = own.collect();
+        let tables = bootstrap::tables(txn, &own).await?;
+        for table in tables.values() {
+            roots.insert(table.oid, table.store.tree.root);
+            roots.extend(table.indexes.iter().map(|index| (index.oid, index.store.tree.root)));
+        }
+        for def in own {
+            let (Some(from), to) = (view.table(def.oid), &tables[&def.oid]) else { continue };
+            for mut row in relation::scan(txn.newest(), from).await? {
+                if def.oid == system_tables::PG_CLASS.oid {
+                    let oid = SystemRow { table: def, row: &row }.oid("oid");
+                    if let Some(root) = roots.get(&oid) {
+                        row[def.column("relroot")] = Datum::Int8(root.0 as i64);
+                    }
+                }
+                relation::insert(txn, to, &row).await?;
+                turn::give_way().await;
+            }
+        }
+        let sequences = self.copy_sequences(txn).await?.root;
+        Ok(Copied { catalog: roots[&system_tables::PG_CLASS.oid], sequences })
+    }
+
+    async fn copy_table(
+        &self,
+        txn: &mut Transaction,
+        table: &Arc<TableInfo>,
+        memory: usize,
+        roots: &mut HashMap<u32, PageId>,
+    ) -> SqlResult<()> {
+        let tree = txn.create_tree().await?;
+        roots.insert(table.oid, tree.root);
+        let mut copy = TableInfo { store: self.system.table(table.oid, tree), ..TableInfo::clone(table) };
+        for index in &mut copy.indexes {
+            let tree = txn.create_tree().await?;
+            roots.insert(index.oid, tree.root);
+            *index = index.over(tree.root, &table.columns);
+        }
+        copy_rows(txn, table, &copy).await?;
+        txn.begin_statement();
+        // What is not valid is not looked at, and may not be possible.
+        let valid = |index: &&Arc<IndexInfo>| index.valid;
+        for index in copy.indexes.iter().filter(valid) {
+            self.build_index(txn, &copy, index, memory).await?;
+        }
+        Ok(())
+    }
+
+    /// The values of sequences, each where it stands now.
+    async fn copy_sequences(&self, txn: &mut Transaction) -> SqlResult<Tree> {
+        let (from, to) = (self.sequences.tree(), txn.create_tree().await?);
+        let pool = self.system.pool();
+        let mut next: Option<Bound<Vec<u8>>> = Some(Bound::Unbounded);
+        while let Some(start) = next.take() {
+            let read = || {
+                let mut entries: Vec<(Vec<u8>, Vec<u8>)> = Vec::new();
+                let start = match &start {
+                    Bound::Included(key) => Bound::Included(key.as_slice()),
+                    Bound::Excluded(key) => Bound::Excluded(key.as_slice()),
+                    Bound::Unbounded => Bound::Unbounded,
+                };
+                let resume = from.scan_leaf(pool, start, Direction::Forward, &mut |key, value| {
+                    entries.push((key.to_vec(), value.to_vec()));
+                    ControlFlow::Continue(())
+                })?;
+                Ok::<_, Stop>((entries, resume))
+            };
+            let (entries, resume) = pool.run(read).await.map_err(TxnError::from)?;
+            for (key, value) in entries {
+                let value = self.sequences.left_of(&key).unwrap_or(value);
+                let put = pool.write(|mtr| to.edit(mtr, &key, |_, _| Ok((Edit::Put(value.clone()), ()))));
+                put.await.map_err(TxnError::from)?;
+            }
+            if let Resume::Continue(more) = resume {
+                next = Some(more);
+            }
+        }
+        Ok(to)
+    }
+}
+
+/// Copies rows as they are; only values that lie elsewhere are written anew.
+async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> SqlResult<()> {
+    let mut scan = TableScan::new(txn.newest());
+    let mut batch = RowBatch::new();
+    while scan.next_batch(&from.store, &mut batch).await? {
+        let first = to.store.row_ids(batch.len() as u64).await?;
+        let mut rows = Vec::with_capacity(batch.len());
+        for (n, (id, bytes)) in batch.iter().enumerate() {
+            rows.push(if has_large(bytes) {
+                let row = stored::decode(from, id, bytes, |_| true).await?;
+                let new = RowId(first.0 + n as u64);
+                Cow::Owned(stored::encode_new(txn, to, new, &row).await?)
+            } else {
+                Cow::Borrowed(bytes)
+            });
+        }
+        let rows: Vec<RowBytes<'_>> = rows.iter().map(|bytes| stored::row_bytes(bytes)).collect();
+        to.store.insert_many(txn, first, &rows).await?;
+        turn::give_way().await;
+    }
+    Ok(())
+}

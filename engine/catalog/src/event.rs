@@ -1,0 +1,131 @@
+//! What a statement changed in the catalog, for event triggers: told by comparing the catalog before it with the one behind it.
+
+use std::sync::Arc;
+
+use sextant_values::TypeCatalog;
+
+use super::model::{CatalogView, Relation};
+use crate::lookup::Names;
+use crate::{TEMPORARY, quoted, signature, system_tables};
+
+/// What an event trigger is called for.
+#[derive(Debug, Default)]
+pub struct CatalogEvent {
+    /// `ddl_command_end`
+    pub name: String,
+    /// `CREATE TABLE`
+    pub tag: String,
+    /// What was made or changed, each with the command that would do just that.
+    pub changed: Vec<(String, EventObject)>,
+    pub dropped: Vec<EventObject>,
+}
+
+/// An object of the catalog.
+#[derive(Debug, Clone)]
+pub struct EventObject {
+    /// The catalog's table, the OID there, and the column.
+    pub place: (u32, u32, i32),
+    /// `table`
+    pub kind: &'static str,
+    /// Its schema, name, and the column's name.
+    pub address: Vec<String>,
+    /// Its whole name as SQL writes it.
+    pub identity: String,
+    /// The types of a function's arguments.
+    pub args: Vec<String>,
+}
+
+impl EventObject {
+    fn new(place: (u32, u32, i32), kind: &'static str, address: Vec<String>) -> EventObject {
+        let identity = address.iter().map(|part| quoted(part)).collect::<Vec<_>>().join(".");
+        EventObject { place, kind, address, identity, args: Vec::new() }
+    }
+
+    /// The schema, for what is in one.
+    pub fn schema(&self) -> Option<&str> {
+        self.address.first().filter(|_| self.kind != "schema").map(String::as_str)
+    }
+
+    pub fn is_temporary(&self) -> bool {
+        self.schema().is_some_and(|schema| schema.starts_with(TEMPORARY))
+    }
+}
+
+fn is_same(one: &Relation, other: &Relation) -> bool {
+    match (one, other) {
+        (Relation::Table(one), Relation::Table(other)) => Arc::ptr_eq(one, other),
+        (Relation::Index(one), Relation::Index(other)) => Arc::ptr_eq(one, other),
+        (Relation::Sequence(one), Relation::Sequence(other)) => Arc::ptr_eq(one, other),
+        (Relation::View(one), Relation::View(other)) => Arc::ptr_eq(one, other),
+        _ => false,
+    }
+}
+
+impl CatalogView {
+    /// What there is in this state of the catalog that another one has not, or not so: each is true when it is not there at all.
+    pub fn beyond(&self, other: &CatalogView) -> Vec<(bool, EventObject)> {
+        let schema = |oid: u32| self.namespace_name(oid).unwrap_or_default().to_owned();
+        let mut found = Vec::new();
+        for (name, oid) in self.namespaces().filter(|(_, oid)| other.namespace_name(*oid).is_none()) {
+            let place = (system_tables::PG_NAMESPACE.oid, oid, 0);
+            found.push((true, EventObject::new(place, "schema", vec![name.to_owned()])));
+        }
+        for relation in self.relations() {
+            let (namespace, name) = relation.name();
+            let place = (system_tables::PG_CLASS.oid, relation.oid(), 0);
+            let whole = || EventObject::new(place, relation.word(), vec![schema(namespace), name.to_owned()]);
+            let known = other.relation(relation.oid());
+            match known {
+                Some(known) if is_same(relation, known) => {}
+                known => found.push((known.is_none(), whole())),
+            }
+            let Some(known) = known.filter(|known| !is_same(relation, known)) else { continue };
+            for (n, column) in relation.columns().iter().enumerate().filter(|(_, column)| !column.dropped) {
+                if known.columns().get(n).is_some_and(|known| known.dropped) {
+                    let place = (place.0, place.1, n as i32 + 1);
+                    let address = vec![schema(namespace), name.to_owned(), column.name.clone()];
+                    found.push((true, EventObject::new(place, "table column", address)));
+                }
+            }
+        }
+        for info in self.types() {
+            let known = other.type_info(info.oid);
+            if known.is_none_or(|known| !Arc::ptr_eq(known, info)) {
+                let kind = if info.domain().is_some() { "domain" } else { "type" };
+                let place = (system_tables::PG_TYPE.oid, info.oid, 0);
+                let address = vec![info.schema.clone(), info.name.clone()];
+                found.push((known.is_none(), EventObject::new(place, kind, address)));
+            }
+        }
+        let names = Names::new(Some(self), &[]);
+        for routine in self.routines() {
+            let known = other.routine(routine.oid);
+            if known.is_none_or(|known| !Arc::ptr_eq(known, routine)) {
+                let place = (system_tables::PG_PROC.oid, routine.oid, 0);
+                let address = vec![schema(routine.namespace), routine.name.clone()];
+                let object = EventObject::new(place, routine.word(), address);
+                let shown = |of: u32| names.object_name(sextant_values::SqlType::REGTYPE, of);
+                let args = routine.inputs().filter_map(|input| shown(input.of.oid)).collect();
+                let identity = signature(&names, routine);
+                found.push((known.is_none(), EventObject { identity, args, ..object }));
+            }
+        }
+        for trigger in self.triggers() {
+            let known = other.triggers().find(|known| known.oid == trigger.oid);
+            if known.is_none_or(|known| !Arc::ptr_eq(known, trigger))
+                && let Some(on) = self.relation(trigger.relation)
+            {
+                let place = (system_tables::PG_TRIGGER.oid, trigger.oid, 0);
+                let (namespace, relation) = on.name();
+                let address = vec![schema(namespace), relation.to_owned(), trigger.name.clone()];
+                let object = EventObject::new(place, "trigger", address);
+                let on = format!("{}.{}", quoted(&schema(namespace)), quoted(relation));
+                let identity = format!("{} on {on}", quoted(&trigger.name));
+                found.push((known.is_none(), EventObject { identity, ..object }));
+            }
+        }
+        // As they were made.
+        found.sort_by_key(|(_, object)| object.place.1);
+        found
+    }
+}

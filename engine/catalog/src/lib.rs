@@ -1,0 +1,316 @@
+//! The catalog: what tables, indexes, sequences and schemas there are.
+//!
+//! It is kept in tables of PostgreSQL's names (`system_tables`), versioned like all others, so DDL is transactional. Statements
+//! do not read those: they use a [`CatalogView`], an immutable state in memory. What a transaction has changed is kept
+//! with it as an overlay and joins the committed state when it commits, before its locks are released.
+//!
+//! What must hold: whoever changes a relation holds its lock AccessExclusive to the end of the transaction; whoever
+//! uses one locks it first and then looks again whether the view it was planned with is still current.
+
+mod bootstrap;
+mod broken;
+mod builtin;
+mod cache_slot;
+mod change;
+mod copy;
+pub mod deferred;
+mod event;
+pub mod identifiers;
+mod in_use;
+pub mod limits;
+mod load;
+mod long_names;
+mod lookup;
+mod model;
+mod objects;
+pub mod operators;
+mod partition;
+mod privileges;
+pub mod query_layer;
+mod races;
+pub mod relation;
+mod replica;
+pub mod replication;
+mod row_batch;
+mod shared;
+pub mod stored;
+pub mod stored_expr;
+pub mod system_tables;
+#[cfg(test)]
+mod tests;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+pub use broken::{BrokenDefinition, Definition};
+pub use cache_slot::CacheSlot;
+pub use change::{NewColumn, NewForeignKey, NewIndex, NewSequence, NewTable, is_template, routines, rows};
+pub use event::{CatalogEvent, EventObject};
+pub use identifiers::{quoted, search_path};
+pub use limits::STACK_BYTES;
+pub use lookup::{NUMBERED, Names, TEMPORARY, is_temporary, row_shape, signature};
+use model::Change;
+pub use model::{
+    CatalogView, CheckInfo, ColumnInfo, ConstraintTiming, FIRST_USER_OID, ForeignAction, ForeignKeyInfo,
+    PG_CATALOG, PUBLIC, Relation, SequenceInfo, TableInfo,
+};
+pub use objects::access_method::{AccessMethod, Entries};
+pub use objects::activity::Activity;
+pub use objects::aggregate::{AggregateInfo, Steps};
+pub use objects::builtin_routines::{CHECK_DEFINITIONS, CHECK_ROWS, builtin_routines};
+pub use objects::cast::{CAST, CastInfo};
+pub use objects::collation::{
+    CollationInfo, DatabaseLocale, is_by_bytes, is_kept, is_name, of_library, undefined_collation,
+};
+pub use objects::comment::{Commented, Place, is_shared};
+pub use objects::database::DatabaseInfo;
+pub use objects::domain::{DomainCheck, DomainInfo};
+pub use objects::event_trigger::EventTrigger;
+pub use objects::exclusion::{Exclusion, is_excluded_by_earlier_row, must_exclude, must_exclude_all};
+pub use objects::extended_statistics::{PG_STATISTIC_EXT, Statistics};
+pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
+pub use objects::firing::{ENABLED, fires, is_state};
+pub use objects::index::{IndexColumn, IndexInfo, KeySource};
+pub use objects::index_expr::Formula;
+pub use objects::inverted::{TOO_LONG, inverted_key};
+pub use objects::large_objects::large_objects;
+pub use objects::operator::OperatorInfo;
+pub use objects::policy::{
+    PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition as policy_condition, condition_text,
+    shown_condition,
+};
+pub use objects::routine::{Body, DeclaredType, Language, Parameter, RoutineInfo, Way};
+pub use objects::rule::RuleInfo;
+pub use objects::sequence::Sequences;
+pub use objects::stored_type::from_kept;
+pub use objects::table_statistics::{
+    ColumnStatistics, KeptStatistics, TableStatistics, place_of as place_of_statistics,
+};
+pub use objects::trigger::{Events, Firing, TriggerInfo};
+pub use objects::types::{TypeInfo, TypeKind};
+pub use objects::view::{Materialized, Meant, ViewDefinition, ViewInfo};
+use parking_lot::RwLock;
+pub use partition::bound::UnreadableBound;
+pub use partition::hash::{folded, hash_seeded};
+pub use partition::indexes::is_index_like;
+pub use partition::{
+    Limit, Part, PartitionBound, PartitionOf, Partitioning, Partitions, Places, Strategy, against,
+    compare_limits, same_columns,
+};
+pub use privileges::acl::{Acl, EVERYBODY, Given, Granting, INVALID_GRANT};
+pub use privileges::kinds::{Kind, Rights};
+pub use privileges::ownership::DefaultPlace;
+pub use privileges::role::{CHECKPOINT, DATABASE_OWNER, Membership, RoleInfo, SUPERUSER, SettingsPlace};
+use query_layer::QueryLayer;
+pub use races::{Object, concurrent_ddl, is_concurrent_ddl};
+pub use replica::conflict;
+pub use replication::{FollowerState, ReceiverState, Replication};
+pub use row_batch::{RowBatch, Sifted};
+use sextant_redo::Lsn;
+use sextant_tables::txn::{Attached, Transaction, TransactionSystem, TxnError};
+use sextant_values::SqlResult;
+use shared::Joint;
+
+/// The catalog of one database.
+pub struct Catalog {
+    system: Arc<TransactionSystem>,
+    state: Arc<State>,
+    pub sequences: Sequences,
+    joint: Arc<Joint>,
+    /// The other engines of the volume, which must know what is written.
+    pub others: OnceLock<Arc<dyn Replication>>,
+    /// They know large objects.
+    pub(crate) has_objects: AtomicBool,
+}
+
+/// What commits change.
+struct State {
+    /// Version of `committed`, readable without its lock.
+    version: AtomicU64,
+    /// Where the newest change was committed.
+    lsn: AtomicU64,
+    committed: RwLock<Arc<CatalogView>>,
+}
+
+/// A transaction's own changes.
+struct Overlay {
+    state: Arc<State>,
+    joint: Arc<Joint>,
+    changes: Vec<Change>,
+    /// The committed version that `view` stands on.
+    base: u64,
+    view: Arc<CatalogView>,
+}
+
+/// No two catalogs of the process have a version in common: a session that goes from one database to another takes no plan with it.
+static NEXT_VERSION: AtomicU64 = AtomicU64::new(1);
+
+fn fresh_version() -> u64 {
+    NEXT_VERSION.fetch_add(1, Ordering::Relaxed)
+}
+
+impl Attached for Overlay {
+    fn changes_catalog(&self) -> bool {
+        !self.changes.is_empty()
+    }
+
+    /// Runs before the transaction's locks are released, so nobody can use a changed relation by its old description.
+    fn committed(&mut self, lsn: Lsn) {
+        self.joint.publish(&self.state, &self.changes, lsn);
+    }
+
+    fn mark(&self) -> usize {
+        self.changes.len()
+    }
+
+    fn rollback_to(&mut self, mark: usize) {
+        if mark < self.changes.len() {
+            self.changes.truncate(mark);
+            let committed = self.state.committed.read().clone();
+            self.base = committed.version;
+            self.rebuild(&committed);
+        }
+    }
+}
+
+impl Catalog {
+    /// Opens the catalog; makes it in a new volume.
+    pub async fn open(
+        system: Arc<TransactionSystem>,
+        query_layer: &'static dyn QueryLayer,
+    ) -> SqlResult<Catalog> {
+        let root = bootstrap::ensure(&system).await?;
+        let (mut view, mut next_oid) = load::load(&system, root, None, query_layer).await?;
+        if bootstrap::complete(&system, &view).await? {
+            (view, next_oid) = load::load(&system, root, None, query_layer).await?;
+        }
+        Catalog::with(system, view, next_oid, Joint::new(None)).await
+    }
+
+    /// Opens the catalog of another database of the volume.
+    pub async fn beside(
+        &self,
+        system: Arc<TransactionSystem>,
+        database: &DatabaseInfo,
+    ) -> SqlResult<Catalog> {
+        let (root, query_layer) = (database.catalog, self.view(None).query_layer()?);
+        let (mut view, mut next_oid) = load::load(&system, root, None, query_layer).await?;
+        if !self.follows() && bootstrap::complete(&system, &view).await? {
+            (view, next_oid) = load::load(&system, root, None, query_layer).await?;
+        }
+        Catalog::with(system, view, next_oid, self.joint.clone()).await
+    }
+
+    async fn with(
+        system: Arc<TransactionSystem>,
+        view: CatalogView,
+        next_oid: u32,
+        joint: Arc<Joint>,
+    ) -> SqlResult<Catalog> {
+        let mut view = builtin::add(view)?;
+        let own = view.database(view.own_database()).map(|database| database.sequences);
+        let sequences = Sequences::open(system.shared_pool(), own).await?;
+        system.belongs_to(view.own_database());
+        view.version = fresh_version();
+        let state = Arc::new(State {
+            version: AtomicU64::new(view.version),
+            lsn: AtomicU64::new(0),
+            committed: RwLock::new(Arc::new(view)),
+        });
+        joint.enter(&state, next_oid);
+        let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));
+        Ok(Catalog { system, state, sequences, joint, others, has_objects })
+    }
+
+    /// What `txn` sees: the newest committed state with its own changes.
+    #[must_use]
+    pub fn view(&self, txn: Option<&mut Transaction>) -> Arc<CatalogView> {
+        if let Some(kept) = txn.as_ref().and_then(|t| t.attached::<replica::Kept>()) {
+            return kept.0.clone();
+        }
+        let overlay = txn.and_then(|t| t.attached_mut::<Overlay>());
+        let Some(overlay) = overlay else {
+            return self.state.committed.read().clone();
+        };
+        let committed = self.state.committed.read().clone();
+        if overlay.base != committed.version {
+            overlay.base = committed.version;
+            overlay.rebuild(&committed);
+        }
+        overlay.view.clone()
+    }
+
+    /// The version of [`Catalog::view`], without making one; 0, which no plan is made for, when it would have to be made
+    /// anew.
+    #[must_use]
+    pub fn version(&self, txn: Option<&Transaction>) -> u64 {
+        if let Some(kept) = txn.and_then(|t| t.attached::<replica::Kept>()) {
+            return kept.0.version;
+        }
+        let committed = self.state.version.load(Ordering::Acquire);
+        match txn.and_then(|t| t.attached::<Overlay>()) {
+            None => committed,
+            Some(overlay) if overlay.base == committed => overlay.view.version,
+            Some(_) => 0,
+        }
+    }
+
+    /// Waits until the newest state is durable: what a statement shows must not be taken back by a crash, and a snapshot
+    /// taken afterwards sees the rows that were committed with it.
+    pub async fn settled(&self) -> SqlResult<()> {
+        let lsn = Lsn(self.state.lsn.load(Ordering::Acquire));
+        let store = self.system.pool().store();
+        if lsn > store.vdl() {
+            store.durable(lsn).await.map_err(|error| TxnError::Storage(error.into()))?;
+        }
+        Ok(())
+    }
+
+    /// The definitions that could not be loaded in any open database of the volume, each with the OID of its database.
+    pub fn broken_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
+        let in_one = |view: Arc<CatalogView>| {
+            let database = view.own_database();
+            view.broken_definitions().into_iter().map(move |broken| (database, broken))
+        };
+        self.joint.views().into_iter().flat_map(in_one).collect()
+    }
+
+    /// The database that it is of, as something that has an owner.
+    pub fn this_database(&self) -> Commented {
+        self.state.committed.read().this_database()
+    }
+
+    pub fn fresh_oid(&self) -> u32 {
+        self.joint.fresh_oid()
+    }
+
+    fn change(&self, txn: &mut Transaction, change: Change) {
+        if txn.attached::<Overlay>().is_none() {
+            let committed = self.state.committed.read().clone();
+            txn.attach(Box::new(Overlay {
+                state: self.state.clone(),
+                joint: self.joint.clone(),
+                changes: Vec::new(),
+                base: committed.version,
+                view: committed,
+            }));
+        }
+        let committed = self.state.committed.read().clone();
+        if let Some(overlay) = txn.attached_mut::<Overlay>() {
+            overlay.changes.push(change);
+            overlay.base = committed.version;
+            overlay.rebuild(&committed);
+        }
+    }
+}
+
+impl Overlay {
+    fn rebuild(&mut self, committed: &CatalogView) {
+        let mut view = committed.clone();
+        for change in &self.changes {
+            view.apply(change);
+        }
+        view.version = fresh_version();
+        self.view = Arc::new(view);
+    }
+}

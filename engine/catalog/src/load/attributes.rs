@@ -1,0 +1,165 @@
+//! The columns of relations.
+
+use std::collections::{BTreeMap, HashMap};
+
+use sextant_values::types::ROW_OF;
+use sextant_values::{
+    Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, decode_text, row as rows, sqlstate,
+};
+
+use super::Loader;
+use crate::broken::Definition;
+use crate::long_names::ShortNames;
+use crate::model::{CatalogView, ColumnInfo};
+use crate::objects::stored_type::{from_kept, to_kept};
+use crate::objects::types::TypeInfo;
+use crate::stored_expr::from_stored;
+use crate::system_tables::SystemRow;
+use crate::{FIRST_USER_OID, system_tables};
+
+/// What pg_attribute has.
+pub(super) struct Attributes<'l> {
+    /// By table and number.
+    rows: BTreeMap<(u32, i64), SystemRow<'l>>,
+    defaults: HashMap<(u32, i64), String>,
+    names: ShortNames,
+}
+
+impl<'l> Attributes<'l> {
+    pub(super) fn new(loader: &'l Loader<'_>, names: ShortNames) -> Attributes<'l> {
+        let defaults = loader
+            .rows(&system_tables::PG_ATTRDEF)
+            .map(|row| ((row.oid("adrelid"), row.number("adnum")), from_stored(&row.text("adbin"))));
+        let rows = loader
+            .rows(&system_tables::PG_ATTRIBUTE)
+            .map(|row| ((row.oid("attrelid"), row.number("attnum")), row));
+        Attributes { rows: rows.collect(), defaults: defaults.collect(), names }
+    }
+
+    /// The fields of a composite type. The error of the first field that cannot be loaded comes with them.
+    pub(super) fn fields(&self, of: u32, view: &CatalogView) -> (Vec<ColumnInfo>, Option<SqlError>) {
+        let (mut fields, mut failure) = (Vec::new(), None);
+        for ((_, number), row) in self.rows.range((of, i64::MIN)..=(of, i64::MAX)) {
+            fields.push(self.column(of, *number, row, view).unwrap_or_else(|cause| {
+                failure.get_or_insert(cause);
+                self.placeholder(of, row)
+            }));
+        }
+        (fields, failure)
+    }
+
+    /// The columns of every relation, in order.
+    pub(super) fn columns(
+        &self,
+        loader: &Loader<'_>,
+        view: &CatalogView,
+    ) -> SqlResult<HashMap<u32, Vec<ColumnInfo>>> {
+        let mut by_table: HashMap<u32, Vec<ColumnInfo>> = HashMap::new();
+        for ((table, number), row) in &self.rows {
+            let columns = by_table.entry(*table).or_default();
+            let column = self.column(*table, *number, row, view).and_then(|column| match &column.declared {
+                Some(ty) if !column.dropped && loader.has_failed(Definition::Type(ty.oid)) => {
+                    let cause = format!("its type \"{}\" cannot be loaded", ty.name);
+                    Err(SqlError::new(sqlstate::DATA_CORRUPTED, cause))
+                }
+                _ => Ok(column),
+            });
+            let column = loader.attempt(Definition::Column(*table, columns.len()), column);
+            columns.push(column.unwrap_or_else(|| self.placeholder(*table, row)));
+            if columns.len() as i64 != *number {
+                return Err(SqlError::corrupt(format!("table {table} misses column {}", columns.len())));
+            }
+        }
+        Ok(by_table)
+    }
+
+    /// A column that cannot be loaded, with a type that takes the same room in rows.
+    fn placeholder(&self, table: u32, row: &SystemRow<'_>) -> ColumnInfo {
+        let builtin = SqlType::from_oid(row.oid("atttypid")).filter(|ty| !ty.is_enum());
+        let ty = builtin.unwrap_or_else(|| type_of_width(row.number("attlen")));
+        let name = self.names.short(table, row.text("attname"));
+        ColumnInfo { dropped: row.flag("attisdropped"), ..ColumnInfo::of_type(&name, ty) }
+    }
+
+    fn column(
+        &self,
+        table: u32,
+        number: i64,
+        row: &SystemRow<'_>,
+        view: &CatalogView,
+    ) -> SqlResult<ColumnInfo> {
+        let name = self.names.short(table, row.text("attname"));
+        let own = row.oid("atttypid");
+        let of = SqlType::from_stored_oid(own).and_then(SqlType::element).map_or(own, |element| element.oid);
+        let declared = view.type_of_values(SqlType::of(of)).cloned();
+        let known = match &declared {
+            Some(declared) if of == own => Some(declared.value_type()),
+            Some(declared) if declared.domain().is_some() => declared.value_type().array(),
+            // The type may be gone with the column: then it matters only how the values lie in rows.
+            None if row.flag("attisdropped") && of >= ROW_OF => Some(type_of_width(row.number("attlen"))),
+            _ => SqlType::from_stored_oid(own)
+                .or_else(|| row.flag("attisdropped").then(|| type_of_width(row.number("attlen")))),
+        };
+        let ty = known.ok_or_else(|| missing_type(own))?;
+        let ty = match declared.as_ref().filter(|_| of == own).and_then(|declared| declared.domain()) {
+            Some(_) => ty,
+            None => from_kept(SqlType { typmod: row.number("atttypmod") as i32, ..ty }),
+        };
+        // The system's own tables are the same in all databases.
+        let ty = if table < FIRST_USER_OID { ty } else { view.collated(ty, row.oid("attcollation"))? };
+        let missing = missing(row.get("attmissingval"), ty, declared.as_deref()).map_err(|error| {
+            SqlError::corrupt(format!("the value of column \"{name}\" in old rows: {error}"))
+        })?;
+        Ok(ColumnInfo {
+            name,
+            ty,
+            declared,
+            not_null: row.flag("attnotnull"),
+            default: self.defaults.get(&(table, number)).cloned(),
+            generated: row.text("attgenerated") == "s",
+            identity: row.text("attidentity").chars().next(),
+            missing,
+            dropped: row.flag("attisdropped"),
+            merged: row.number("attinhcount") > 0,
+        })
+    }
+}
+
+/// A built-in type that takes the same room in a row as a user-defined type of this length.
+pub(super) fn type_of_width(len: i64) -> SqlType {
+    match len {
+        1 => SqlType::BOOL,
+        2 => SqlType::INT2,
+        4 => SqlType::INT4,
+        6 => SqlType::MACADDR,
+        8 => SqlType::INT8,
+        12 => SqlType::TIMETZ,
+        16 => SqlType::UUID,
+        _ => SqlType::BYTEA,
+    }
+}
+
+/// What a column is in rows that are older than it.
+fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResult<Datum> {
+    let Datum::Text(text) = stored else { return Ok(Datum::Null) };
+    let of = declared.and_then(|declared| declared.enum_type());
+    if let (Some(declared), true) = (declared, ty.is_array() || ty.is_row()) {
+        let Datum::Bytea(bytes) = decode_text(text, SqlType::BYTEA, &Formatting::default())? else {
+            return Ok(Datum::Null);
+        };
+        let (mut enums, mut rows_of) = (Vec::new(), Vec::new());
+        declared.collect(&mut enums, &mut rows_of);
+        return rows::from_stored(&bytes, ty, &UserTypes::new(enums, rows_of));
+    }
+    match of {
+        Some(of) => {
+            let label = text.parse().ok().and_then(|oid| of.label(oid));
+            label.map(Datum::Enum).ok_or_else(|| SqlError::corrupt("a label that is not known"))
+        }
+        None => decode_text(text, to_kept(ty).plain(), &Formatting::default()),
+    }
+}
+
+pub(super) fn missing_type(oid: u32) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type with OID {oid} does not exist"))
+}

@@ -1,0 +1,394 @@
+//! Builds the in-memory catalog from the rows of the system tables.
+//!
+//! What must hold: a definition that cannot be loaded fails alone. It gets a placeholder and is recorded ([`super::broken`]). Only damage
+//! to the system tables themselves, which no statement can cause, keeps a database from opening.
+
+mod attributes;
+mod constraints;
+mod indexes;
+mod partitions;
+mod roles;
+pub(crate) mod routines;
+mod types;
+
+use std::cell::RefCell;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use attributes::Attributes;
+use constraints::{checks, foreign_keys};
+use indexes::indexes;
+use partitions::{heirs, partitionings, partitions};
+use roles::{ownership, roles};
+use routines::{routines, triggers};
+use sextant_pages::btree::Tree;
+use sextant_redo::{Lsn, PageId};
+use sextant_tables::txn::{Isolation, Snapshot, TransactionSystem};
+use sextant_values::collation::DEFAULT_COLLATION;
+use sextant_values::types::ROW_OF;
+use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
+use types::{domains_and_composites, enum_types};
+
+use super::broken::{Definition, LoadFailures};
+use super::long_names::ShortNames;
+use super::model::{CatalogView, Change, ColumnInfo, Relation, SequenceInfo, TableInfo};
+use super::query_layer::QueryLayer;
+use super::relation;
+use crate::objects::database::{DatabaseChange, DatabaseInfo};
+use crate::objects::index::IndexInfo;
+use crate::objects::policy::{PolicyInfo, RowSecurity};
+use crate::objects::table_statistics;
+use crate::objects::table_statistics::KeptStatistics;
+use crate::objects::types::lacks_fields;
+use crate::objects::view::{Materialized, ViewDefinition, ViewInfo};
+use crate::privileges::ownership::OwnershipChange;
+use crate::privileges::role::RoleChange;
+use crate::system_tables;
+use crate::system_tables::{SystemRow, SystemTable};
+
+type Rows = Vec<Vec<Datum>>;
+
+/// The table that a definition describes, without indexes.
+pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, root: PageId) -> TableInfo {
+    let columns: Vec<ColumnInfo> = def
+        .columns
+        .iter()
+        .map(|(name, ty)| ColumnInfo {
+            not_null: !matches!(*ty, SqlType::TEXT | SqlType::TIMESTAMPTZ),
+            ..ColumnInfo::of_type(name, *ty)
+        })
+        .collect();
+    TableInfo {
+        oid: def.oid,
+        namespace: super::PG_CATALOG,
+        schema: "pg_catalog".to_owned(),
+        name: def.name.to_owned(),
+        layout: TableInfo::layout_of(&columns),
+        columns,
+        store: system.table(def.oid, Tree { root }),
+        indexes: Vec::new(),
+        checks: Vec::new(),
+        foreign_keys: Vec::new(),
+        options: Vec::new(),
+        partitioning: None,
+        partition_of: None,
+        inherits: Vec::new(),
+        materialized: None,
+        of_type: 0,
+        security: RowSecurity::default(),
+        statistics: None,
+        activity: Arc::default(),
+    }
+}
+
+struct Loader<'a> {
+    system: &'a Arc<TransactionSystem>,
+    roots: HashMap<u32, PageId>,
+    rows: HashMap<u32, Rows>,
+    failures: RefCell<LoadFailures>,
+}
+
+impl Loader<'_> {
+    fn rows(&self, def: &'static SystemTable) -> impl Iterator<Item = SystemRow<'_>> {
+        self.rows.get(&def.oid).into_iter().flatten().map(move |row| SystemRow { table: def, row })
+    }
+
+    /// Records that a definition could not be loaded. Its first failure counts.
+    fn fail(&self, definition: Definition, cause: SqlError) {
+        self.failures.borrow_mut().entry(definition).or_insert(cause);
+    }
+
+    /// The value, or `None` after recording the failure.
+    fn attempt<T>(&self, definition: Definition, loaded: SqlResult<T>) -> Option<T> {
+        loaded.map_err(|cause| self.fail(definition, cause)).ok()
+    }
+
+    fn has_failed(&self, definition: Definition) -> bool {
+        self.failures.borrow().contains_key(&definition)
+    }
+
+    async fn read(&mut self, def: &'static SystemTable, root: PageId, snapshot: &Snapshot) -> SqlResult<()> {
+        let table = system_table(self.system, def, root);
+        let rows = relation::scan(snapshot.clone(), &table).await?;
+        self.rows.insert(def.oid, rows);
+        Ok(())
+    }
+}
+
+/// Reads everything, as of `at` or now. The catalog's state, and the next free OID.
+pub(super) async fn load(
+    system: &Arc<TransactionSystem>,
+    pg_class: PageId,
+    at: Option<Lsn>,
+    query_layer: &'static dyn QueryLayer,
+) -> SqlResult<(CatalogView, u32)> {
+    let mut txn = system.begin(Isolation::RepeatableRead);
+    txn.begin_statement();
+    let mut snapshot = txn.snapshot();
+    snapshot.lsn = at.unwrap_or(snapshot.lsn);
+    let mut loader =
+        Loader { system, roots: HashMap::new(), rows: HashMap::new(), failures: RefCell::default() };
+    loader.read(&system_tables::PG_CLASS, pg_class, &snapshot).await?;
+    let roots = loader
+        .rows(&system_tables::PG_CLASS)
+        .map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64)))
+        .collect();
+    loader.roots = roots;
+    for def in system_tables::ALL {
+        match loader.roots.get(&def.oid).copied() {
+            Some(_) if def.oid == system_tables::PG_CLASS.oid || system_tables::is_read_apart(def.oid) => {}
+            Some(root) => loader.read(def, root, &snapshot).await?,
+            // A volume that is older than the table is given one after this.
+            None if system_tables::added().iter().any(|added| added.oid == def.oid) => {}
+            None => return Err(SqlError::corrupt(format!("the catalog has no {}", def.name))),
+        }
+    }
+    for def in system_tables::OF_SEVERAL {
+        if let Some(root) = loader.roots.get(&def.oid).copied() {
+            loader.read(def, root, &snapshot).await?;
+        }
+    }
+    txn.rollback();
+    build(&loader, pg_class, query_layer)
+}
+
+fn build(
+    loader: &Loader<'_>,
+    pg_class: PageId,
+    query_layer: &'static dyn QueryLayer,
+) -> SqlResult<(CatalogView, u32)> {
+    let mut view = CatalogView::default();
+    view.query_layer = Some(query_layer);
+    let mut last_oid = super::FIRST_USER_OID - 1;
+    for row in loader.rows(&system_tables::PG_DATABASE) {
+        last_oid = last_oid.max(row.oid("oid"));
+        view.apply(&Change::Database(DatabaseChange::Put(Arc::new(DatabaseInfo::of_row(&row)))));
+    }
+    view.database = view.database_at(pg_class);
+    for row in loader.rows(&system_tables::PG_NAMESPACE) {
+        last_oid = last_oid.max(row.oid("oid"));
+        view.apply(&Change::PutNamespace(row.text("nspname"), row.oid("oid")));
+    }
+    last_oid = last_oid.max(add_missing_schemas(loader, &mut view));
+    for change in roles(loader) {
+        if let RoleChange::Put(role) = &change {
+            last_oid = last_oid.max(role.oid);
+        }
+        view.apply(&Change::Role(change));
+    }
+    for change in ownership(loader) {
+        let change = change?;
+        // Another build may have dropped it without this: nothing new may have its rights.
+        if let OwnershipChange::Object((_, oid, _), ..) = &change {
+            last_oid = last_oid.max(*oid);
+        }
+        view.apply(&Change::Ownership(change));
+    }
+    for row in loader.rows(&system_tables::PG_POLICY) {
+        last_oid = last_oid.max(row.oid("oid"));
+        let policy = PolicyInfo::of_row(&row);
+        for condition in policy.conditions() {
+            loader.attempt(Definition::Policy(policy.table, policy.oid), condition.definition.condition());
+        }
+        view.apply(&Change::PutPolicy(Arc::new(policy)));
+    }
+    // Collations are among them.
+    for row in
+        loader.rows(&system_tables::PG_DESCRIPTION).chain(loader.rows(&system_tables::PG_SHDESCRIPTION))
+    {
+        let place = (row.oid("classoid"), row.oid("objoid"), row.number("objsubid") as i32);
+        view.apply(&Change::Comment(place, Some(row.text("description").into())));
+    }
+    last_oid = view.collations().fold(last_oid, |n, made| n.max(made.oid)).max(view.last_oid_of_states());
+    let order = view.locale_of(view.database).order()?;
+    if !order.is_bytes() {
+        view.default_collation = Collation { oid: DEFAULT_COLLATION, order };
+    }
+    for info in enum_types(loader, &view) {
+        last_oid =
+            info.enum_type().into_iter().flat_map(|of| of.labels()).fold(last_oid, |n, l| n.max(l.oid));
+        last_oid = last_oid.max(info.oid);
+        view.apply(&Change::PutType(Arc::new(info)));
+    }
+    let names = |table, place: &'static str, name: &'static str| {
+        ShortNames::of(|| loader.rows(table).map(move |row| (row.oid(place), row.text(name))))
+    };
+    let relations = names(&system_tables::PG_CLASS, "relnamespace", "relname");
+    let constraints = names(&system_tables::PG_CONSTRAINT, "conrelid", "conname");
+    let attributes = Attributes::new(loader, names(&system_tables::PG_ATTRIBUTE, "attrelid", "attname"));
+    domains_and_composites(loader, &attributes, &mut view);
+    last_oid = view.types().fold(last_oid, |n, info| n.max(info.oid));
+    for routine in routines(loader, &view) {
+        last_oid = last_oid.max(routine.oid);
+        view.apply(&Change::PutRoutine(Arc::new(routine)));
+    }
+    for trigger in triggers(loader) {
+        last_oid = last_oid.max(trigger.oid);
+        view.apply(&Change::PutTrigger(Arc::new(trigger)));
+    }
+    let mut columns = attributes.columns(loader, &view)?;
+    let mut partitionings = partitionings(loader, &columns, &Arc::new(view.clone()), &relations)?;
+    let mut partitions = partitions(loader, &partitionings, &view);
+    let mut heirs = heirs(loader);
+    let mut indexes = indexes(loader, &columns, &Arc::new(view.clone()), &relations)?;
+    let mut checks = checks(loader, &constraints);
+    let mut foreign_keys = foreign_keys(loader, &constraints)?;
+    let sequences: HashMap<u32, SystemRow<'_>> =
+        loader.rows(&system_tables::PG_SEQUENCE).map(|r| (r.oid("seqrelid"), r)).collect();
+    let rules: HashMap<u32, String> = loader
+        .rows(&system_tables::PG_REWRITE)
+        .map(|row| (row.oid("ev_class"), row.text("ev_action")))
+        .collect();
+    // A new type must not get the OID of a missing one that a broken column still names.
+    let types = loader.rows(&system_tables::PG_ATTRIBUTE).map(|row| row.oid("atttypid"));
+    last_oid = types.filter(|oid| *oid < ROW_OF).fold(last_oid, u32::max);
+    for row in loader.rows(&system_tables::PG_CONSTRAINT) {
+        last_oid = last_oid.max(row.oid("oid"));
+    }
+    for row in loader.rows(&system_tables::PG_CLASS) {
+        let oid = row.oid("oid");
+        last_oid = last_oid.max(oid).max(row.oid("relfilenode"));
+        match row.text("relkind").as_str() {
+            kind @ ("r" | "p" | "m") => {
+                let columns = columns.remove(&oid).unwrap_or_default();
+                let mut own: Vec<Arc<IndexInfo>> = indexes.remove(&oid).unwrap_or_default();
+                own.sort_by_key(|i| (!i.primary, i.oid));
+                for index in &own {
+                    view.apply(&Change::Put(Relation::Index(index.clone())));
+                }
+                let materialized = match kind {
+                    "m" => {
+                        let definition = Arc::new(definition(loader, &rules, oid));
+                        Some(Materialized { definition, populated: row.flag("relispopulated") })
+                    }
+                    _ => None,
+                };
+                let namespace = row.oid("relnamespace");
+                let table = TableInfo {
+                    oid,
+                    namespace,
+                    schema: view.namespace_name(namespace).unwrap_or_default().to_owned(),
+                    name: relations.short(namespace, row.text("relname")),
+                    layout: TableInfo::layout_of(&columns),
+                    columns,
+                    store: loader.system.table(oid, Tree { root: loader.roots[&oid] }),
+                    indexes: own,
+                    checks: checks.remove(&oid).unwrap_or_default(),
+                    foreign_keys: foreign_keys.remove(&oid).unwrap_or_default(),
+                    options: options(&row),
+                    partitioning: partitionings.remove(&oid),
+                    partition_of: partitions.remove(&oid),
+                    inherits: heirs.remove(&oid).unwrap_or_default(),
+                    materialized,
+                    of_type: row.oid("reloftype"),
+                    security: RowSecurity {
+                        enabled: row.flag("relrowsecurity"),
+                        forced: row.flag("relforcerowsecurity"),
+                    },
+                    statistics: view
+                        .comment(table_statistics::place_of(oid).place())
+                        .map(|text| KeptStatistics::new(text.clone())),
+                    activity: Arc::default(),
+                };
+                view.apply(&Change::Put(Relation::Table(Arc::new(table))));
+            }
+            "S" => {
+                let s = sequences.get(&oid).ok_or_else(|| {
+                    SqlError::corrupt(format!("sequence {oid} is not listed in pg_sequence"))
+                })?;
+                let sequence = sequence(&row, s, &relations);
+                view.apply(&Change::Put(Relation::Sequence(Arc::new(sequence))));
+            }
+            "v" => {
+                let namespace = row.oid("relnamespace");
+                let info = ViewInfo {
+                    oid,
+                    namespace,
+                    schema: view.namespace_name(namespace).unwrap_or_default().to_owned(),
+                    name: relations.short(namespace, row.text("relname")),
+                    columns: columns.remove(&oid).unwrap_or_default(),
+                    definition: Arc::new(definition(loader, &rules, oid)),
+                    options: options(&row),
+                };
+                view.apply(&Change::Put(Relation::View(Arc::new(info))));
+            }
+            _ => {}
+        }
+    }
+    know_fields(&mut view);
+    view.load_failures = Arc::new(loader.failures.take());
+    Ok((view, last_oid + 1))
+}
+
+/// Tells tables the fields of other relations' rows that are in their columns: those are known only now.
+fn know_fields(view: &mut CatalogView) {
+    let tables = view.relations().filter_map(|relation| match relation {
+        Relation::Table(table) if table.columns.iter().any(lacks_fields) => Some(table.clone()),
+        _ => None,
+    });
+    for table in tables.collect::<Vec<_>>() {
+        let columns = table.columns.iter().cloned().map(|column| view.with_fields(column));
+        let columns: Vec<ColumnInfo> = columns.collect();
+        let changed = TableInfo { layout: TableInfo::layout_of(&columns), columns, ..(*table).clone() };
+        view.apply(&Change::Put(Relation::Table(Arc::new(changed))));
+    }
+}
+
+/// Gives a name to each schema that was dropped with objects left in it, so that these can be moved or dropped. Returns the highest OID.
+fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogView) -> u32 {
+    let places = [
+        (&system_tables::PG_CLASS, "relnamespace"),
+        (&system_tables::PG_TYPE, "typnamespace"),
+        (&system_tables::PG_PROC, "pronamespace"),
+    ];
+    let mut known: HashSet<u32> = view.namespaces().map(|(_, oid)| oid).collect();
+    let mut highest = 0;
+    for (table, column) in places {
+        for oid in loader.rows(table).map(|row| row.oid(column)) {
+            if oid >= super::FIRST_USER_OID && known.insert(oid) {
+                view.apply(&Change::PutNamespace(format!("dropped_schema_{oid}"), oid));
+                let cause = "it was dropped while another transaction created objects in it";
+                loader.fail(Definition::Schema(oid), SqlError::new(sqlstate::DATA_CORRUPTED, cause));
+                highest = highest.max(oid);
+            }
+        }
+    }
+    highest
+}
+
+/// The query of a view.
+fn definition(loader: &Loader<'_>, rules: &HashMap<u32, String>, view: u32) -> ViewDefinition {
+    let definition = ViewDefinition::read(rules.get(&view).map_or("", String::as_str));
+    loader.attempt(Definition::View(view), definition.query());
+    definition
+}
+
+/// A list that the catalog keeps as JSON.
+fn list(row: &SystemRow<'_>, column: &str) -> Vec<String> {
+    serde_json::from_str(&row.text(column)).unwrap_or_default()
+}
+
+/// Storage parameters: `{a=1,b=2}`.
+fn options(class: &SystemRow<'_>) -> Vec<String> {
+    let text = class.text("reloptions");
+    let inner = text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')).unwrap_or_default();
+    inner.split(',').filter(|option| !option.is_empty()).map(str::to_owned).collect()
+}
+
+fn sequence(class: &SystemRow<'_>, row: &SystemRow<'_>, names: &ShortNames) -> SequenceInfo {
+    let (owner, namespace) = (row.oid("seqowner"), class.oid("relnamespace"));
+    SequenceInfo {
+        oid: class.oid("oid"),
+        file: class.oid("relfilenode"),
+        namespace,
+        name: names.short(namespace, class.text("relname")),
+        ty: SqlType::from_oid(row.oid("seqtypid")).unwrap_or(SqlType::INT8),
+        start: row.number("seqstart"),
+        increment: row.number("seqincrement"),
+        min: row.number("seqmin"),
+        max: row.number("seqmax"),
+        cycle: row.flag("seqcycle"),
+        cache: row.number("seqcache"),
+        owner: (owner != 0).then(|| (owner, row.number("seqownatt") as i16)),
+    }
+}

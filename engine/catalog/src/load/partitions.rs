@@ -1,0 +1,79 @@
+//! Which tables are parts of others, and which inherit them.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use sextant_values::{SqlError, SqlResult, SqlType, UserTypes};
+
+use super::Loader;
+use super::indexes::key_columns;
+use crate::broken::Definition;
+use crate::long_names::ShortNames;
+use crate::lookup::Names;
+use crate::model::{CatalogView, ColumnInfo};
+use crate::partition::{PartitionBound, PartitionOf, Partitioning, Strategy, bound};
+use crate::system_tables;
+use crate::system_tables::SystemRow;
+
+/// How tables are divided, by table.
+pub(super) fn partitionings(
+    loader: &Loader<'_>,
+    columns: &HashMap<u32, Vec<ColumnInfo>>,
+    view: &Arc<CatalogView>,
+    names: &ShortNames,
+) -> SqlResult<HashMap<u32, Arc<Partitioning>>> {
+    let mut found = HashMap::new();
+    for row in loader.rows(&system_tables::PG_PARTITIONED_TABLE) {
+        let oid = row.oid("partrelid");
+        let damaged = || SqlError::corrupt(format!("the partitioning of table {oid} does not fit it"));
+        let class = loader
+            .rows(&system_tables::PG_CLASS)
+            .find(|class| class.oid("oid") == oid)
+            .ok_or_else(damaged)?;
+        let name = names.short(class.oid("relnamespace"), class.text("relname"));
+        let attributes = row.numbers("partattrs");
+        let plain = vec![0; attributes.len()];
+        let of_table = columns.get(&oid).ok_or_else(damaged)?;
+        let bind = |text: &str| loader.formula(Definition::PartitionKey(oid), text, (&name, of_table), view);
+        let keys = key_columns((&attributes, &plain), &row.text("partexprs"), of_table, &bind);
+        let strategy = Strategy::of_letter(&row.text("partstrat")).ok_or_else(damaged)?;
+        found.insert(oid, Arc::new(Partitioning { strategy, keys: keys.ok_or_else(damaged)? }));
+    }
+    Ok(found)
+}
+
+/// What tables are of partitioned ones, by table.
+pub(super) fn partitions(
+    loader: &Loader<'_>,
+    partitionings: &HashMap<u32, Arc<Partitioning>>,
+    view: &CatalogView,
+) -> HashMap<u32, Arc<PartitionOf>> {
+    let mut found = HashMap::new();
+    for row in loader.rows(&system_tables::PG_INHERITS).filter(|row| !row.get("inhbound").is_null()) {
+        let (oid, parent, stored) = (row.oid("inhrelid"), row.oid("inhparent"), row.text("inhbound"));
+        // A partition that outlived its table is an ordinary table.
+        let Some(by) = partitionings.get(&parent) else { continue };
+        let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
+        let user_types = UserTypes::needed(types.iter().copied(), &Names::new(Some(view), &[]));
+        let bound = match loader.has_failed(Definition::PartitionKey(parent)) {
+            // The types of the values are not known.
+            true => None,
+            false => {
+                loader.attempt(Definition::PartitionBound(oid), bound::decode(&stored, &types, &user_types))
+            }
+        };
+        let bound = bound.unwrap_or_else(|| PartitionBound::unreadable(stored));
+        found.insert(oid, Arc::new(PartitionOf { parent, types, bound }));
+    }
+    found
+}
+
+/// By table, those that it inherits, in the order in which it names them.
+pub(super) fn heirs(loader: &Loader<'_>) -> HashMap<u32, Vec<u32>> {
+    let rows = loader.rows(&system_tables::PG_INHERITS).filter(|row| row.get("inhbound").is_null());
+    let mut rows: Vec<SystemRow<'_>> = rows.collect();
+    rows.sort_by_key(|row| row.number("inhseqno"));
+    let mut heirs: HashMap<u32, Vec<u32>> = HashMap::new();
+    rows.iter().for_each(|row| heirs.entry(row.oid("inhrelid")).or_default().push(row.oid("inhparent")));
+    heirs
+}

@@ -1,0 +1,482 @@
+//! What values need of the catalog: types that users made, and names that stand for OIDs.
+
+use std::sync::Arc;
+
+use sextant_values::collation::known;
+use sextant_values::functions::UNACCENT_DICTIONARY;
+use sextant_values::textsearch::Configuration;
+use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::{
+    EnumType, PartitionMember, RightGiven, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog,
+    oids, sqlstate,
+};
+
+use super::{
+    CatalogView, DeclaredType, Given, PG_CATALOG, Relation, Rights, RoutineInfo, SUPERUSER, TableInfo,
+};
+use crate::identifiers::{quoted, split, system_type};
+use crate::operators;
+
+/// The rows of `_pg_expandarray`, whose fields drivers ask for outside of the query that calls it. No relation has this OID.
+pub const NUMBERED: u32 = ROW_OF + 13_999;
+
+/// The names of the schemas of temporary tables begin so.
+pub const TEMPORARY: &str = "pg_temp_";
+
+/// A state of the catalog, looked at along a search path.
+#[derive(Clone, Copy)]
+pub struct Names<'a> {
+    view: Option<&'a CatalogView>,
+    path: &'a [String],
+}
+
+impl<'a> Names<'a> {
+    /// Of a state, or of none: then nothing has a name.
+    #[must_use]
+    pub fn new(view: Option<&'a CatalogView>, path: &'a [String]) -> Names<'a> {
+        Names { view, path }
+    }
+
+    /// The schemas in which names are looked for, pg_catalog first.
+    fn namespaces(&self, view: &'a CatalogView) -> impl Iterator<Item = u32> {
+        std::iter::once(PG_CATALOG).chain(self.path.iter().filter_map(|schema| view.namespace(schema)))
+    }
+
+    /// A name, with its schema's unless the name alone finds it.
+    fn shown(
+        &self,
+        view: &'a CatalogView,
+        (namespace, name): (u32, &str),
+        has: impl Fn(u32, &str) -> bool,
+    ) -> String {
+        if self.finds(view, (namespace, name), has) {
+            return quoted(name);
+        }
+        let schema = view.namespace_name(namespace).unwrap_or_default();
+        format!("{}.{}", quoted(schema), quoted(name))
+    }
+
+    /// Whether the path finds what has this name in this schema, and not another one before it.
+    fn finds(
+        &self,
+        view: &'a CatalogView,
+        (namespace, name): (u32, &str),
+        has: impl Fn(u32, &str) -> bool,
+    ) -> bool {
+        self.namespaces(view).find(|n| has(*n, name)) == Some(namespace)
+    }
+
+    /// Whether a relation is found by its name alone; `None` when there is none of this OID.
+    pub fn finds_relation(&self, oid: u32) -> Option<bool> {
+        let view = self.view?;
+        if view.builtin_relation_name(oid).is_some() {
+            return Some(true);
+        }
+        // A composite type has its fields by a relation of its own.
+        let Some(relation) = view.relation(oid) else { return self.finds_type(oid) };
+        Some(self.finds(view, relation.name(), |n, name| view.find(n, name).is_some()))
+    }
+
+    /// The name of a collation, with its schema's unless the name alone finds it.
+    pub(crate) fn collation_parts(&self, oid: u32) -> Option<Vec<String>> {
+        let view = self.view?;
+        let (namespace, name) = view.collation_name(oid)?;
+        let has = |n: u32, name: &str| match n {
+            PG_CATALOG => known::named(name).is_some(),
+            n => view.find_collation(n, name).is_some(),
+        };
+        if self.finds(view, (namespace, &name), has) {
+            return Some(vec![name]);
+        }
+        Some(vec![view.namespace_name(namespace)?.to_owned(), name])
+    }
+
+    /// The same as it has to be written.
+    pub fn collation_shown(&self, oid: u32) -> Option<String> {
+        let parts = self.collation_parts(oid)?;
+        Some(parts.iter().map(|part| quoted(part)).collect::<Vec<_>>().join("."))
+    }
+
+    /// The same of a type that a user made.
+    pub fn finds_type(&self, oid: u32) -> Option<bool> {
+        let view = self.view?;
+        let info = view.type_info(oid)?;
+        let name = (info.namespace, info.name.as_str());
+        Some(self.finds(view, name, |n, name| view.find_type(n, name).is_some()))
+    }
+
+    fn type_name(&self, view: &'a CatalogView, ty: SqlType) -> Option<String> {
+        if SqlType::from_oid(ty.oid).is_some() {
+            return Some(ty.name().to_owned());
+        }
+        if let Some(element) = ty.element() {
+            return self.type_name(view, element).map(|name| name + "[]");
+        }
+        if ty.is_composite() {
+            if let Some(info) = view.type_of_values(ty) {
+                let name = (info.namespace, info.name.as_str());
+                return Some(self.shown(view, name, |n, name| view.find_type(n, name).is_some()));
+            }
+            let relation = view.relation(ty.oid - ROW_OF)?;
+            return Some(self.shown(view, relation.name(), |n, name| view.find(n, name).is_some()));
+        }
+        let info = view.type_info(ty.oid)?;
+        let name = (info.namespace, info.name.as_str());
+        Some(self.shown(view, name, |n, name| view.find_type(n, name).is_some()))
+    }
+
+    fn type_named(&self, view: &'a CatalogView, text: &str) -> SqlResult<u32> {
+        let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
+        let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
+        let [name] = &named[..] else { return Err(invalid()) };
+        if let Some(ty) = system_type(name)? {
+            return Ok(ty.oid);
+        }
+        let bare = name.name.name();
+        let in_schema = |n: u32, bare: &str| {
+            // A relation's rows have a type of its name.
+            let row =
+                || view.find(n, bare).filter(|found| found.has_rows()).map(|found| found.oid() + ROW_OF);
+            view.find_type(n, bare).map(|info| info.oid).or_else(row)
+        };
+        let find = |bare: &str| match name.name.schema() {
+            Some(schema) => view.namespace(schema).and_then(|n| in_schema(n, bare)),
+            None => self.namespaces(view).find_map(|n| in_schema(n, bare)),
+        };
+        // Arrays have a type with a name, too.
+        if let (None, Some(element)) = (find(bare), bare.strip_prefix('_').and_then(find)) {
+            return Ok(element + ARRAY_OF);
+        }
+        let found = find(bare).ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{text}\" does not exist"))
+        })?;
+        Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_OF })
+    }
+
+    /// A routine that a user made, by its name or by its name and the types of its arguments.
+    fn routine_named(&self, view: &'a CatalogView, text: &str, signed: bool) -> SqlResult<Option<u32>> {
+        let (name, args) = text.split_once('(').map_or((text, None), |(name, args)| (name, Some(args)));
+        let parts = split(name).unwrap_or_default();
+        let Some(bare) = parts.last() else { return Ok(None) };
+        let namespaces: Vec<u32> = match &parts[..] {
+            [schema, _] => view.namespace(schema).into_iter().collect(),
+            _ => self.namespaces(view).collect(),
+        };
+        let of = |n: &u32| view.routines_named(bare).iter().filter(|r| r.namespace == *n).collect::<Vec<_>>();
+        let found: Vec<_> = namespaces.iter().flat_map(of).collect();
+        if !signed {
+            return match found[..] {
+                [] => Ok(None),
+                [one] => Ok(Some(one.oid)),
+                _ => {
+                    let message = format!("more than one function named \"{text}\"");
+                    Err(SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message))
+                }
+            };
+        }
+        let args = args.and_then(|args| args.trim_end().strip_suffix(')')).unwrap_or_default();
+        let types = match args.trim() {
+            "" => Vec::new(),
+            args => {
+                let invalid = |_| SqlError::syntax(format!("invalid type name \"{args}\""));
+                let named = sextant_parser::parse_types(args).map_err(invalid)?;
+                named
+                    .iter()
+                    .map(|ty| self.type_named(view, &ty.to_string()))
+                    .collect::<SqlResult<Vec<u32>>>()?
+            }
+        };
+        Ok(found.into_iter().find(|routine| routine.input_oids() == types).map(|routine| routine.oid))
+    }
+
+    /// An operator: its symbol, with its sides' types behind it as `regoperator`. What the search path does not find has its schema.
+    fn operator_name(&self, view: &'a CatalogView, oid: u32, signed: bool) -> Option<String> {
+        let (namespace, symbol, sides) = match view.routine(oid) {
+            Some(routine) => (routine.namespace, routine.name.as_str(), routine.input_oids()),
+            None => {
+                let known = operators::by_oid(oid)?;
+                (PG_CATALOG, known.symbol, known.sides.iter().map(|side| side.oid).collect())
+            }
+        };
+        // Without types a symbol says enough only where it is one operator's.
+        let is_found = match signed {
+            true => namespace == PG_CATALOG || self.namespaces(view).any(|one| one == namespace),
+            false => self.operator_named(view, symbol, false).is_ok_and(|found| found == oid),
+        };
+        let schema = match is_found {
+            true => String::new(),
+            false => format!("{}.", quoted(view.namespace_name(namespace).unwrap_or_default())),
+        };
+        if !signed {
+            return Some(format!("{schema}{symbol}"));
+        }
+        let mut types: Vec<String> =
+            sides.iter().map(|side| self.object_name(SqlType::REGTYPE, *side)).collect::<Option<_>>()?;
+        if types.len() == 1 {
+            types.insert(0, "NONE".to_owned());
+        }
+        Some(format!("{schema}{symbol}({})", types.join(",")))
+    }
+
+    /// The operator that a text means, as [`Names::operator_name`] writes it.
+    fn operator_named(&self, view: &'a CatalogView, text: &str, signed: bool) -> SqlResult<u32> {
+        let (name, sides) = text.split_once('(').map_or((text, None), |(name, sides)| (name, Some(sides)));
+        let name = name.trim();
+        let (schema, symbol) = match name.rsplit_once('.') {
+            Some((schema, symbol)) => (Some(schema), symbol),
+            None => (None, name),
+        };
+        let namespaces: Vec<u32> = match schema {
+            Some(schema) => view.namespace(schema).into_iter().collect(),
+            None => std::iter::once(PG_CATALOG).chain(self.namespaces(view)).collect(),
+        };
+        let mut wanted = Vec::new();
+        for side in sides.into_iter().flat_map(|sides| sides.trim_end().trim_end_matches(')').split(',')) {
+            if !side.trim().eq_ignore_ascii_case("none") {
+                wanted.push(self.type_named(view, side)?);
+            }
+        }
+        let has = |sides: &[u32]| !signed || sides == wanted;
+        let systems = operators::all().iter().filter(|known| {
+            let sides: Vec<u32> = known.sides.iter().map(|side| side.oid).collect();
+            known.symbol == symbol && namespaces.contains(&PG_CATALOG) && has(&sides)
+        });
+        let made = view.routines_named(symbol).iter().filter(|one| {
+            one.operator().is_some() && namespaces.contains(&one.namespace) && has(&one.input_oids())
+        });
+        let found: Vec<u32> = systems.map(|known| known.oid).chain(made.map(|one| one.oid)).collect();
+        match found[..] {
+            [] => {
+                let message = format!("operator does not exist: {text}");
+                Err(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message))
+            }
+            [first, ..] if signed || found.len() == 1 => Ok(first),
+            _ => {
+                let message = format!("more than one operator named {text}");
+                Err(SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message))
+            }
+        }
+    }
+
+    fn relation_named(&self, view: &'a CatalogView, text: &str) -> SqlResult<u32> {
+        let mut parts = split(text).unwrap_or_default();
+        // There is one database, so its name says nothing.
+        if parts.len() == 3 {
+            parts.remove(0);
+        }
+        let builtin = match &parts[..] {
+            [name] => view.query_layer()?.relation_oid(None, name),
+            [schema, name] => view.query_layer()?.relation_oid(Some(schema), name),
+            _ => None,
+        };
+        if let Some(oid) = builtin {
+            return Ok(oid);
+        }
+        let found = match &parts[..] {
+            [name] => self.namespaces(view).find_map(|n| view.find(n, name)),
+            [schema, name] => view.namespace(schema).and_then(|n| view.find(n, name)),
+            _ => return Err(SqlError::new(sqlstate::INVALID_NAME, "invalid name syntax")),
+        };
+        found.map(Relation::oid).ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{text}\" does not exist"))
+        })
+    }
+}
+
+/// The fields of a table's rows.
+pub fn row_shape(table: &TableInfo) -> RowShape {
+    let field =
+        |(_, column): (usize, &super::ColumnInfo)| RowField { name: column.name.clone(), ty: column.ty };
+    RowShape { ty: SqlType::of(table.oid + ROW_OF), fields: table.live_columns().map(field).collect() }
+}
+
+impl TypeCatalog for Names<'_> {
+    fn enum_type(&self, oid: u32) -> Option<Arc<EnumType>> {
+        self.view?.type_info(oid)?.enum_type().cloned()
+    }
+
+    fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>> {
+        if oid == NUMBERED {
+            let field = |name: &str, ty| RowField { name: name.to_owned(), ty };
+            let fields = vec![field("x", SqlType::INT2), field("n", SqlType::INT4)];
+            return Some(Arc::new(RowShape { ty: SqlType::of(NUMBERED), fields }));
+        }
+        let view = self.view?;
+        if let Some(info) = view.type_of_values(SqlType::of(oid)).filter(|_| oid >= ROW_OF) {
+            return info.row_shape();
+        }
+        match view.relation(oid.checked_sub(ROW_OF)?)? {
+            Relation::Table(table) => Some(Arc::new(row_shape(table))),
+            Relation::View(view) => {
+                let field = |c: &super::ColumnInfo| RowField { name: c.name.clone(), ty: c.ty };
+                let fields = view.columns.iter().filter(|c| !c.dropped).map(field).collect();
+                Some(Arc::new(RowShape { ty: SqlType::of(oid), fields }))
+            }
+            _ => None,
+        }
+    }
+
+    fn partition_line(&self, oid: u32) -> Vec<u32> {
+        self.view.map_or_else(Vec::new, |view| view.line_of(oid))
+    }
+
+    fn partition_tree(&self, oid: u32) -> Vec<PartitionMember> {
+        self.view.map_or_else(Vec::new, |view| view.tree_of(oid))
+    }
+
+    fn rights_given(&self, item: &str) -> SqlResult<Vec<RightGiven>> {
+        let Some(view) = self.view else { return sextant_values::NoCatalog.rights_given(item) };
+        // A session may know the first superuser by a name that is no role's.
+        let role = |name: &str| {
+            let known = view.role_named(name).map(|role| role.oid).or_else(|| name.parse().ok());
+            Some(known.unwrap_or(SUPERUSER))
+        };
+        let given = Given::read(item, role).ok_or_else(|| {
+            let message = format!("invalid input syntax for type aclitem: \"{item}\"");
+            SqlError::new(sqlstate::INVALID_TEXT, message)
+        })?;
+        let one = |right: Rights| RightGiven {
+            by: given.by,
+            to: given.to,
+            right: right.word(),
+            option: given.options.has(right),
+        };
+        Ok(given.rights.each().map(one).collect())
+    }
+
+    fn object_name(&self, ty: SqlType, oid: u32) -> Option<String> {
+        let view = self.view?;
+        match ty.oid {
+            oids::REGCLASS => {
+                if let Some(name) = view.builtin_relation_name(oid) {
+                    return Some(name.to_owned());
+                }
+                let relation = view.relation(oid)?;
+                Some(self.shown(view, relation.name(), |n, name| view.find(n, name).is_some()))
+            }
+            oids::REGTYPE => self.type_name(view, SqlType::of(oid)),
+            oids::REGNAMESPACE => view.namespace_name(oid).map(quoted),
+            oids::REGROLE => view.role(oid).map(|role| quoted(&role.name)),
+            oids::REGCONFIG => Configuration::of(oid).map(|of| of.name.to_owned()),
+            oids::REGDICTIONARY => dictionary_name(oid),
+            oids::REGOPER | oids::REGOPERATOR => self.operator_name(view, oid, ty.oid == oids::REGOPERATOR),
+            oids::REGPROC | oids::REGPROCEDURE if view.routine(oid).is_some() => {
+                let routine = view.routine(oid)?;
+                if ty.oid == oids::REGPROCEDURE {
+                    return Some(signature(self, routine));
+                }
+                let name = (routine.namespace, routine.name.as_str());
+                Some(self.shown(view, name, |n, name| {
+                    view.routines_named(name).iter().any(|other| other.namespace == n)
+                }))
+            }
+            oids::REGPROC => view.query_layer?.function_name(oid),
+            oids::REGPROCEDURE => view.query_layer?.function_signature(oid),
+            _ => None,
+        }
+    }
+
+    fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
+        let Some(view) = self.view else { return sextant_values::NoCatalog.object_named(ty, name) };
+        match ty.oid {
+            oids::REGCLASS => self.relation_named(view, name),
+            oids::REGNAMESPACE => {
+                let bare = split(name).unwrap_or_default();
+                let found = bare.first().and_then(|schema| view.namespace(schema));
+                found.ok_or_else(|| {
+                    SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
+                })
+            }
+            oids::REGROLE => {
+                let bare = split(name).unwrap_or_default();
+                let found = bare.first().and_then(|role| view.role_named(role));
+                found.map(|role| role.oid).ok_or_else(|| {
+                    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role \"{name}\" does not exist"))
+                })
+            }
+            oids::REGTYPE => self.type_named(view, name),
+            oids::REGCONFIG | oids::REGDICTIONARY => {
+                let parts = split(name).unwrap_or_default();
+                // It is wherever its extension was made.
+                if ty.oid == oids::REGDICTIONARY && parts.last().is_some_and(|bare| bare == "unaccent") {
+                    return Ok(UNACCENT_DICTIONARY);
+                }
+                let bare = match &parts[..] {
+                    [bare] => Some(bare),
+                    [schema, bare] if schema == "pg_catalog" => Some(bare),
+                    _ => None,
+                };
+                let (what, found) = match ty.oid {
+                    oids::REGCONFIG => ("configuration", bare.and_then(|name| Configuration::named(name))),
+                    _ => (
+                        "dictionary",
+                        bare.and_then(|name| {
+                            Configuration::named(name.strip_suffix("_stem").unwrap_or(name))
+                                .filter(|of| of.has_language() == name.ends_with("_stem"))
+                        }),
+                    ),
+                };
+                let missing = || {
+                    let message = format!("text search {what} \"{name}\" does not exist");
+                    SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+                };
+                let found = found.ok_or_else(missing)?;
+                Ok(if ty.oid == oids::REGCONFIG { found.oid } else { found.dictionary() })
+            }
+            oids::REGOPER | oids::REGOPERATOR => self.operator_named(view, name, ty.oid == oids::REGOPERATOR),
+            oids::REGPROC | oids::REGPROCEDURE => {
+                if let Some(found) = self.routine_named(view, name, ty.oid == oids::REGPROCEDURE)? {
+                    return Ok(found);
+                }
+                let bare = name.split('(').next().unwrap_or(name).trim();
+                let bare = bare.strip_prefix("pg_catalog.").unwrap_or(bare);
+                let builtins = view.query_layer()?;
+                match (&builtins.functions_named(bare)[..], ty.oid) {
+                    ([], _) => Err(no_function(name)),
+                    ([one], oids::REGPROC) => Ok(*one),
+                    (_, oids::REGPROC) => Err(SqlError::new(
+                        sqlstate::AMBIGUOUS_FUNCTION,
+                        format!("more than one function named \"{name}\""),
+                    )),
+                    (several, _) => {
+                        let wanted: String = name.chars().filter(|c| !c.is_whitespace()).collect();
+                        let is_wanted = |oid: &u32| {
+                            builtins
+                                .function_signature(*oid)
+                                .is_some_and(|own| own.replace(' ', "") == wanted)
+                        };
+                        several.iter().copied().find(is_wanted).ok_or_else(|| no_function(name))
+                    }
+                }
+            }
+            _ => sextant_values::NoCatalog.object_named(ty, name),
+        }
+    }
+}
+
+/// Of the dictionary that takes endings away, or leaves words as they are.
+fn dictionary_name(oid: u32) -> Option<String> {
+    if oid == UNACCENT_DICTIONARY {
+        return Some("unaccent".to_owned());
+    }
+    let of = Configuration::all().find(|of| of.dictionary() == oid)?;
+    Some(if of.has_language() { format!("{}_stem", of.name) } else { of.name.to_owned() })
+}
+
+fn no_function(name: &str) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function \"{name}\" does not exist"))
+}
+
+/// A routine's name with the types of its arguments, as regprocedure shows it.
+pub fn signature(names: &Names<'_>, routine: &RoutineInfo) -> String {
+    let shown = |of: DeclaredType| names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_default();
+    let args: Vec<String> = routine.inputs().map(|input| shown(input.of)).collect();
+    let name = names.object_name(SqlType::REGPROC, routine.oid);
+    format!("{}({})", name.unwrap_or_else(|| crate::quoted(&routine.name)), args.join(","))
+}
+
+/// Whether a relation is seen by one session alone.
+pub fn is_temporary(view: &CatalogView, oid: u32) -> bool {
+    let schema = view.relation(oid).and_then(|relation| view.namespace_name(relation.name().0));
+    schema.is_some_and(|schema| schema.starts_with(TEMPORARY))
+}

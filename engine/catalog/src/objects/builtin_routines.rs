@@ -1,0 +1,113 @@
+//! Built-in functions that run queries or read tables. They are part of the program and have no rows in the system tables. Those of
+//! text search are written in PL/pgSQL; `sextant_sql::check` implements the others.
+
+use std::sync::{Arc, LazyLock};
+
+use sextant_values::SqlType;
+use sextant_values::functions::Volatility;
+
+use super::routine::{Body, DeclaredType, Language, Parameter, RoutineInfo, Way};
+use crate::{CacheSlot, PG_CATALOG};
+
+/// The OID of `sextant_check_definitions`, from the range that PostgreSQL leaves to its forks.
+pub const CHECK_DEFINITIONS: u32 = 9_900;
+/// The OID of `sextant_check_rows`.
+pub const CHECK_ROWS: u32 = 9_901;
+
+/// Without weights a word that has no places counts once.
+const TS_STAT: &str = "BEGIN RETURN QUERY EXECUTE
+    'SELECT word, count(*)::int, sum(places)::int FROM (
+        SELECT one.lexeme COLLATE \"C\" AS word, CASE WHEN $1 = ''{}'' THEN coalesce(pg_catalog.cardinality(one.weights), 1)
+            ELSE (SELECT count(*) FROM pg_catalog.unnest(one.weights) AS weight WHERE weight = ANY ($1)) END AS places
+        FROM (' || pg_catalog.rtrim(query, E'; \\t\\r\\n') || E'\\n) AS given (vector), pg_catalog.unnest(given.vector::tsvector) AS one
+    ) AS counted WHERE places > 0 GROUP BY word ORDER BY word DESC'
+    USING ARRAY(SELECT weight FROM pg_catalog.unnest('{A,B,C,D}'::text[]) AS weight
+        WHERE pg_catalog.strpos(pg_catalog.upper(WEIGHTS), weight) > 0);
+END";
+
+const TS_REWRITE: &str = "DECLARE target tsquery; substitute tsquery; BEGIN
+    FOR target, substitute IN EXECUTE rules LOOP
+        query := coalesce(pg_catalog.ts_rewrite(query, target, substitute), query);
+    END LOOP;
+    RETURN pg_catalog._ts_sorted(query);
+END";
+
+fn declared(ty: SqlType) -> DeclaredType {
+    DeclaredType { ty, oid: ty.oid }
+}
+
+/// One that gives rows where it has columns.
+fn routine(
+    (oid, name): (u32, &str),
+    inputs: &[(&str, SqlType)],
+    (result, columns): (SqlType, &[(&str, SqlType)]),
+    body: String,
+) -> Arc<RoutineInfo> {
+    let parameter = |way| {
+        move |(name, ty): &(&str, SqlType)| Parameter {
+            name: Some((*name).to_owned()),
+            way,
+            of: declared(*ty),
+            default: None,
+        }
+    };
+    Arc::new(RoutineInfo {
+        oid,
+        namespace: PG_CATALOG,
+        name: name.to_owned(),
+        is_procedure: false,
+        language: Language::PlPgSql,
+        parameters: inputs
+            .iter()
+            .map(parameter(Way::In))
+            .chain(columns.iter().map(parameter(Way::Out)))
+            .collect(),
+        result: declared(result),
+        gives_rows: !columns.is_empty(),
+        volatility: Volatility::Volatile,
+        strict: true,
+        definer: false,
+        leakproof: false,
+        parallel: "u".to_owned(),
+        cost: 100.0,
+        rows: 10_000.0,
+        settings: Vec::new(),
+        body: Body::Text(body),
+        program: CacheSlot::default(),
+    })
+}
+
+/// The functions that PostgreSQL has too keep its OIDs.
+static ALL: LazyLock<[Arc<RoutineInfo>; 5]> = LazyLock::new(|| {
+    let (query, weights) = (("query", SqlType::TEXT), ("weights", SqlType::TEXT));
+    let words =
+        (SqlType::RECORD, &[("word", SqlType::TEXT), ("ndoc", SqlType::INT4), ("nentry", SqlType::INT4)][..]);
+    let rewritten = [("query", SqlType::TSQUERY), ("rules", SqlType::TEXT)];
+    let (checked, findings) = (("checked", SqlType::INT8), ("findings", SqlType::JSON));
+    let rows = [("relation", SqlType::REGCLASS), ("first_row", SqlType::INT8), ("max_rows", SqlType::INT8)];
+    let of_rows = [checked, ("next_row", SqlType::INT8), findings];
+    [
+        routine(
+            (CHECK_DEFINITIONS, "sextant_check_definitions"),
+            &[],
+            (SqlType::RECORD, &[checked, findings]),
+            String::new(),
+        ),
+        routine((CHECK_ROWS, "sextant_check_rows"), &rows, (SqlType::RECORD, &of_rows), String::new()),
+        routine((3689, "ts_stat"), &[query], words, TS_STAT.replace("WEIGHTS", "''")),
+        routine((3690, "ts_stat"), &[query, weights], words, TS_STAT.replace("WEIGHTS", "weights")),
+        routine((3685, "ts_rewrite"), &rewritten, (SqlType::TSQUERY, &[]), TS_REWRITE.to_owned()),
+    ]
+});
+
+/// Those of a name.
+pub fn builtin_routines(name: &str) -> impl Iterator<Item = &'static Arc<RoutineInfo>> {
+    ALL.iter().filter(move |routine| routine.name == name)
+}
+
+impl RoutineInfo {
+    /// Whether it is one of them: everybody may call it, and nothing depends on it.
+    pub fn is_builtin(&self) -> bool {
+        self.oid < crate::FIRST_USER_OID
+    }
+}

@@ -1,0 +1,76 @@
+//! Extensions. What PostgreSQL's bring is built in, and works whether or not they were made; that one was made is kept as its comment
+//! in `pg_description`, with the schema that it was made in as the comment's part.
+
+use super::comment::Commented;
+use crate::PG_CATALOG;
+use crate::model::CatalogView;
+
+/// The catalog's table of them.
+pub const PG_EXTENSION: u32 = 3079;
+
+/// An extension that can be made.
+#[derive(Debug, Clone, Copy)]
+pub struct Extension {
+    /// Its OID, above those that the catalog hands out: dumps leave out what is below.
+    pub oid: u32,
+    pub name: &'static str,
+    pub version: &'static str,
+    /// Its comment.
+    pub about: &'static str,
+}
+
+const fn extension(n: u32, name: &'static str, version: &'static str, about: &'static str) -> Extension {
+    Extension { oid: sextant_values::types::ROW_OF - 100 + n, name, version, about }
+}
+
+/// The language, which is always there, under PostgreSQL's own OID.
+pub const PLPGSQL: Extension =
+    Extension { oid: 13_576, name: "plpgsql", version: "1.0", about: "PL/pgSQL procedural language" };
+
+/// All of them, with the versions of PostgreSQL 15.
+pub static EXTENSIONS: &[Extension] = &[
+    PLPGSQL,
+    extension(1, "pgcrypto", "1.3", "cryptographic functions"),
+    extension(2, "uuid-ossp", "1.1", "generate universally unique identifiers (UUIDs)"),
+    extension(3, "pg_trgm", "1.6", "text similarity measurement and index searching based on trigrams"),
+    extension(4, "unaccent", "1.1", "text search dictionary that removes accents"),
+    extension(5, "fuzzystrmatch", "1.1", "determine similarities and distance between strings"),
+    extension(10, "btree_gin", "1.3", "support for indexing common datatypes in GIN"),
+    extension(9, "btree_gist", "1.7", "support for indexing common datatypes in GiST"),
+    extension(8, "hstore", "1.8", "data type for storing sets of (key, value) pairs"),
+    extension(7, "citext", "1.6", "data type for case-insensitive character strings"),
+    extension(
+        6,
+        "pg_stat_statements",
+        "1.10",
+        "track planning and execution statistics of all SQL statements executed",
+    ),
+];
+
+impl Extension {
+    /// By its name.
+    pub fn named(name: &str) -> Option<&'static Extension> {
+        EXTENSIONS.iter().find(|extension| extension.name == name)
+    }
+}
+
+impl CatalogView {
+    /// The schema that an extension is in; `None` when it was not made.
+    pub fn extension_schema(&self, extension: &Extension) -> Option<u32> {
+        if extension.oid == PLPGSQL.oid {
+            return Some(PG_CATALOG);
+        }
+        self.comments_on(PG_EXTENSION, extension.oid).first().map(|namespace| *namespace as u32)
+    }
+
+    /// Whether an extension of that name is there.
+    pub fn has_extension(&self, name: &str) -> bool {
+        Extension::named(name).is_some_and(|extension| self.extension_schema(extension).is_some())
+    }
+
+    /// What the comment is on of one that was made.
+    pub fn extension_made(&self, extension: &Extension) -> Option<Commented> {
+        let namespace = self.extension_schema(extension).filter(|_| extension.oid != PLPGSQL.oid)?;
+        Some(Commented::Extension(extension.oid, namespace))
+    }
+}

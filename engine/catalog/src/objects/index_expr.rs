@@ -1,0 +1,85 @@
+//! Expressions that the catalog holds in bound form: index keys, index predicates and partition keys.
+
+use std::sync::Arc;
+
+use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+
+use crate::query_layer::{BoundRowExpr, RowExpr};
+use crate::{CatalogView, ColumnInfo, stored_expr};
+
+/// A bound expression over the columns of one table. Its value depends on the row alone.
+#[derive(Debug)]
+pub struct Formula {
+    text: String,
+    /// The bound expression, or the reason why the stored text could not be bound.
+    expr: SqlResult<Box<dyn RowExpr>>,
+    ty: SqlType,
+    inputs: Vec<usize>,
+    shown: String,
+}
+
+impl Formula {
+    /// Binds stored text over the columns of `table`. The expression may use the types and routines of `view`, but no relation.
+    pub fn of_text(
+        text: &str,
+        table: &str,
+        columns: &[ColumnInfo],
+        view: &Arc<CatalogView>,
+    ) -> SqlResult<Formula> {
+        let BoundRowExpr { expr, ty, inputs, shown } =
+            view.query_layer()?.bind_row_expr(text, table, columns, view)?;
+        Ok(Formula { text: text.to_owned(), expr: Ok(expr), ty, inputs, shown })
+    }
+
+    /// The placeholder for a stored text that could not be bound. It reads the columns that the text names, and has no value.
+    pub fn broken(text: &str, columns: &[ColumnInfo], failure: SqlError) -> Formula {
+        let named = stored_expr::column_names(text);
+        let inputs = (0..columns.len()).filter(|n| named.contains(&columns[*n].name)).collect();
+        Formula {
+            text: text.to_owned(),
+            expr: Err(failure),
+            ty: SqlType::TEXT,
+            inputs,
+            shown: format!("({text})"),
+        }
+    }
+
+    /// Returns the stored SQL text.
+    #[must_use]
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Returns the result type.
+    #[must_use]
+    pub fn ty(&self) -> SqlType {
+        self.ty
+    }
+
+    /// Returns the positions of the columns that the expression reads, ascending.
+    #[must_use]
+    pub fn inputs(&self) -> &[usize] {
+        &self.inputs
+    }
+
+    /// Returns the expression as error messages print it in a key.
+    #[must_use]
+    pub fn shown(&self) -> &str {
+        &self.shown
+    }
+
+    /// Returns the bound expression, or `None` if the stored text could not be bound.
+    pub fn bound(&self) -> Option<&dyn RowExpr> {
+        self.expr.as_deref().ok()
+    }
+
+    /// Whether this is the placeholder for a text that could not be bound.
+    pub fn is_broken(&self) -> bool {
+        self.expr.is_err()
+    }
+
+    /// Evaluates the expression for a row of the table.
+    pub fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
+        self.expr.as_ref().map_err(Clone::clone)?.value(row)
+    }
+}

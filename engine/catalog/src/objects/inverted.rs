@@ -1,0 +1,203 @@
+//! Indexes with an entry for each thing that is inside of a row's values: what GIN is in PostgreSQL.
+//!
+//! A key is the number of the index's column and a hash of the thing ([`sextant_values::inverted`]). A row with a value that is too
+//! long to make keys of has [`TOO_LONG`] alone, which whoever looks for something looks for as well.
+//!
+//! Indexes that were made with `gin` by builds that knew no such entries have none. They go on so until REINDEX.
+
+use std::sync::Arc;
+
+use sextant_pages::space;
+use sextant_tables::table::{KeyOf, MAX_KEY_SOURCE, RowId};
+use sextant_tables::txn::{Transaction, TxnError};
+use sextant_values::inverted::InvertedClass;
+use sextant_values::{Datum, SqlResult};
+use sextant_volume::BoxFuture;
+
+use super::access_method::{AccessMethod, Entries};
+use super::index::{IndexColumn, IndexInfo, inputs};
+use crate::model::{ColumnInfo, TableInfo};
+use crate::{Catalog, Formula};
+
+/// The key of rows with a value that is too long to make keys of.
+pub const TOO_LONG: [u8; 9] = [255, 0, 0, 0, 0, 0, 0, 0, 0];
+
+/// Keys that are held before they are entered.
+const HELD_MAX: usize = 50_000;
+
+/// In `pg_index.indoption`, beside the order: the index has entries; it is one of `jsonb_path_ops`; the column has none, as those of
+/// `btree_gin`.
+const HAS_ENTRIES: i16 = 4;
+const OF_PATHS: i16 = 8;
+const IS_WHOLE: i16 = 16;
+
+/// The key of something in a column, from 0.
+pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
+    let mut key = Vec::with_capacity(TOO_LONG.len() + 8);
+    key.push(column as u8);
+    key.extend_from_slice(&hash.to_be_bytes());
+    key
+}
+
+/// What `pg_index.indoption` says of a column beside its order.
+pub(crate) fn option(index: &IndexInfo, part: &IndexColumn) -> i64 {
+    let has_entries = if index.entries == Entries::Inverted { HAS_ENTRIES } else { 0 };
+    let of_paths = if part.class == Some(InvertedClass::Paths) { OF_PATHS } else { 0 };
+    let is_whole = if index.method == AccessMethod::Gin && part.class.is_none() { IS_WHOLE } else { 0 };
+    i64::from(has_entries | of_paths | is_whole)
+}
+
+/// Reads that again: what the index has, and the classes of its columns.
+pub(crate) fn read_options(method: AccessMethod, options: &[i16], parts: &mut [IndexColumn]) -> Entries {
+    if method != AccessMethod::Gin {
+        return method.entries();
+    }
+    for (part, option) in parts.iter_mut().zip(options) {
+        let of_type = InvertedClass::of_type(part.ty);
+        let is_of_paths = option & OF_PATHS != 0 && of_type == Some(InvertedClass::Document);
+        let of_string = part.ty.is_string().then_some(InvertedClass::Trigrams);
+        part.class = match option {
+            _ if option & IS_WHOLE != 0 => None,
+            _ if is_of_paths => Some(InvertedClass::Paths),
+            _ => of_type.or(of_string),
+        };
+    }
+    if options.iter().all(|option| option & HAS_ENTRIES != 0) { Entries::Inverted } else { Entries::None }
+}
+
+/// The keys of a row, ascending and each once.
+fn keys_of_row(parts: &[IndexColumn], predicate: Option<&Formula>, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
+    if let Some(predicate) = predicate
+        && !predicate.value(row)?.is_true()
+    {
+        return Ok(Vec::new());
+    }
+    let (mut keys, mut hashes) = (Vec::new(), Vec::new());
+    for (column, part) in parts.iter().enumerate() {
+        let Some(class) = part.class else { continue };
+        match part.column() {
+            Some(n) => class.keys(&row[n], &mut hashes),
+            None => class.keys(&part.value(row)?, &mut hashes),
+        }
+        hashes.sort_unstable();
+        hashes.dedup();
+        keys.extend(hashes.drain(..).map(|hash| inverted_key(column, hash)));
+    }
+    Ok(keys)
+}
+
+/// What makes the keys of stored rows. A version for which an expression cannot be computed has none: whoever wrote it has failed.
+pub(crate) fn keys_of(
+    parts: Vec<IndexColumn>,
+    predicate: Option<Arc<Formula>>,
+    columns: &[ColumnInfo],
+) -> KeyOf {
+    let layout = TableInfo::layout_of(columns);
+    let inputs = inputs(&parts, predicate.as_deref());
+    let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
+    KeyOf::Several(Arc::new(move |bytes| {
+        let Some(bytes) = bytes else { return vec![TOO_LONG.to_vec()] };
+        let mut row = Vec::with_capacity(wanted.len());
+        match layout.decode_into(bytes, &wanted, &mut row) {
+            Ok(()) => keys_of_row(&parts, predicate.as_deref(), &row).unwrap_or_default(),
+            Err(_) => Vec::new(),
+        }
+    }))
+}
+
+impl IndexColumn {
+    /// The name of its operator class, if that is not the one that its type has by itself.
+    #[must_use]
+    pub fn own_class(&self) -> Option<&'static str> {
+        self.class.filter(|class| InvertedClass::of_type(self.ty) != Some(*class)).map(InvertedClass::name)
+    }
+}
+
+impl IndexInfo {
+    /// Whether rows can be looked up in it by what is inside of their values.
+    #[must_use]
+    pub fn is_inverted(&self) -> bool {
+        self.valid && self.entries == Entries::Inverted
+    }
+
+    /// The keys that a row has in it, ascending and each once; none in other indexes.
+    pub fn inverted_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
+        if self.entries != Entries::Inverted {
+            return Ok(Vec::new());
+        }
+        // As it is decided for stored rows.
+        if self.store.reads.iter().any(|n| table.layout.is_longer(*n, &row[*n], MAX_KEY_SOURCE)) {
+            return Ok(vec![TOO_LONG.to_vec()]);
+        }
+        keys_of_row(&self.columns, self.predicate.as_deref(), row)
+    }
+}
+
+fn kept(table: &TableInfo) -> impl Iterator<Item = &Arc<IndexInfo>> {
+    table.indexes.iter().filter(|index| index.ready && index.entries == Entries::Inverted)
+}
+
+/// Whether a table has such indexes to be written.
+pub(crate) fn has(table: &TableInfo) -> bool {
+    kept(table).next().is_some()
+}
+
+/// Enters rows that were just inserted.
+pub(crate) fn insert<'a>(
+    txn: &'a mut Transaction,
+    table: &'a TableInfo,
+    rows: Vec<(RowId, &'a [Datum])>,
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        for index in kept(table) {
+            let mut keys = Vec::new();
+            for (id, row) in &rows {
+                keys.extend(index.inverted_keys(table, row)?.into_iter().map(|key| (*id, key)));
+                if keys.len() >= HELD_MAX {
+                    index.store.insert_several(txn, &table.store, std::mem::take(&mut keys)).await?;
+                }
+            }
+            index.store.insert_several(txn, &table.store, keys).await?;
+        }
+        Ok(())
+    })
+}
+
+/// Enters what a row has that it did not have before it was updated.
+pub(crate) fn update<'a>(
+    txn: &'a mut Transaction,
+    table: &'a TableInfo,
+    id: RowId,
+    (old, new): (&'a [Datum], &'a [Datum]),
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        for index in kept(table).filter(|index| !index.same_inputs(old, new)) {
+            let (mut gone, keys) = (index.inverted_keys(table, old)?, index.inverted_keys(table, new)?);
+            let (stay, added): (Vec<_>, Vec<_>) =
+                keys.into_iter().partition(|key| gone.binary_search(key).is_ok());
+            gone.retain(|key| stay.binary_search(key).is_err());
+            index.store.insert_several(txn, &table.store, added.into_iter().map(|key| (id, key))).await?;
+            if !gone.is_empty() {
+                index.store.leave_several(txn, &table.store, id, gone).await?;
+            }
+        }
+        Ok(())
+    })
+}
+
+impl Catalog {
+    /// What an index of a method on these columns is to have from now on. Before the first that has several entries for a row, builds
+    /// that would not keep it are shut out.
+    pub(crate) async fn entries_of(&self, method: AccessMethod, of: &[IndexColumn]) -> SqlResult<Entries> {
+        let entries = method.entries();
+        if entries == Entries::Inverted {
+            let is_of_words = |part: &IndexColumn| {
+                matches!(part.class, Some(InvertedClass::Lexemes | InvertedClass::Trigrams))
+            };
+            let format = if of.iter().any(is_of_words) { space::WITH_WORDS } else { space::WITH_INVERTED };
+            let raised = space::raise_format(self.system.pool(), format).await;
+            raised.map_err(TxnError::from)?;
+        }
+        Ok(entries)
+    }
+}

@@ -1,0 +1,30 @@
+//! The description of each kind of object, and how a catalog snapshot finds it.
+
+pub(crate) mod access_method;
+pub(crate) mod activity;
+pub(crate) mod aggregate;
+pub(crate) mod builtin_routines;
+pub(crate) mod cast;
+pub(crate) mod collation;
+pub(crate) mod comment;
+pub(crate) mod database;
+pub(crate) mod domain;
+pub(crate) mod event_trigger;
+pub(crate) mod exclusion;
+pub(crate) mod extended_statistics;
+pub(crate) mod extension;
+pub(crate) mod firing;
+pub(crate) mod index;
+pub(crate) mod index_expr;
+pub(crate) mod inverted;
+pub(crate) mod large_objects;
+pub(crate) mod operator;
+pub(crate) mod policy;
+pub(crate) mod routine;
+pub(crate) mod rule;
+pub(crate) mod sequence;
+pub(crate) mod stored_type;
+pub(crate) mod table_statistics;
+pub(crate) mod trigger;
+pub(crate) mod types;
+pub(crate) mod view;

@@ -1,0 +1,254 @@
+//! The values of sequences. They are not transactional: a value is handed out once, whatever becomes of its
+//! transaction. A block is reserved on the volume at a time, so a crash skips at most the rest of a block.
+//!
+//! One tree holds all of a database: key = pg_class.relfilenode (u32 BE), value = the next value that is not reserved (i64 LE), or empty when the
+//! sequence is used up.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_pages::btree::{Edit, Tree};
+use sextant_pages::buffer::{BufferPool, Stop, StorageError};
+use sextant_pages::mtr::MiniTxn;
+use sextant_pages::space::Roots;
+use sextant_redo::{Lsn, PageId};
+use sextant_tables::txn::TxnError;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::model::SequenceInfo;
+
+/// Values reserved at a time, as PostgreSQL logs ahead.
+const BLOCK: i64 = 32;
+
+/// Where a sequence stands.
+#[derive(Debug, Clone, Copy)]
+struct Position {
+    /// The value that comes next; `None` when there is none.
+    next: Option<i64>,
+    /// How many values are reserved, from `next` on.
+    left: i64,
+    /// The value given last, or set as if it were.
+    last: Option<i64>,
+    /// Where the block was logged.
+    logged: Lsn,
+}
+
+/// See the module.
+pub struct Sequences {
+    pool: Arc<BufferPool>,
+    tree: Tree,
+    positions: Mutex<HashMap<u32, Position>>,
+}
+
+impl Sequences {
+    /// Those of the database whose values are at `own`, or of the only one.
+    pub async fn open(pool: Arc<BufferPool>, own: Option<PageId>) -> SqlResult<Sequences> {
+        if let Some(root) = own {
+            return Ok(Sequences { tree: Tree { root }, pool, positions: Mutex::default() });
+        }
+        let root = pool.run(|| Roots::get(&pool, Roots::SEQUENCES)).await.map_err(TxnError::from)?;
+        if root != 0 {
+            return Ok(Sequences { tree: Tree { root: PageId(root) }, pool, positions: Mutex::default() });
+        }
+        let (tree, _) = pool
+            .write(|mtr| {
+                let tree = Tree::create(mtr)?;
+                Roots::set(mtr, Roots::SEQUENCES, tree.root.0)?;
+                Ok(tree)
+            })
+            .await
+            .map_err(TxnError::from)?;
+        Ok(Sequences { pool, tree, positions: Mutex::default() })
+    }
+
+    /// The next value of the sequence with this key as it is to be kept, where that is known: some that are reserved are not given yet.
+    pub(crate) fn left_of(&self, key: &[u8]) -> Option<Vec<u8>> {
+        let file = u32::from_be_bytes(key.try_into().ok()?);
+        self.positions.lock().get(&file).map(|position| encode(position.next))
+    }
+
+    /// Where they are kept.
+    pub fn tree(&self) -> Tree {
+        self.tree
+    }
+
+    /// On a replica, where the writer moves them: where they stand is read again.
+    pub fn forget(&self) {
+        self.positions.lock().clear();
+    }
+
+    /// Makes sure that [`Sequences::take`] has something to give. 2200H when a sequence that does not cycle is at its
+    /// end.
+    pub async fn refill(&self, sequence: &SequenceInfo) -> SqlResult<()> {
+        let mut block = self.reserve(sequence).await?;
+        let mut positions = self.positions.lock();
+        let ours = positions.entry(sequence.file).or_insert(block);
+        if ours.left == 0 {
+            // Two that reserve at once: the second block is skipped if the first is not used up.
+            block.last = ours.last;
+            *ours = block;
+        }
+        Ok(())
+    }
+
+    /// `nextval`, if a value is in hand, and what must be durable before it is relied on.
+    pub fn take(&self, sequence: &SequenceInfo) -> Option<(i64, Lsn)> {
+        let mut positions = self.positions.lock();
+        let position = positions.get_mut(&sequence.file).filter(|position| position.left > 0)?;
+        let value = position.next?;
+        position.left -= 1;
+        position.last = Some(value);
+        position.next = following(sequence, value);
+        Some((value, position.logged))
+    }
+
+    async fn reserve(&self, sequence: &SequenceInfo) -> SqlResult<Position> {
+        let key = sequence.file.to_be_bytes();
+        let step = |mtr: &mut MiniTxn<'_>| {
+            self.tree.edit(mtr, &key, |found, _| {
+                let start = match found {
+                    None => Some(sequence.start),
+                    Some(value) => decode(value)?,
+                };
+                let Some(start) = start.or(sequence.cycle.then(|| first_of_cycle(sequence))) else {
+                    return Ok((Edit::Keep, None));
+                };
+                let (count, next) = block_from(sequence, start);
+                Ok((Edit::Put(encode(next)), Some((start, count))))
+            })
+        };
+        let (block, logged) = self.pool.write(step).await.map_err(TxnError::from)?;
+        let (start, left) = block.ok_or_else(|| {
+            let (end, bound) =
+                if sequence.increment > 0 { ("maximum", sequence.max) } else { ("minimum", sequence.min) };
+            SqlError::new(
+                sqlstate::SEQUENCE_LIMIT,
+                format!("nextval: reached {end} value of sequence \"{}\" ({bound})", sequence.name),
+            )
+        })?;
+        Ok(Position { next: Some(start), left, last: None, logged })
+    }
+
+    /// The value that was given last, and true; before the first one what that will be, and false. `None` while it has to be read:
+    /// [`Sequences::find_position`].
+    pub fn position(&self, sequence: &SequenceInfo) -> Option<(i64, bool)> {
+        let position = *self.positions.lock().get(&sequence.file)?;
+        Some(match (position.last, position.next) {
+            (Some(last), _) => (last, true),
+            (None, Some(next)) => (next, false),
+            (None, None) => (end_of(sequence), true),
+        })
+    }
+
+    /// Reads where a sequence stands. What was reserved before the last start of the engine counts as given.
+    pub async fn find_position(&self, sequence: &SequenceInfo) -> SqlResult<()> {
+        let key = sequence.file.to_be_bytes();
+        let step = || self.tree.lookup(&self.pool, &key, |found| found.map(decode).transpose())?;
+        let found = self.pool.run(step).await.map_err(TxnError::from)?;
+        let next = found.unwrap_or(Some(sequence.start));
+        let before = next.filter(|next| *next != sequence.start);
+        let last = before.and_then(|next| next.checked_sub(sequence.increment));
+        let last = last.filter(|last| (sequence.min..=sequence.max).contains(last));
+        let position = Position { next, left: 0, last, logged: Lsn::ZERO };
+        self.positions.lock().entry(sequence.file).or_insert(position);
+        Ok(())
+    }
+
+    /// `setval`: the sequence goes on behind a value that counts as given, else with it.
+    pub async fn set_value(&self, sequence: &SequenceInfo, value: i64, is_called: bool) -> SqlResult<Lsn> {
+        let next = if is_called { following(sequence, value) } else { Some(value) };
+        self.put(sequence, next, is_called.then_some(value)).await
+    }
+
+    /// The next value of a sequence that has not given any is `next`.
+    pub async fn set(&self, sequence: &SequenceInfo, next: Option<i64>) -> SqlResult<()> {
+        self.put(sequence, next, None).await.map(|_| ())
+    }
+
+    async fn put(&self, sequence: &SequenceInfo, next: Option<i64>, last: Option<i64>) -> SqlResult<Lsn> {
+        let key = sequence.file.to_be_bytes();
+        let (_, logged) = self
+            .pool
+            .write(|mtr| self.tree.edit(mtr, &key, |_, _| Ok((Edit::Put(encode(next)), ()))))
+            .await
+            .map_err(TxnError::from)?;
+        self.positions.lock().insert(sequence.file, Position { next, left: 0, last, logged });
+        Ok(logged)
+    }
+}
+
+/// The value behind another one; `None` when that was the last, also of a sequence that starts over then.
+fn following(sequence: &SequenceInfo, value: i64) -> Option<i64> {
+    let next = value.checked_add(sequence.increment);
+    next.filter(|next| (sequence.min..=sequence.max).contains(next))
+}
+
+fn end_of(sequence: &SequenceInfo) -> i64 {
+    if sequence.increment > 0 { sequence.max } else { sequence.min }
+}
+
+fn first_of_cycle(sequence: &SequenceInfo) -> i64 {
+    if sequence.increment > 0 { sequence.min } else { sequence.max }
+}
+
+/// How many values from `start` on are within bounds, up to a block, and the value behind them.
+fn block_from(sequence: &SequenceInfo, start: i64) -> (i64, Option<i64>) {
+    let within = |n: i64| (sequence.min..=sequence.max).contains(&n);
+    let mut next = Some(start);
+    let mut count = 0;
+    while let Some(value) = next
+        && count < BLOCK
+        && within(value)
+    {
+        count += 1;
+        next = value.checked_add(sequence.increment);
+    }
+    (count, next.filter(|n| within(*n)))
+}
+
+fn encode(next: Option<i64>) -> Vec<u8> {
+    next.map_or(Vec::new(), |n| n.to_le_bytes().to_vec())
+}
+
+fn decode(value: &[u8]) -> Result<Option<i64>, Stop> {
+    if value.is_empty() {
+        return Ok(None);
+    }
+    let raw: [u8; 8] = value.try_into().map_err(|_| {
+        Stop::Failed(StorageError::Corrupt {
+            page: PageId(0),
+            what: "a sequence's value has not eight bytes",
+        })
+    })?;
+    Ok(Some(i64::from_le_bytes(raw)))
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_values::SqlType;
+
+    use super::*;
+
+    #[test]
+    fn blocks_end_at_the_bounds() {
+        let sequence = SequenceInfo {
+            oid: 1,
+            file: 1,
+            namespace: 1,
+            name: "s".into(),
+            ty: SqlType::INT4,
+            start: 1,
+            increment: 1,
+            min: 1,
+            max: 40,
+            cycle: false,
+            cache: 1,
+            owner: None,
+        };
+        assert_eq!(block_from(&sequence, 1), (32, Some(33)));
+        assert_eq!(block_from(&sequence, 33), (8, None));
+        let edge = SequenceInfo { max: i64::MAX, ..sequence };
+        assert_eq!(block_from(&edge, i64::MAX), (1, None));
+    }
+}

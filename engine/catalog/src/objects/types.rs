@@ -1,0 +1,215 @@
+//! Types that users made.
+
+use std::sync::Arc;
+
+use sextant_values::types::ROW_OF;
+use sextant_values::{EnumType, RowField, RowShape, SqlType};
+
+use super::domain::DomainInfo;
+use crate::model::{CatalogView, ColumnInfo};
+use crate::quoted;
+
+/// A type that a user made.
+#[derive(Debug, Clone)]
+pub struct TypeInfo {
+    /// Its OID.
+    pub oid: u32,
+    /// Its schema.
+    pub namespace: u32,
+    /// Its schema's name.
+    pub schema: String,
+    /// Its name.
+    pub name: String,
+    /// What it is.
+    pub kind: TypeKind,
+}
+
+/// What a type is.
+#[derive(Debug, Clone)]
+pub enum TypeKind {
+    /// CREATE TYPE AS ENUM.
+    Enum(Arc<EnumType>),
+    /// CREATE DOMAIN.
+    Domain(Arc<DomainInfo>),
+    /// CREATE TYPE AS (...).
+    Composite(Arc<[ColumnInfo]>),
+}
+
+/// Whether it is, or has in it, rows of a relation whose fields are not known yet.
+pub(crate) fn lacks_fields(column: &ColumnInfo) -> bool {
+    match &column.declared {
+        None => !column.dropped && column.ty.element().unwrap_or(column.ty).is_composite(),
+        Some(info) => match &info.kind {
+            TypeKind::Composite(fields) => fields.iter().any(lacks_fields),
+            _ => false,
+        },
+    }
+}
+
+impl CatalogView {
+    /// The type of a relation's rows, as if a user had made it.
+    pub fn row_type(&self, relation: u32) -> Option<Arc<TypeInfo>> {
+        let of = self.relation(relation).filter(|of| of.has_rows())?;
+        let (namespace, name) = of.name();
+        let fields = of.columns().iter().filter(|column| !column.dropped).cloned();
+        Some(Arc::new(TypeInfo {
+            oid: relation + ROW_OF,
+            namespace,
+            schema: self.namespace_name(namespace).unwrap_or_default().to_owned(),
+            name: name.to_owned(),
+            kind: TypeKind::Composite(fields.map(|column| self.with_fields(column)).collect()),
+        }))
+    }
+
+    /// A column with the fields of all rows that are in it.
+    pub(crate) fn with_fields(&self, column: ColumnInfo) -> ColumnInfo {
+        if !lacks_fields(&column) {
+            return column;
+        }
+        let declared = match &column.declared {
+            None => {
+                let row = column.ty.element().unwrap_or(column.ty);
+                row.oid.checked_sub(ROW_OF).and_then(|relation| self.row_type(relation))
+            }
+            Some(info) => {
+                let TypeKind::Composite(fields) = &info.kind else { return column };
+                let fields = fields.iter().cloned().map(|field| self.with_fields(field)).collect();
+                Some(Arc::new(TypeInfo { kind: TypeKind::Composite(fields), ..(**info).clone() }))
+            }
+        };
+        ColumnInfo { declared, ..column }
+    }
+}
+
+impl TypeInfo {
+    /// Whether a type is that of arrays of it.
+    #[must_use]
+    pub fn is_element_of(&self, ty: SqlType) -> bool {
+        let own = self.value_type().oid;
+        own != ty.oid && ty.element().is_some_and(|element| element.oid == own)
+    }
+
+    /// The enum type that its values are of.
+    #[must_use]
+    pub fn enum_type(&self) -> Option<&Arc<EnumType>> {
+        match &self.kind {
+            TypeKind::Enum(of) => Some(of),
+            TypeKind::Domain(domain) => domain.below.as_ref()?.enum_type(),
+            TypeKind::Composite(_) => None,
+        }
+    }
+
+    /// The fields of its values, if these are rows.
+    #[must_use]
+    pub fn row_shape(&self) -> Option<Arc<RowShape>> {
+        match &self.kind {
+            TypeKind::Enum(_) => None,
+            TypeKind::Domain(domain) => domain.below.as_ref()?.row_shape(),
+            TypeKind::Composite(fields) => {
+                let fields = fields.iter().map(|field| RowField { name: field.name.clone(), ty: field.ty });
+                Some(Arc::new(RowShape { ty: self.value_type(), fields: fields.collect() }))
+            }
+        }
+    }
+
+    /// Adds what it takes to read its values: itself, and the types of its fields.
+    pub fn collect(&self, enums: &mut Vec<Arc<EnumType>>, rows: &mut Vec<Arc<RowShape>>) {
+        enums.extend(self.enum_type().cloned());
+        rows.extend(self.row_shape());
+        match &self.kind {
+            TypeKind::Composite(fields) => {
+                let declared = fields.iter().filter_map(|field| field.declared.as_ref());
+                declared.for_each(|declared| declared.collect(enums, rows));
+            }
+            TypeKind::Domain(domain) => {
+                if let Some(below) = domain.below.as_ref().filter(|below| below.row_shape().is_some()) {
+                    below.collect(enums, rows);
+                }
+            }
+            TypeKind::Enum(_) => {}
+        }
+    }
+
+    /// Whether it is a type, is over it, or has fields of it.
+    #[must_use]
+    pub fn uses(&self, oid: u32) -> bool {
+        self.is_over(oid)
+            || match &self.kind {
+                TypeKind::Composite(fields) => {
+                    fields.iter().any(|field| field.declared.as_ref().is_some_and(|of| of.uses(oid)))
+                }
+                _ => false,
+            }
+    }
+
+    /// What it is, if it is a domain.
+    #[must_use]
+    pub fn domain(&self) -> Option<&Arc<DomainInfo>> {
+        match &self.kind {
+            TypeKind::Domain(domain) => Some(domain),
+            TypeKind::Enum(_) | TypeKind::Composite(_) => None,
+        }
+    }
+
+    /// Whether it is a type, or a domain over it.
+    #[must_use]
+    pub fn is_over(&self, oid: u32) -> bool {
+        let below = || self.domain()?.below.as_ref();
+        self.oid == oid || below().is_some_and(|below| below.is_over(oid))
+    }
+
+    /// The same over the type below as `now` has it.
+    pub fn current(&self, now: &dyn Fn(u32) -> Option<Arc<TypeInfo>>) -> TypeInfo {
+        let mut info = self.clone();
+        if let TypeKind::Domain(domain) = &mut info.kind
+            && let Some(below) = domain.below.as_ref().and_then(|below| now(below.oid))
+        {
+            *domain = Arc::new(DomainInfo { below: Some(below), ..DomainInfo::clone(domain) });
+        }
+        info
+    }
+
+    /// The type of its values.
+    #[must_use]
+    pub fn value_type(&self) -> SqlType {
+        match &self.kind {
+            TypeKind::Enum(of) => SqlType::of(of.oid()),
+            TypeKind::Domain(domain) => domain.base,
+            // That of a relation's rows has the OID of its values.
+            TypeKind::Composite(_) if self.oid >= ROW_OF => SqlType::of(self.oid),
+            TypeKind::Composite(_) => SqlType::of(self.oid + ROW_OF),
+        }
+    }
+
+    /// As messages spell it: with its schema, unless that is where names are looked for by default.
+    #[must_use]
+    pub fn spelled(schema: &str, name: &str) -> String {
+        match schema {
+            "public" => quoted(name),
+            other => format!("{}.{}", quoted(other), quoted(name)),
+        }
+    }
+
+    /// The same in another place, or with another name.
+    #[must_use]
+    pub fn moved(&self, (namespace, schema): (u32, &str), name: &str) -> TypeInfo {
+        let kind = match &self.kind {
+            TypeKind::Enum(of) => {
+                let labels = of.labels().iter().map(|label| (**label).clone()).collect();
+                TypeKind::Enum(Arc::new(of.with(&TypeInfo::spelled(schema, name), labels)))
+            }
+            other => other.clone(),
+        };
+        TypeInfo { oid: self.oid, namespace, schema: schema.to_owned(), name: name.to_owned(), kind }
+    }
+
+    /// The same once the transaction that changed it has committed.
+    #[must_use]
+    pub fn settled(&self) -> TypeInfo {
+        let kind = match &self.kind {
+            TypeKind::Enum(of) => TypeKind::Enum(Arc::new(of.settled())),
+            other => other.clone(),
+        };
+        TypeInfo { kind, ..self.clone() }
+    }
+}

@@ -1,0 +1,106 @@
+//! The system's operators, as PostgreSQL lists them, and the functions that they go by: `int4pl` is `+` of two integers.
+//!
+//! `operators.txt` has a line for each: OID, symbol, types of the left side, the right side and the result, function, commutator,
+//! negator, and whether it can merge (`m`) and hash (`h`). Which operators there are is for the binder to say: it finds some of them
+//! without a table.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use sextant_values::SqlType;
+use sextant_values::functions::resolve::{Callable, Chosen, resolve};
+
+/// A line of the list.
+#[derive(Debug)]
+pub struct Operator {
+    pub oid: u32,
+    pub symbol: &'static str,
+    /// One or two.
+    pub sides: Vec<SqlType>,
+    pub result: SqlType,
+    pub function: &'static str,
+    pub commutator: u32,
+    pub negator: u32,
+    pub merges: bool,
+    pub hashes: bool,
+}
+
+impl Callable for Operator {
+    fn arg(&self, n: usize) -> Option<SqlType> {
+        self.sides.get(n).copied()
+    }
+
+    fn takes_count(&self, count: usize) -> bool {
+        count == self.sides.len()
+    }
+
+    fn is_operator(&self) -> bool {
+        false
+    }
+
+    fn result(&self) -> SqlType {
+        self.result
+    }
+}
+
+/// Those over types that there are.
+static ALL: LazyLock<Vec<Operator>> =
+    LazyLock::new(|| include_str!("operators.txt").lines().filter_map(read).collect());
+
+static BY_FUNCTION: LazyLock<HashMap<&'static str, Vec<&'static Operator>>> = LazyLock::new(|| {
+    let mut by_function: HashMap<_, Vec<_>> = HashMap::new();
+    ALL.iter().for_each(|operator| by_function.entry(operator.function).or_default().push(operator));
+    by_function
+});
+
+fn read(line: &'static str) -> Option<Operator> {
+    let mut words = line.split(' ');
+    let (oid, symbol) = (words.next()?.parse().ok()?, words.next()?);
+    let (left, right) = (words.next()?, words.next()?);
+    let ty = SqlType::from_name;
+    let sides = if left == "-" { vec![ty(right)?] } else { vec![ty(left)?, ty(right)?] };
+    let (result, function) = (ty(words.next()?)?, words.next()?);
+    let (commutator, negator) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+    let flags = words.next()?;
+    let (merges, hashes) = (flags.contains('m'), flags.contains('h'));
+    Some(Operator { oid, symbol, sides, result, function, commutator, negator, merges, hashes })
+}
+
+/// All of them, in the order of their OIDs.
+pub fn all() -> &'static [Operator] {
+    &ALL
+}
+
+/// One by its OID.
+pub(crate) fn by_oid(oid: u32) -> Option<&'static Operator> {
+    ALL.binary_search_by_key(&oid, |operator| operator.oid).ok().map(|n| &ALL[n])
+}
+
+/// The one with just these types.
+pub fn exact(symbol: &str, sides: &[SqlType]) -> Option<&'static Operator> {
+    let is_it = |operator: &&Operator| {
+        let same = operator.sides.iter().zip(sides).all(|(own, given)| own.oid == given.oid);
+        operator.symbol == symbol && operator.sides.len() == sides.len() && same
+    };
+    ALL.iter().find(is_it)
+}
+
+/// The one whose function a call with these types means.
+pub fn of_function(name: &str, given: &[SqlType]) -> Option<Chosen<'static, Operator>> {
+    resolve(BY_FUNCTION.get(name)?.iter().copied(), given).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn functions_stand_for_operators() {
+        let found = of_function("int4pl", &[SqlType::INT4, SqlType::INT2]).unwrap();
+        assert_eq!((found.function.symbol, found.result), ("+", SqlType::INT4));
+        assert!(of_function("int4pl", &[SqlType::TEXT, SqlType::INT2]).is_none());
+        assert_eq!(exact("=", &[SqlType::INT4, SqlType::INT8]).unwrap().oid, 15);
+        assert_eq!(by_oid(96).unwrap().function, "int4eq");
+        assert!(all().iter().all(|one| one.commutator == 0 || by_oid(one.commutator).is_some()));
+    }
+}

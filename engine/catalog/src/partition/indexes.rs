@@ -1,0 +1,154 @@
+//! Partitions and what they are partitions of, as a tree: of tables, and of their indexes, which go together by being alike.
+
+use std::sync::Arc;
+
+use sextant_values::PartitionMember;
+
+use crate::model::{CatalogView, ForeignKeyInfo, Relation, TableInfo};
+use crate::objects::index::{IndexColumn, IndexInfo};
+use crate::stored_expr::{Renaming, rename};
+
+/// Whether an index of a partition is what an index of its table asks for.
+pub fn is_index_like(
+    (table, own): (&TableInfo, &IndexInfo),
+    (parent, index): (&TableInfo, &IndexInfo),
+) -> bool {
+    let names = |of: &TableInfo, index: &IndexInfo| -> Vec<String> {
+        index.columns.iter().map(|part| part.shown(&of.columns)).collect()
+    };
+    let order = |part: &IndexColumn| part.ty.text_order();
+    let moved = Renaming::Table { from: &parent.name, to: &table.name };
+    let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
+    own.unique == index.unique
+        && own.nulls_equal == index.nulls_equal
+        && own.predicate.as_ref().map(|predicate| predicate.text().trim())
+            == predicate.as_deref().map(str::trim)
+        && own
+            .include
+            .iter()
+            .map(|n| &table.columns[*n].name)
+            .eq(index.include.iter().map(|n| &parent.columns[*n].name))
+        && own.primary == index.primary
+        && own.method == index.method
+        && own.columns.iter().map(order).eq(index.columns.iter().map(order))
+        && own.columns.iter().map(|part| part.class).eq(index.columns.iter().map(|part| part.class))
+        && names(table, own) == names(parent, index)
+}
+
+impl TableInfo {
+    /// The valid index that a partition has for an index of a table above it.
+    pub fn index_for(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+        self.indexes.iter().find(|own| own.valid && is_index_like((self, own), (above, index)))
+    }
+
+    /// The foreign key that a partition has from its table. Earlier versions gave it a name of its own.
+    pub fn key_from(&self, above: &TableInfo, key: &ForeignKeyInfo) -> Option<&Arc<ForeignKeyInfo>> {
+        let has_same_columns = |own: &ForeignKeyInfo| {
+            let pairs = own.columns.iter().zip(&key.columns);
+            own.columns.len() == key.columns.len()
+                && pairs.map(|(a, b)| (&self.columns[*a], &above.columns[*b])).all(|(a, b)| a.name == b.name)
+        };
+        let is_it = |own: &&Arc<ForeignKeyInfo>| {
+            (own.parent, &own.parent_columns) == (key.parent, &key.parent_columns)
+                && (own.on_delete, own.on_update) == (key.on_delete, key.on_update)
+                && has_same_columns(own)
+        };
+        let like = || self.foreign_keys.iter().filter(is_it);
+        like().find(|own| own.name == key.name).or_else(|| like().next())
+    }
+}
+
+impl CatalogView {
+    /// The relation that a partition, or an index of one, is a part of.
+    pub fn parent_of(&self, relation: u32) -> Option<u32> {
+        match self.relation(relation)? {
+            Relation::Table(table) => table.partition_of.as_ref().map(|of| of.parent),
+            Relation::Index(own) => {
+                let table = self.table(own.table)?;
+                let parent = self.table(table.partition_of.as_ref()?.parent)?;
+                let is_it = |index: &&Arc<IndexInfo>| is_index_like((table, own), (parent, index));
+                parent.indexes.iter().find(is_it).map(|index| index.oid)
+            }
+            _ => None,
+        }
+    }
+
+    /// The foreign key of a partition's table that one of the partition's own comes from.
+    pub fn key_above(&self, table: u32, key: u32) -> Option<u32> {
+        let table = self.table(table)?;
+        let parent = self.table(table.partition_of.as_ref()?.parent)?;
+        let gives =
+            |above: &&Arc<ForeignKeyInfo>| table.key_from(parent, above).is_some_and(|own| own.oid == key);
+        parent.foreign_keys.iter().find(gives).map(|above| above.oid)
+    }
+
+    /// The index of its table's parent that would be without a part if this one went.
+    pub fn needs_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+        let table = self.table(own.table).filter(|_| own.valid)?;
+        let parent = self.table(table.partition_of.as_ref()?.parent)?;
+        let above: Vec<_> = parent
+            .indexes
+            .iter()
+            .filter(|index| index.valid && is_index_like((table, own), (parent, index)))
+            .collect();
+        let first = *above.first()?;
+        let like = table
+            .indexes
+            .iter()
+            .filter(|index| index.valid && is_index_like((table, index), (parent, first)));
+        (like.count() <= above.len()).then_some(first)
+    }
+
+    /// The parts of a partitioned table or of one of its indexes.
+    pub fn children_of(&self, relation: u32) -> Vec<u32> {
+        match self.relation(relation) {
+            Some(Relation::Table(table)) => self.parts_of(table.oid).iter().map(|part| part.oid).collect(),
+            Some(Relation::Index(index)) => {
+                let parts = self.parts_of(index.table);
+                let indexes = parts.iter().flat_map(|part| &part.indexes).map(|own| own.oid);
+                indexes.filter(|own| self.parent_of(*own) == Some(relation)).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether a relation is divided, or an index of a divided table.
+    pub fn is_divided(&self, relation: u32) -> bool {
+        match self.relation(relation) {
+            Some(Relation::Table(table)) => table.partitioning.is_some(),
+            Some(Relation::Index(index)) => {
+                self.table(index.table).is_some_and(|table| table.partitioning.is_some())
+            }
+            _ => false,
+        }
+    }
+
+    /// A relation and what it is a part of, from it up; nothing when it is in no such tree.
+    pub fn line_of(&self, relation: u32) -> Vec<u32> {
+        if !self.is_divided(relation) && self.parent_of(relation).is_none() {
+            return Vec::new();
+        }
+        std::iter::successors(Some(relation), |one| self.parent_of(*one)).collect()
+    }
+
+    /// A relation and its parts, those of one level after the other; nothing when it is in no such tree.
+    pub fn tree_of(&self, relation: u32) -> Vec<PartitionMember> {
+        let mut members = Vec::new();
+        let mut level = match self.line_of(relation).is_empty() {
+            true => Vec::new(),
+            false => vec![(relation, self.parent_of(relation))],
+        };
+        for depth in 0.. {
+            let mut below = Vec::new();
+            for (oid, parent) in level {
+                members.push(PartitionMember { oid, parent, is_leaf: !self.is_divided(oid), level: depth });
+                below.extend(self.children_of(oid).into_iter().map(|child| (child, Some(oid))));
+            }
+            if below.is_empty() {
+                return members;
+            }
+            level = below;
+        }
+        members
+    }
+}

@@ -1,0 +1,368 @@
+//! Partitioned tables: how they are divided, and which partition a row belongs to.
+
+pub(crate) mod bound;
+pub(crate) mod hash;
+pub(crate) mod indexes;
+pub(crate) mod inherit;
+
+use std::borrow::Cow;
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use bound::UnreadableBound;
+use hash::hash_row;
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, compare, sqlstate, text_of};
+
+use super::broken::Definition;
+use super::model::{CatalogView, TableInfo};
+use crate::objects::index::IndexColumn;
+
+/// PARTITION BY.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Strategy {
+    /// By ranges of one or several keys.
+    Range,
+    /// By the values of one key.
+    List,
+    /// By the rest of a division of the keys' hash.
+    Hash,
+}
+
+/// How a table is divided.
+#[derive(Debug, Clone)]
+pub struct Partitioning {
+    /// In which way.
+    pub strategy: Strategy,
+    /// By what: columns, or expressions over the row.
+    pub keys: Vec<IndexColumn>,
+}
+
+/// One end of a range, of one key.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Limit {
+    /// MINVALUE.
+    Least,
+    /// A value.
+    At(Datum),
+    /// MAXVALUE.
+    Greatest,
+}
+
+/// FOR VALUES: the rows of a partition.
+#[derive(Debug, Clone, PartialEq)]
+pub enum PartitionBound {
+    /// IN, NULL among them.
+    In(Vec<Datum>),
+    /// FROM, which belongs to it, TO, which does not.
+    Range(Vec<Limit>, Vec<Limit>),
+    /// WITH.
+    Hash {
+        /// What the hash is divided by.
+        modulus: u32,
+        /// What is left then.
+        remainder: u32,
+    },
+    /// What belongs to no other partition.
+    Default,
+    /// The stored bound could not be read, so the partition may hold any row.
+    Unreadable(Arc<UnreadableBound>),
+}
+
+/// What a partition is of its table.
+#[derive(Debug, Clone, PartialEq)]
+pub struct PartitionOf {
+    /// The table's OID.
+    pub parent: u32,
+    /// The types of the table's keys.
+    pub types: Vec<SqlType>,
+    /// The rows that belong to it.
+    pub bound: PartitionBound,
+}
+
+/// A partitioned table with its partitions, in the order of their bounds.
+#[derive(Debug)]
+pub struct Partitions {
+    pub table: Arc<TableInfo>,
+    pub partitioning: Arc<Partitioning>,
+    pub parts: Vec<Part>,
+    /// They are itself and the tables that inherit it: rows stay where they are.
+    pub inherited: bool,
+    /// The error for routing a row, if the key or a bound could not be loaded. No partition may be pruned then.
+    pub broken: Option<SqlError>,
+}
+
+/// Where a partitioned table's columns are in a partition; `None` for one that was dropped.
+pub type Places = Arc<[Option<usize>]>;
+
+/// A partition.
+#[derive(Debug)]
+pub struct Part {
+    pub table: Arc<TableInfo>,
+    pub bound: PartitionBound,
+    /// The table's column n is its column `columns[n]`; `None` for one that was dropped.
+    pub columns: Arc<[Option<usize>]>,
+    /// Its own partitions.
+    pub below: Option<Arc<Partitions>>,
+}
+
+impl Strategy {
+    /// As pg_partitioned_table has it.
+    #[must_use]
+    pub fn letter(self) -> &'static str {
+        match self {
+            Strategy::Range => "r",
+            Strategy::List => "l",
+            Strategy::Hash => "h",
+        }
+    }
+
+    /// What pg_partitioned_table spells so.
+    #[must_use]
+    pub fn of_letter(letter: &str) -> Option<Strategy> {
+        [Strategy::Range, Strategy::List, Strategy::Hash].into_iter().find(|one| one.letter() == letter)
+    }
+}
+
+impl Limit {
+    /// How a value lies to it.
+    fn against(&self, value: &Datum, key: &IndexColumn) -> Ordering {
+        match self {
+            Limit::Least => Ordering::Greater,
+            Limit::Greatest => Ordering::Less,
+            Limit::At(limit) => compare(value, limit, key.ty).unwrap_or(Ordering::Equal),
+        }
+    }
+
+    fn compare(&self, other: &Limit, key: &IndexColumn) -> Ordering {
+        match (self, other) {
+            (Limit::Least, Limit::Least) | (Limit::Greatest, Limit::Greatest) => Ordering::Equal,
+            (Limit::Least, _) | (_, Limit::Greatest) => Ordering::Less,
+            (_, Limit::Least) | (Limit::Greatest, _) => Ordering::Greater,
+            (Limit::At(a), Limit::At(_)) => other.against(a, key),
+        }
+    }
+}
+
+/// How the leading values of a row lie to a limit; equal when they do not decide it.
+pub fn against(values: &[Datum], limits: &[Limit], keys: &[IndexColumn]) -> Ordering {
+    let pairs = values.iter().zip(limits).zip(keys);
+    pairs
+        .map(|((value, limit), key)| limit.against(value, key))
+        .find(|o| o.is_ne())
+        .unwrap_or(Ordering::Equal)
+}
+
+/// The order of two limits.
+pub fn compare_limits(a: &[Limit], b: &[Limit], keys: &[IndexColumn]) -> Ordering {
+    for ((a, b), key) in a.iter().zip(b).zip(keys) {
+        match a.compare(b, key) {
+            // What comes behind the least or the greatest does not count.
+            Ordering::Equal if !matches!(a, Limit::At(_)) => return Ordering::Equal,
+            Ordering::Equal => {}
+            other => return other,
+        }
+    }
+    Ordering::Equal
+}
+
+impl Partitioning {
+    /// The keys of a row.
+    pub fn key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
+        self.keys.iter().map(|key| key.value(row)).collect()
+    }
+}
+
+impl PartitionBound {
+    /// Whether a row with these keys belongs to it; to the default one belongs what belongs to no other.
+    pub fn has(&self, key: &[Datum], by: &Partitioning) -> bool {
+        match self {
+            PartitionBound::Default | PartitionBound::Unreadable(_) => false,
+            PartitionBound::In(values) => values.iter().any(|value| match (value, &key[0]) {
+                (Datum::Null, Datum::Null) => true,
+                (value, of) => compare(value, of, by.keys[0].ty) == Some(Ordering::Equal),
+            }),
+            PartitionBound::Range(from, to) => {
+                !key.iter().any(Datum::is_null)
+                    && against(key, from, &by.keys).is_ge()
+                    && against(key, to, &by.keys).is_lt()
+            }
+            PartitionBound::Hash { modulus, remainder } => {
+                hash_row(key, &by.keys) % u64::from(*modulus) == u64::from(*remainder)
+            }
+        }
+    }
+
+    /// As pg_get_expr() shows it.
+    pub fn shown(&self, by: &Partitioning) -> String {
+        let value = |(value, key): (&Datum, &IndexColumn)| match value {
+            Datum::Null => "NULL".to_owned(),
+            Datum::Bool(value) => value.to_string(),
+            value => {
+                let text = text_of(value, key.ty, &Formatting::default());
+                let is_bare = match value {
+                    Datum::Int4(n) => *n >= 0 && text == n.to_string(),
+                    Datum::Numeric(_) => text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('.'),
+                    _ => false,
+                };
+                if is_bare { text } else { format!("'{}'", text.replace('\'', "''")) }
+            }
+        };
+        let limit = |(limit, key): (&Limit, &IndexColumn)| match limit {
+            Limit::Least => "MINVALUE".to_owned(),
+            Limit::Greatest => "MAXVALUE".to_owned(),
+            Limit::At(datum) => value((datum, key)),
+        };
+        let limits = |limits: &[Limit]| limits.iter().zip(&by.keys).map(limit).collect::<Vec<_>>().join(", ");
+        match self {
+            PartitionBound::Default => "DEFAULT".to_owned(),
+            PartitionBound::Unreadable(_) => "FOR VALUES <unreadable>".to_owned(),
+            PartitionBound::In(values) => {
+                let values = values.iter().map(|datum| value((datum, &by.keys[0])));
+                format!("FOR VALUES IN ({})", values.collect::<Vec<_>>().join(", "))
+            }
+            PartitionBound::Range(from, to) => {
+                format!("FOR VALUES FROM ({}) TO ({})", limits(from), limits(to))
+            }
+            PartitionBound::Hash { modulus, remainder } => {
+                format!("FOR VALUES WITH (modulus {modulus}, remainder {remainder})")
+            }
+        }
+    }
+}
+
+impl Part {
+    /// A row of the table as one of the partition.
+    pub fn row<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
+        if same_columns(&self.columns, self.table.columns.len()) {
+            return Cow::Borrowed(row);
+        }
+        let mut own = vec![Datum::Null; self.table.columns.len()];
+        for (n, at) in self.columns.iter().enumerate() {
+            if let Some(at) = at {
+                own[*at] = row[n].clone();
+            }
+        }
+        Cow::Owned(own)
+    }
+}
+
+/// Whether columns are the same in the same order.
+pub fn same_columns(columns: &[Option<usize>], width: usize) -> bool {
+    columns.len() == width && columns.iter().enumerate().all(|(n, at)| *at == Some(n))
+}
+
+impl Partitions {
+    /// The partition that a row with these keys belongs to.
+    pub fn part_of(&self, key: &[Datum]) -> Option<&Part> {
+        let by = &self.partitioning;
+        let found = match by.strategy {
+            // They do not overlap, so the first that ends behind the keys has them or none has.
+            Strategy::Range if !key.iter().any(Datum::is_null) => {
+                let ends_before = |part: &Part| match &part.bound {
+                    PartitionBound::Range(_, to) => against(key, to, &by.keys).is_ge(),
+                    _ => false,
+                };
+                self.parts.get(self.parts.partition_point(ends_before))
+            }
+            _ => self.parts.iter().find(|part| part.bound.has(key, by)),
+        };
+        let found = found.filter(|part| part.bound.has(key, by));
+        found.or_else(|| self.parts.last().filter(|part| part.bound == PartitionBound::Default))
+    }
+
+    /// The partition that a row of the table belongs to, and the row's key. Fails if a broken definition leaves that open.
+    pub fn route(&self, row: &[Datum]) -> SqlResult<(Option<&Part>, Vec<Datum>)> {
+        let key = self.partitioning.key(row);
+        let part = key.as_ref().ok().and_then(|key| self.part_of(key));
+        match &self.broken {
+            Some(error) if part.is_none_or(|part| part.bound == PartitionBound::Default) => {
+                Err(error.clone())
+            }
+            _ => Ok((part, key?)),
+        }
+    }
+
+    /// The table, not divided any more, that a row belongs to: 23514 when there is none.
+    pub fn leaf(&self, row: &[Datum]) -> SqlResult<&Arc<TableInfo>> {
+        let (mut level, mut row) = (self, Cow::Borrowed(row));
+        loop {
+            let (part, key) = level.route(&row)?;
+            let Some(part) = part else { return Err(level.no_part(&key)) };
+            match &part.below {
+                None => return Ok(&part.table),
+                Some(below) => {
+                    row = Cow::Owned(part.row(&row).into_owned());
+                    level = below;
+                }
+            }
+        }
+    }
+
+    fn no_part(&self, key: &[Datum]) -> SqlError {
+        let keys = &self.partitioning.keys;
+        let names: Vec<String> = keys.iter().map(|key| key.shown(&self.table.columns)).collect();
+        let value = |(value, key): (&Datum, &IndexColumn)| match value {
+            Datum::Null => "null".to_owned(),
+            value => text_of(value, key.ty, &Formatting::default()),
+        };
+        let values: Vec<String> = key.iter().zip(keys).map(value).collect();
+        let message = format!("no partition of relation \"{}\" found for row", self.table.name);
+        SqlError::new(sqlstate::CHECK_VIOLATION, message).detail(format!(
+            "Partition key of the failing row contains ({}) = ({}).",
+            names.join(", "),
+            values.join(", ")
+        ))
+    }
+
+    /// The tables, not divided any more, that its rows lie in, each with the places of its columns there.
+    pub fn leaves(&self) -> Vec<(Arc<TableInfo>, Places)> {
+        let mut leaves = Vec::new();
+        for part in &self.parts {
+            let Some(below) = &part.below else {
+                leaves.push((part.table.clone(), part.columns.clone()));
+                continue;
+            };
+            for (table, columns) in below.leaves() {
+                let through = part.columns.iter().map(|at| columns[(*at)?]);
+                leaves.push((table, through.collect()));
+            }
+        }
+        leaves
+    }
+}
+
+impl CatalogView {
+    /// A table with its partitions; `None` for one that is not divided.
+    pub fn partitions(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
+        let partitioning = table.partitioning.clone()?;
+        let mut parts: Vec<Part> = self
+            .parts_of(table.oid)
+            .into_iter()
+            .filter_map(|part| {
+                let bound = part.partition_of.as_ref()?.bound.clone();
+                let place = |column: &super::ColumnInfo| {
+                    if column.dropped { None } else { part.column(&column.name) }
+                };
+                let columns = table.columns.iter().map(place).collect();
+                Some(Part { below: self.partitions(&part), table: part, bound, columns })
+            })
+            .collect();
+        let rank = |part: &Part| match part.bound {
+            PartitionBound::Default => 2,
+            PartitionBound::Unreadable(_) => 1,
+            _ => 0,
+        };
+        parts.sort_by(|a, b| match (&a.bound, &b.bound) {
+            (PartitionBound::Range(a, _), PartitionBound::Range(b, _)) => {
+                compare_limits(a, b, &partitioning.keys)
+            }
+            _ => (rank(a), a.table.oid).cmp(&(rank(b), b.table.oid)),
+        });
+        let bounds = parts.iter().map(|part| Definition::PartitionBound(part.table.oid));
+        let broken = [Definition::PartitionKey(table.oid)]
+            .into_iter()
+            .chain(bounds)
+            .find_map(|one| self.require(one).err());
+        Some(Arc::new(Partitions { table: table.clone(), partitioning, parts, inherited: false, broken }))
+    }
+}

@@ -1,0 +1,376 @@
+//! What was given on an object: who was given which rights by whom, and what GRANT and REVOKE make of that.
+//!
+//! Pure: roles are OIDs, and whoever asks says which role has the rights of which ([`Inherits`]).
+
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::kinds::{KNOWN, Kind, Rights};
+
+/// PUBLIC among those who are given rights.
+pub const EVERYBODY: u32 = 0;
+
+/// 0LP01
+pub const INVALID_GRANT: &str = "0LP01";
+
+/// Whether the first role has the rights of the second; each has its own.
+pub(crate) type Inherits<'a> = dyn Fn(u32, u32) -> bool + 'a;
+
+/// What somebody was given by somebody.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Given {
+    /// A role, or [`EVERYBODY`].
+    pub to: u32,
+    pub by: u32,
+    pub rights: Rights,
+    /// Those that may be given on: WITH GRANT OPTION.
+    pub options: Rights,
+}
+
+/// All that was given on an object.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Acl(pub Vec<Given>);
+
+/// What a GRANT or REVOKE does to each [`Acl`] that it is about.
+#[derive(Debug, Clone, Copy)]
+pub struct Granting<'a> {
+    /// GRANT, not REVOKE.
+    pub grant: bool,
+    /// WITH GRANT OPTION, GRANT OPTION FOR.
+    pub option: bool,
+    /// Takes away, too, what was given on: CASCADE.
+    pub cascade: bool,
+    pub to: &'a [u32],
+    pub rights: Rights,
+    pub by: u32,
+}
+
+impl Acl {
+    /// What there is on an object of which nobody said anything.
+    pub fn usual(kind: Kind, owner: u32) -> Acl {
+        let given = |to, rights| Given { to, by: owner, rights, options: Rights::NONE };
+        let own = if kind == Kind::Column { Rights::NONE } else { kind.rights() };
+        let all = [given(EVERYBODY, kind.of_everybody()), given(owner, own)];
+        Acl(all.into_iter().filter(|one| !one.rights.is_empty()).collect())
+    }
+
+    /// The rights that a role has.
+    pub fn held(&self, role: u32, inherits: &Inherits<'_>) -> Rights {
+        let counts = |one: &&Given| one.to == EVERYBODY || inherits(role, one.to);
+        self.0.iter().filter(counts).fold(Rights::NONE, |all, one| all | one.rights)
+    }
+
+    /// Those that it may give to others: an owner all.
+    pub fn held_to_give(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> Rights {
+        if inherits(role, owner) {
+            return !Rights::NONE;
+        }
+        let counts = |one: &&Given| one.to != EVERYBODY && inherits(role, one.to);
+        self.0.iter().filter(counts).fold(Rights::NONE, |all, one| all | one.options)
+    }
+
+    /// The role in whose name `role` gives or takes `rights`, and which of them that one may give. It is the owner if `role` has the
+    /// owner's rights, else the one of `roles`, itself first, that may give the most.
+    pub fn grantor(
+        &self,
+        (role, owner): (u32, u32),
+        rights: Rights,
+        roles: impl Iterator<Item = u32>,
+        inherits: &Inherits<'_>,
+    ) -> (u32, Rights) {
+        if inherits(role, owner) {
+            return (owner, rights);
+        }
+        let itself = |a: u32, b: u32| a == b;
+        let mut best = (role, Rights::NONE);
+        for one in std::iter::once(role).chain(roles.filter(|one| inherits(role, *one))) {
+            let may = self.held_to_give(one, owner, &itself) & rights;
+            if may.count() > best.1.count() {
+                best = (one, may);
+            }
+        }
+        best
+    }
+
+    /// What a GRANT or REVOKE makes of it.
+    pub fn after(&self, what: &Granting<'_>, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
+        let mut acl = self.clone();
+        for to in what.to {
+            if what.grant && what.option && *to == EVERYBODY {
+                let message = "grant options can only be granted to roles";
+                return Err(SqlError::new(INVALID_GRANT, message));
+            }
+            // REVOKE takes the option with the right, and GRANT OPTION FOR the option alone.
+            let rights = if what.grant || !what.option { what.rights } else { Rights::NONE };
+            let options = if !what.grant || what.option { what.rights } else { Rights::NONE };
+            let change = Given { to: *to, by: what.by, rights, options };
+            if what.grant {
+                acl.refuse_circle(&change, owner, inherits)?;
+                acl.add(change);
+            } else {
+                acl.take(change, owner, what.cascade, inherits)?;
+            }
+        }
+        Ok(acl)
+    }
+
+    /// With what another one says besides.
+    pub fn and(&self, other: &Acl) -> Acl {
+        let mut acl = self.clone();
+        other.0.iter().for_each(|one| acl.add(*one));
+        acl
+    }
+
+    /// By who was given something, as PostgreSQL has it where it is given by itself.
+    pub fn sorted(mut self) -> Acl {
+        self.0.sort_by_key(|one| (one.to, one.by));
+        self
+    }
+
+    fn add(&mut self, change: Given) {
+        match self.0.iter_mut().find(|one| (one.to, one.by) == (change.to, change.by)) {
+            Some(one) => {
+                one.rights = one.rights | change.rights;
+                one.options = one.options | change.options;
+            }
+            None => self.0.push(change),
+        }
+        self.0.retain(|one| !(one.rights | one.options).is_empty());
+    }
+
+    /// Takes rights away, and what was given on for lack of the option to.
+    fn take(&mut self, change: Given, owner: u32, cascade: bool, inherits: &Inherits<'_>) -> SqlResult<()> {
+        let Some(one) = self.0.iter_mut().find(|one| (one.to, one.by) == (change.to, change.by)) else {
+            return Ok(());
+        };
+        let lost = one.options & change.options;
+        one.rights = one.rights.without(change.rights);
+        one.options = one.options.without(change.options);
+        self.0.retain(|one| !(one.rights | one.options).is_empty());
+        if lost.is_empty() || change.to == owner {
+            return Ok(());
+        }
+        // Somebody else may have given it the same.
+        let lost = lost.without(self.held_to_give(change.to, owner, inherits));
+        while let Some(given) =
+            self.0.iter().find(|one| one.by == change.to && !(one.rights & lost).is_empty()).copied()
+        {
+            if !cascade {
+                return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, "dependent privileges exist")
+                    .hint("Use CASCADE to revoke them too."));
+            }
+            self.take(Given { rights: lost, options: lost, ..given }, owner, cascade, inherits)?;
+        }
+        Ok(())
+    }
+
+    /// 0LP01 where somebody would hold the option to give a right by nobody but those to whom it gave that itself.
+    fn refuse_circle(&self, change: &Given, owner: u32, inherits: &Inherits<'_>) -> SqlResult<()> {
+        if change.options.is_empty() || change.by == owner {
+            return Ok(());
+        }
+        let mut without = self.clone();
+        while let Some(held) =
+            without.0.iter().find(|one| one.to == change.to && !one.options.is_empty()).copied()
+        {
+            let all = !Rights::NONE;
+            without.take(Given { rights: all, options: all, ..held }, owner, true, inherits)?;
+        }
+        if without.held_to_give(change.by, owner, inherits).has(change.options) {
+            return Ok(());
+        }
+        Err(SqlError::new(INVALID_GRANT, "grant options cannot be granted back to your own grantor"))
+    }
+
+    /// The same for a new owner, who takes the place of the old one.
+    pub fn of_new_owner(&self, old: u32, new: u32) -> Acl {
+        let now = |role: u32| if role == old { new } else { role };
+        let mut acl = Acl::default();
+        self.0.iter().for_each(|one| acl.add(Given { to: now(one.to), by: now(one.by), ..*one }));
+        acl
+    }
+
+    /// Without what a role was given, and what it gave on.
+    pub fn without_role(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
+        let mut acl = self.clone();
+        while let Some(held) = acl.0.iter().find(|one| one.to == role).copied() {
+            let all = !Rights::NONE;
+            acl.take(Given { rights: all, options: all, ..held }, owner, true, inherits)?;
+        }
+        Ok(acl)
+    }
+
+    /// Whether a role is named in it.
+    pub fn names(&self, role: u32) -> bool {
+        self.0.iter().any(|one| one.to == role || one.by == role)
+    }
+
+    /// As the catalog keeps it: `10=arw*/10 0=r/10`.
+    pub fn stored(&self) -> String {
+        let one = |one: &Given| format!("{}={}/{}", one.to, one.letters(), one.by);
+        self.0.iter().map(one).collect::<Vec<_>>().join(" ")
+    }
+
+    /// What the catalog keeps so.
+    pub fn of_stored(text: &str) -> Option<Acl> {
+        let all = text.split_ascii_whitespace().map(|one| Given::read(one, |role| role.parse().ok()));
+        all.collect::<Option<_>>().map(Acl)
+    }
+}
+
+impl Given {
+    fn letters(&self) -> String {
+        let mut text = String::new();
+        for (n, (letter, _)) in KNOWN.iter().enumerate() {
+            if self.rights.has(Rights::nth(n)) {
+                text.push(*letter);
+                if self.options.has(Rights::nth(n)) {
+                    text.push('*');
+                }
+            }
+        }
+        text
+    }
+
+    /// As `aclitem` is written, with the names of roles: `anna=r*w/postgres`, `=r/postgres`.
+    pub fn shown(&self, name: impl Fn(u32) -> String) -> String {
+        let to = if self.to == EVERYBODY { String::new() } else { written(name(self.to)) };
+        format!("{to}={}/{}", self.letters(), written(name(self.by)))
+    }
+
+    /// Reads what is written so; `None` for anything else. `role` finds who is meant.
+    pub fn read(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<Given> {
+        let (to, rest) = name_of(text)?;
+        let (letters, by) = rest.strip_prefix('=')?.split_once('/')?;
+        let (by, "") = name_of(by)? else { return None };
+        let to = if to.is_empty() { EVERYBODY } else { role(&to)? };
+        let mut given = Given { to, by: role(&by)?, rights: Rights::NONE, options: Rights::NONE };
+        let mut last = Rights::NONE;
+        for letter in letters.chars() {
+            match letter {
+                '*' => given.options = given.options | last,
+                letter => {
+                    last = Rights::nth(KNOWN.iter().position(|(known, _)| *known == letter)?);
+                    given.rights = given.rights | last;
+                }
+            }
+        }
+        Some(given)
+    }
+}
+
+/// A role's name, in quotes where it has other characters than letters, digits and `_`.
+fn written(name: String) -> String {
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    if is_plain { name } else { format!("\"{}\"", name.replace('"', "\"\"")) }
+}
+
+/// The name that a text begins with, which may be in quotes, and what is behind it.
+fn name_of(text: &str) -> Option<(String, &str)> {
+    let Some(quoted) = text.strip_prefix('"') else {
+        let end = text.find(['=', '/']).unwrap_or(text.len());
+        return Some((text[..end].to_owned(), &text[end..]));
+    };
+    let (mut name, mut rest) = (String::new(), quoted);
+    loop {
+        let (part, behind) = rest.split_once('"')?;
+        name.push_str(part);
+        match behind.strip_prefix('"') {
+            Some(behind) => {
+                name.push('"');
+                rest = behind;
+            }
+            None => return Some((name, behind)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OWNER: u32 = 10;
+    const ANNA: u32 = 20;
+    const BERT: u32 = 21;
+    const CLARA: u32 = 22;
+
+    /// Clara is a member of Anna.
+    fn inherits(role: u32, of: u32) -> bool {
+        role == of || (role, of) == (CLARA, ANNA)
+    }
+
+    fn granting(by: u32, to: &[u32], rights: Rights) -> Granting<'_> {
+        Granting { grant: true, option: false, cascade: false, to, rights, by }
+    }
+
+    fn after(acl: &Acl, what: Granting<'_>) -> SqlResult<Acl> {
+        acl.after(&what, OWNER, &inherits)
+    }
+
+    #[test]
+    fn an_acl_is_read_as_it_is_written() {
+        for text in ["10=arwdDxt/10 0=r/10", "20=r*w/10 21=r/20", ""] {
+            assert_eq!(Acl::of_stored(text).unwrap().stored(), text);
+        }
+        let name = |role: u32| if role == ANNA { "An \"na".to_owned() } else { "postgres".to_owned() };
+        let given = Given { to: ANNA, by: OWNER, rights: Rights::SELECT, options: Rights::SELECT };
+        assert_eq!(given.shown(name), "\"An \"\"na\"=r*/postgres");
+        let role = |name: &str| Some(if name == "An \"na" { ANNA } else { OWNER });
+        assert_eq!(Given::read("\"An \"\"na\"=r*/postgres", role), Some(given));
+        assert_eq!(Given { to: EVERYBODY, ..given }.shown(name), "=r*/postgres");
+        for wrong in ["anna", "anna=r", "anna=q/x", "\"anna=r/x", "anna=r/x/y"] {
+            assert_eq!(Given::read(wrong, |_| Some(1)), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn members_have_what_their_role_was_given() {
+        let acl = after(&Acl::usual(Kind::Table, OWNER), granting(OWNER, &[ANNA], Rights::SELECT)).unwrap();
+        assert_eq!(acl.stored(), "10=arwdDxt/10 20=r/10");
+        assert_eq!(acl.held(CLARA, &inherits), Rights::SELECT);
+        assert_eq!(acl.held(BERT, &inherits), Rights::NONE);
+        assert_eq!(Acl::usual(Kind::Routine, OWNER).held(BERT, &inherits), Rights::EXECUTE);
+    }
+
+    #[test]
+    fn what_was_given_on_goes_with_the_option() {
+        let with_option = Granting { option: true, ..granting(OWNER, &[ANNA], Rights::SELECT) };
+        let acl = after(&Acl::usual(Kind::Table, OWNER), with_option).unwrap();
+        let acl = after(&acl, granting(ANNA, &[BERT], Rights::SELECT)).unwrap();
+        assert_eq!(acl.stored(), "10=arwdDxt/10 20=r*/10 21=r/20");
+
+        let revoke = Granting { grant: false, ..granting(OWNER, &[ANNA], Rights::SELECT) };
+        let error = after(&acl, revoke).unwrap_err();
+        assert_eq!((error.sqlstate, error.message.as_str()), ("2BP01", "dependent privileges exist"));
+        let option_alone = Granting { option: true, cascade: true, ..revoke };
+        assert_eq!(after(&acl, option_alone).unwrap().stored(), "10=arwdDxt/10 20=r/10");
+        let cascade = Granting { cascade: true, ..revoke };
+        assert_eq!(after(&acl, cascade).unwrap().stored(), "10=arwdDxt/10");
+    }
+
+    #[test]
+    fn options_are_not_given_in_a_circle() {
+        let option = |by, to| Granting { option: true, ..granting(by, to, Rights::SELECT) };
+        let acl = after(&Acl::usual(Kind::Table, OWNER), option(OWNER, &[ANNA])).unwrap();
+        let acl = after(&acl, option(ANNA, &[BERT])).unwrap();
+        assert_eq!(after(&acl, option(BERT, &[ANNA])).unwrap_err().sqlstate, INVALID_GRANT);
+        assert_eq!(after(&acl, option(OWNER, &[EVERYBODY])).unwrap_err().sqlstate, INVALID_GRANT);
+    }
+
+    #[test]
+    fn rights_are_given_in_the_name_of_who_may_give_most() {
+        let acl = Acl::of_stored("10=arwdDxt/10 20=r*w*/10 22=r*/10").unwrap();
+        let wanted = Rights::SELECT | Rights::UPDATE;
+        let grantor = |role| acl.grantor((role, OWNER), wanted, [ANNA, BERT].into_iter(), &inherits);
+        assert_eq!(grantor(CLARA), (ANNA, wanted));
+        assert_eq!(grantor(BERT), (BERT, Rights::NONE));
+        assert_eq!(grantor(OWNER), (OWNER, wanted));
+    }
+
+    #[test]
+    fn a_new_owner_takes_the_place_of_the_old_one() {
+        let acl = Acl::of_stored("10=arwdDxt/10 20=r/10 0=r/10").unwrap();
+        assert_eq!(acl.of_new_owner(OWNER, ANNA).stored(), "20=arwdDxt/20 0=r/20");
+        let acl = Acl::of_stored("10=arwdDxt/10 20=r*/10 21=r*/20 22=r/21 0=r/10").unwrap();
+        assert_eq!(acl.without_role(ANNA, OWNER, &inherits).unwrap().stored(), "10=arwdDxt/10 0=r/10");
+    }
+}

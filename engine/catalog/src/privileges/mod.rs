@@ -1,0 +1,7 @@
+//! Roles, ownership and privileges.
+
+pub(crate) mod acl;
+pub(crate) mod denied;
+pub(crate) mod kinds;
+pub(crate) mod ownership;
+pub(crate) mod role;

@@ -1,0 +1,89 @@
+//! What the catalog needs from the query layer above it: binding of stored expressions, and the names of built-in objects.
+
+use std::any::Any;
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use sextant_parser::ast::Query;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+
+use super::{CatalogView, ColumnInfo};
+
+/// A built-in view: its OID, schema, name and query.
+pub type SystemView = (u32, &'static str, &'static str, &'static str);
+
+/// The name and OID of the schema `information_schema`.
+pub const INFORMATION_SCHEMA: (&str, u32) = ("information_schema", 13_210);
+
+/// The lowest OID of the built-in relations that are views.
+pub const FIRST_VIEW: u32 = 12_000;
+
+/// A bound expression that depends on nothing but its input row. The planner downcasts it to its own expression tree.
+pub trait RowExpr: Any + Debug + Send + Sync {
+    /// Evaluates the expression for one row.
+    fn value(&self, row: &[Datum]) -> SqlResult<Datum>;
+}
+
+/// The result of binding an index expression.
+#[derive(Debug)]
+pub struct BoundRowExpr {
+    pub expr: Box<dyn RowExpr>,
+    pub ty: SqlType,
+    /// The positions of the columns that the expression reads, ascending.
+    pub inputs: Vec<usize>,
+    /// The expression as error messages print it in a key.
+    pub shown: String,
+}
+
+/// The binder and the built-in objects. The query crate implements this trait and passes it in when it opens a catalog.
+pub trait QueryLayer: Debug + Sync {
+    /// Binds stored text over the columns of `table`. The expression may use the types and routines of `view`, but no relation.
+    fn bind_row_expr(
+        &self,
+        text: &str,
+        table: &str,
+        columns: &[ColumnInfo],
+        view: &Arc<CatalogView>,
+    ) -> SqlResult<BoundRowExpr>;
+
+    /// Binds a Boolean operator over two values of one type, which are columns 0 and 1 of the input row.
+    fn bind_operator(
+        &self,
+        symbol: &str,
+        ty: SqlType,
+        view: &Arc<CatalogView>,
+    ) -> SqlResult<Box<dyn RowExpr>>;
+
+    /// Returns the result columns of a built-in view's query.
+    fn view_columns(&self, query: &Query, view: &Arc<CatalogView>) -> SqlResult<Vec<ColumnInfo>>;
+
+    /// Returns the built-in views, each after the views that it reads.
+    fn system_views(&self) -> Vec<&'static SystemView>;
+
+    /// Returns the name of a built-in relation whose rows are computed, such as `pg_locks`.
+    fn relation_name(&self, oid: u32) -> Option<&'static str>;
+
+    /// Returns the OID of a built-in relation whose rows are computed.
+    fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32>;
+
+    /// Returns the name of a built-in function, quoted if necessary.
+    fn function_name(&self, oid: u32) -> Option<String>;
+
+    /// Returns the name and argument types of a built-in function, as `regprocedure` prints them.
+    fn function_signature(&self, oid: u32) -> Option<String>;
+
+    /// Returns the OIDs of the built-in functions with this name.
+    fn functions_named(&self, name: &str) -> Vec<u32>;
+}
+
+impl CatalogView {
+    /// Fails only for an empty snapshot, which was not loaded from a volume.
+    pub fn query_layer(&self) -> SqlResult<&'static dyn QueryLayer> {
+        self.query_layer.ok_or_else(|| SqlError::internal("the catalog has not been loaded"))
+    }
+
+    /// Returns the name of a built-in relation whose rows are computed.
+    pub(crate) fn builtin_relation_name(&self, oid: u32) -> Option<&'static str> {
+        self.query_layer?.relation_name(oid)
+    }
+}

@@ -1,0 +1,332 @@
+//! Rows of a table as values, with all of its indexes: what DML and the catalog itself write through.
+
+use std::ops::Bound;
+
+use sextant_pages::btree::Direction;
+use sextant_pages::buffer::StorageError;
+use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
+use sextant_tables::turn;
+use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction, TxnError};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, key, sqlstate, text_of};
+
+use super::model::TableInfo;
+use super::stored;
+use crate::deferred::{Deferred, UniqueCheck};
+use crate::objects::index::{IndexColumn, IndexInfo};
+use crate::objects::inverted;
+
+/// Inserts a row and its index entries. 23505 names the constraint.
+pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> SqlResult<RowId> {
+    let id = table.store.row_ids(1).await?;
+    let bytes = stored::encode_new(txn, table, id, row).await?;
+    let inserted = table.store.insert_as(txn, id, stored::row_bytes(&bytes)).await;
+    inserted.map_err(|e| too_big(e, table))?;
+    for index in table.indexes.iter().filter(|index| index.ready) {
+        let mut key = Vec::with_capacity(16);
+        if let Some(has_null) = index.key(row, &mut key)? {
+            enter(txn, table, index, &key, has_null, id, row).await?;
+        }
+    }
+    if inverted::has(table) {
+        Box::pin(inverted::insert(txn, table, vec![(id, row)])).await?;
+    }
+    Ok(id)
+}
+
+/// Inserts a row unless another one has its key in one of the `arbiters`, or excludes it there: that one then. The row is there only while it waits for
+/// nothing; other unique indexes answer with 23505.
+pub async fn insert_or_find(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    arbiters: &[u32],
+    row: &[Datum],
+) -> SqlResult<Option<RowId>> {
+    let mut keys = Vec::with_capacity(table.indexes.len());
+    for index in table.indexes.iter().filter(|index| index.ready) {
+        let mut key = Vec::with_capacity(16);
+        if let Some(has_null) = index.key(row, &mut key)? {
+            let decides = index.exclusion.is_none() && arbiters.contains(&index.oid) && !has_null;
+            keys.push((index, key, has_null, decides));
+        }
+    }
+    let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
+    for index in exclusions.filter(|index| arbiters.contains(&index.oid)) {
+        if let Some(other) = Box::pin(crate::objects::exclusion::excluding(txn, table, index, row)).await? {
+            return Ok(Some(other));
+        }
+    }
+    'again: loop {
+        for (index, key, ..) in keys.iter().filter(|(.., decides)| *decides) {
+            let found = index.store.row_with(txn, &table.store, key).await;
+            if let Some(other) = found.map_err(|error| key_too_big(error, table, index))? {
+                return Ok(Some(other));
+            }
+        }
+        let id = table.store.row_ids(1).await?;
+        let bytes = stored::encode_new(txn, table, id, row).await?;
+        let inserted = table.store.insert_as(txn, id, stored::row_bytes(&bytes)).await;
+        inserted.map_err(|e| too_big(e, table))?;
+        // In one order whatever decides: two who insert the same keys never wait for each other.
+        for (index, key, has_null, decides) in &keys {
+            if !decides {
+                enter(txn, table, index, key, *has_null, id, row).await?;
+                continue;
+            }
+            let entered = index.store.insert_if_free(txn, &table.store, key, id).await;
+            if !entered.map_err(|error| key_too_big(error, table, index))? {
+                table.store.delete(txn, id).await?;
+                continue 'again;
+            }
+        }
+        if inverted::has(table) {
+            Box::pin(inverted::insert(txn, table, vec![(id, row)])).await?;
+        }
+        return Ok(None);
+    }
+}
+
+/// Whether two rows have the same key in one of some indexes.
+pub fn share_key(table: &TableInfo, indexes: &[u32], a: &[Datum], b: &[Datum]) -> SqlResult<bool> {
+    for index in table.indexes.iter().filter(|index| indexes.contains(&index.oid)) {
+        let (mut one, mut other) = (Vec::new(), Vec::new());
+        let both = (index.key(a, &mut one)?, index.key(b, &mut other)?);
+        if both == (Some(false), Some(false)) && one == other {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Inserts rows without index entries; the id of the first, behind which the others' come.
+pub async fn insert_unindexed(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    rows: &crate::RowBatch,
+) -> SqlResult<RowId> {
+    let first = table.store.row_ids(rows.len() as u64).await?;
+    let (mut bytes, mut ends) = (Vec::new(), Vec::with_capacity(rows.len()));
+    for (id, row) in (first.0..).map(RowId).zip(rows.rows()) {
+        turn::give_way_often().await;
+        stored::append_new(txn, table, id, row, &mut bytes).await?;
+        ends.push(bytes.len());
+    }
+    let starts = std::iter::once(0).chain(ends.iter().copied());
+    let encoded: Vec<_> = starts.zip(&ends).map(|(from, to)| stored::row_bytes(&bytes[from..*to])).collect();
+    let inserted = table.store.insert_many(txn, first, &encoded).await;
+    inserted.map_err(|e| too_big(e, table))?;
+    Ok(first)
+}
+
+/// Enters rows that were just inserted, the first of them under this id, into indexes that have several entries for a row.
+pub async fn enter_parts(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    first: RowId,
+    rows: &crate::RowBatch,
+) -> SqlResult<()> {
+    if !inverted::has(table) {
+        return Ok(());
+    }
+    inverted::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect()).await
+}
+
+/// Replaces a row that the transaction has locked; only indexes whose keys changed are touched.
+pub async fn update(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    id: RowId,
+    old: &[Datum],
+    new: &[Datum],
+) -> SqlResult<()> {
+    let bytes = stored::encode_changed(txn, table, id, old, new).await?;
+    let updated = table.store.update(txn, id, stored::row_bytes(&bytes)).await;
+    updated.map_err(|e| too_big(e, table))?;
+    for index in table.indexes.iter().filter(|index| index.ready) {
+        if index.same_inputs(old, new) {
+            continue;
+        }
+        let (mut before, mut key) = (Vec::new(), Vec::with_capacity(16));
+        let was_in = index.key(old, &mut before)?.is_some();
+        match index.key(new, &mut key)? {
+            Some(_) if was_in && before == key => {}
+            Some(has_null) => enter(txn, table, index, &key, has_null, id, new).await?,
+            None if was_in => index.store.leave(txn, &table.store, id).await?,
+            None => {}
+        }
+    }
+    if inverted::has(table) {
+        Box::pin(inverted::update(txn, table, id, (old, new))).await?;
+    }
+    Ok(())
+}
+
+/// Enters a key of a row that was just inserted, or updated to have it: 23505 when another row has it.
+#[allow(clippy::too_many_arguments, reason = "one call of one function, with what both callers have at hand")]
+pub async fn enter(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    index: &IndexInfo,
+    key: &[u8],
+    has_null: bool,
+    id: RowId,
+    row: &[Datum],
+) -> SqlResult<()> {
+    if index.unique && index.timing.is_deferrable() && !has_null {
+        let entered = index.store.insert_unasked(txn, &table.store, key, id).await;
+        if entered.map_err(|error| key_too_big(error, table, index))? {
+            let check = UniqueCheck { table: table.oid, index: index.oid, row: id };
+            Deferred::of(txn).ask(check, index.timing);
+        }
+        return Ok(());
+    }
+    let entered = index.store.insert(txn, &table.store, key, id, !has_null).await;
+    entered.map_err(|error| match error {
+        TxnError::UniqueViolation { .. } => duplicate(table, index, row),
+        other => key_too_big(other, table, index),
+    })
+}
+
+/// Asks a deferrable unique index of a row, in its newest version: 23505 when another has its key.
+pub async fn ask_unique(
+    txn: &mut Transaction,
+    table: &TableInfo,
+    index: &IndexInfo,
+    id: RowId,
+) -> SqlResult<()> {
+    let newest = txn.newest();
+    let mut bytes = Vec::new();
+    if !table.store.get(&newest, id, &mut bytes).await? {
+        return Ok(());
+    }
+    let row = stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?;
+    let mut key = Vec::with_capacity(16);
+    if index.key(&row, &mut key)? != Some(false) {
+        return Ok(());
+    }
+    let asked = index.store.ask(txn, &table.store, &key, id).await;
+    asked.map_err(|error| match error {
+        TxnError::UniqueViolation { .. } => duplicate(table, index, &row),
+        other => other.into(),
+    })
+}
+
+/// `23505` for a row whose key exists.
+pub fn duplicate(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> SqlError {
+    let plain = Formatting::default();
+    let name = |part: &IndexColumn| part.shown(&table.columns);
+    let names: Vec<String> = index.columns.iter().map(name).collect();
+    // A row that could be entered has a value for each column.
+    let value = |part: &IndexColumn| match part.value(row).unwrap_or_default() {
+        Datum::Null => "null".to_owned(),
+        value => text_of(&value, part.ty, &plain),
+    };
+    let values: Vec<String> = index.columns.iter().map(value).collect();
+    SqlError::new(
+        sqlstate::UNIQUE_VIOLATION,
+        format!("duplicate key value violates unique constraint \"{}\"", index.name),
+    )
+    .detail(format!("Key ({})=({}) already exists.", names.join(", "), values.join(", ")))
+    .schema(table.schema.clone())
+    .table(table.name.clone())
+    .constraint(index.name.clone())
+}
+
+fn too_big(error: TxnError, table: &TableInfo) -> SqlError {
+    match error {
+        TxnError::Storage(StorageError::ValueTooLarge { len, limit }) => {
+            limit_of(format!("row is too big: size {len}, maximum size {limit}"), table)
+        }
+        other => other.into(),
+    }
+}
+
+/// `54000` for a key that is longer than an index takes, and for whatever else kept a row from its index.
+pub fn key_too_big(error: TxnError, table: &TableInfo, index: &IndexInfo) -> SqlError {
+    let name = &index.name;
+    match error {
+        TxnError::Storage(
+            StorageError::KeyTooLarge { len, limit } | StorageError::KeySourceTooLarge { len, limit },
+        ) => limit_of(format!("index row size {len} exceeds maximum {limit} for index \"{name}\""), table)
+            .hint("Consider an index over a hash of the value, such as md5."),
+        other => other.into(),
+    }
+}
+
+fn limit_of(message: String, table: &TableInfo) -> SqlError {
+    SqlError::new(sqlstate::PROGRAM_LIMIT, message).schema(table.schema.clone()).table(table.name.clone())
+}
+
+/// The rows whose leading index columns equal `values`, as the snapshot sees them, decoded, large values too.
+pub async fn find(
+    snapshot: &Snapshot,
+    table: &TableInfo,
+    index: &IndexInfo,
+    values: &[Datum],
+) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
+    find_with(snapshot, table, index, values, usize::MAX, |_| true).await
+}
+
+/// The first of them, with what the index has of them; other large values may be left out.
+pub async fn find_keys(
+    snapshot: &Snapshot,
+    table: &TableInfo,
+    index: &IndexInfo,
+    values: &[Datum],
+    limit: usize,
+) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
+    let wanted = |n| index.store.reads.contains(&n);
+    find_with(snapshot, table, index, values, limit, wanted).await
+}
+
+async fn find_with(
+    snapshot: &Snapshot,
+    table: &TableInfo,
+    index: &IndexInfo,
+    values: &[Datum],
+    limit: usize,
+    wanted: impl Fn(usize) -> bool,
+) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
+    let mut prefix = Vec::new();
+    for (part, value) in index.columns.iter().zip(values) {
+        key::encode(value, part.ty, part.order, &mut prefix);
+    }
+    let bound = |p: &Vec<u8>| Bound::Included(p.clone());
+    let mut scan = IndexScan::new(snapshot, &index.store, bound(&prefix), bound(&prefix), Direction::Forward);
+    let (mut entries, mut bytes, mut found) = (RowBatch::new(), Vec::new(), Vec::new());
+    while scan.next_batch(&table.store, &mut entries).await? {
+        for (id, entry_key) in entries.iter() {
+            if !table.store.get(snapshot, id, &mut bytes).await? {
+                continue;
+            }
+            let row = stored::decode(table, id, &bytes, &wanted).await?;
+            let mut key = Vec::new();
+            let is_in = index.key(&row, &mut key)?.is_some();
+            if is_in && key == entry_key {
+                found.push((id, row));
+                if found.len() >= limit {
+                    return Ok(found);
+                }
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Every row as the snapshot sees it, decoded: for the small tables of the catalog.
+pub async fn scan(snapshot: Snapshot, table: &TableInfo) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut scan = TableScan::new(snapshot);
+    let (mut batch, mut rows) = (RowBatch::new(), Vec::new());
+    while scan.next_batch(&table.store, &mut batch).await? {
+        for (id, bytes) in batch.iter() {
+            rows.push(stored::decode(table, id, bytes, |_| true).await?);
+        }
+    }
+    Ok(rows)
+}
+
+/// Locks a row that was found and is about to be changed; false when somebody deleted it meanwhile.
+pub async fn lock(txn: &mut Transaction, table: &TableInfo, id: RowId) -> SqlResult<bool> {
+    let mut newest = Vec::new();
+    let outcome = table.store.lock_row(txn, id, RowLock::Update, LockWait::Block, &mut newest).await?;
+    Ok(!matches!(outcome, sextant_tables::table::LockOutcome::Gone))
+}

@@ -1,0 +1,157 @@
+//! Rows of equal width, as operators pass them to each other and to the client.
+
+use sextant_tables::turn::Pace;
+use sextant_values::Datum;
+
+/// Rows, stored one after the other.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct RowBatch {
+    width: usize,
+    count: usize,
+    data: Vec<Datum>,
+}
+
+/// How far [`RowBatch::sift`] is.
+#[derive(Debug, Default)]
+pub struct Sifted {
+    asked: usize,
+    kept: usize,
+}
+
+impl RowBatch {
+    /// No rows, with room for some of so many columns.
+    #[must_use]
+    pub fn new(width: usize) -> RowBatch {
+        RowBatch { width, count: 0, data: Vec::new() }
+    }
+
+    /// The number of columns.
+    #[must_use]
+    pub fn width(&self) -> usize {
+        self.width
+    }
+
+    /// The number of rows.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.count
+    }
+
+    /// True when there are no rows.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    /// Row `n`.
+    #[must_use]
+    pub fn row(&self, n: usize) -> &[Datum] {
+        &self.data[n * self.width..(n + 1) * self.width]
+    }
+
+    /// The rows in order.
+    pub fn rows(&self) -> impl Iterator<Item = &[Datum]> {
+        (0..self.count).map(|n| self.row(n))
+    }
+
+    pub fn push(&mut self, row: impl IntoIterator<Item = Datum>) {
+        self.data.extend(row);
+        self.count += 1;
+        debug_assert_eq!(self.data.len(), self.count * self.width, "a row has the batch's width");
+    }
+
+    /// Appends a row that `fill` writes; taken back when it fails or answers false.
+    pub fn push_with<E>(&mut self, fill: impl FnOnce(&mut Vec<Datum>) -> Result<bool, E>) -> Result<bool, E> {
+        let start = self.data.len();
+        match fill(&mut self.data) {
+            Ok(true) => {
+                self.count += 1;
+                debug_assert_eq!(self.data.len(), self.count * self.width, "a row has the batch's width");
+                Ok(true)
+            }
+            other => {
+                self.data.truncate(start);
+                other
+            }
+        }
+    }
+
+    /// The last row, for a caller that looks at it before it stays.
+    pub fn pop(&mut self) {
+        if self.count > 0 {
+            self.count -= 1;
+            self.data.truncate(self.count * self.width);
+        }
+    }
+
+    /// Keeps the rows for which `keep` answers true.
+    pub fn retain<E>(&mut self, mut keep: impl FnMut(&[Datum]) -> Result<bool, E>) -> Result<(), E> {
+        let mut kept = 0;
+        for n in 0..self.count {
+            if keep(self.row(n))? {
+                for column in 0..self.width {
+                    self.data.swap(kept * self.width + column, n * self.width + column);
+                }
+                kept += 1;
+            }
+        }
+        self.truncate(kept);
+        Ok(())
+    }
+
+    /// The same as long as the turn lasts: false when it is over and rows are left, to go on with behind `sifted`.
+    pub fn sift<E>(
+        &mut self,
+        sifted: &mut Sifted,
+        mut keep: impl FnMut(&[Datum]) -> Result<bool, E>,
+    ) -> Result<bool, E> {
+        let mut pace = Pace::default();
+        while sifted.asked < self.count {
+            if pace.is_over() {
+                return Ok(false);
+            }
+            if keep(self.row(sifted.asked))? {
+                for column in 0..self.width {
+                    self.data.swap(sifted.kept * self.width + column, sifted.asked * self.width + column);
+                }
+                sifted.kept += 1;
+            }
+            sifted.asked += 1;
+        }
+        self.truncate(sifted.kept);
+        Ok(true)
+    }
+
+    /// These columns, each named once.
+    pub fn into_columns(mut self, columns: &[usize]) -> RowBatch {
+        if self.width == columns.len() && columns.iter().copied().eq(0..self.width) {
+            return self;
+        }
+        let mut out = RowBatch { width: columns.len(), count: self.count, data: Vec::new() };
+        out.data.reserve_exact(self.count * columns.len());
+        for row in self.data.chunks_exact_mut(self.width.max(1)) {
+            let taken = columns.iter().map(|n| std::mem::replace(&mut row[*n], Datum::Null));
+            out.data.extend(taken);
+        }
+        out
+    }
+
+    pub fn truncate(&mut self, rows: usize) {
+        if rows < self.count {
+            self.count = rows;
+            self.data.truncate(rows * self.width);
+        }
+    }
+
+    pub fn skip(&mut self, rows: usize) {
+        let rows = rows.min(self.count);
+        self.data.drain(..rows * self.width);
+        self.count -= rows;
+    }
+
+    pub fn into_rows(self) -> impl Iterator<Item = Vec<Datum>> {
+        let width = self.width;
+        let mut data = self.data.into_iter();
+        (0..self.count).map(move |_| data.by_ref().take(width).collect())
+    }
+}

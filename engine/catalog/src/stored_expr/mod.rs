@@ -1,0 +1,305 @@
+//! SQL that the catalog keeps as text: defaults, conditions, expressions of indexes, queries of views.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `rename` | a new name for a column or a table |
+//! | `labels` | a new name for a label of an enum type |
+//! | `spellings` | dates and times as every session reads them |
+//! | `stored`, `format1` | from and to the rows of the catalog |
+//!
+//! What must hold: a text means the same to everything that reads it, whatever the session and however things are called by
+//! then. So a type that a user made goes by its OID, written as `pg_type."16400"`, and a sequence, too: `nextval('16401')`.
+
+mod format1;
+mod labels;
+pub mod rename;
+mod spellings;
+pub mod stored;
+
+pub use labels::{has_literal, query_has_literal, relabelled};
+pub use rename::{Renaming, rename};
+use sextant_parser::ast::{Expr, ExprKind, FunctionCall, Literal, ObjectName, Query, Statement, TypeName};
+use sextant_parser::{Node, SyntaxError, walk_expression, walk_query, walk_statement};
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog};
+pub use spellings::Spellings;
+pub(crate) use stored::query_from_stored;
+pub use stored::{from_stored, to_stored};
+
+use crate::Names;
+
+/// The schema of types that are named by their OIDs.
+const BY_OID: &str = "pg_type";
+/// The same of routines.
+const ROUTINE_BY_OID: &str = "pg_proc";
+/// The same of collations.
+const COLLATION_BY_OID: &str = "pg_collation";
+
+/// The tree of a kept expression.
+pub fn expression(text: &str) -> SqlResult<Expr> {
+    sextant_parser::parse_expression(text).map_err(|error| unreadable(text, &error))
+}
+
+/// The tree of a kept query.
+pub fn query(text: &str) -> SqlResult<Query> {
+    sextant_parser::parse_query(text).map_err(|error| unreadable(text, &error))
+}
+
+/// The tree of a kept statement.
+pub fn statement(text: &str) -> SqlResult<Statement> {
+    let parsed = sextant_parser::parse(text).map_err(|error| unreadable(text, &error))?;
+    let first = parsed.into_iter().next().map(|parsed| parsed.statement);
+    first.ok_or_else(|| SqlError::corrupt("a definition has no statement"))
+}
+
+fn unreadable(text: &str, error: &SyntaxError) -> SqlError {
+    SqlError::corrupt(format!("the definition {text} cannot be read: {error}"))
+}
+
+/// The names of the columns that a stored expression refers to.
+pub(crate) fn column_names(text: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    if let Ok(mut expr) = expression(text) {
+        walk_expression(&mut expr, &mut |node| {
+            if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node {
+                found.extend(names.last().cloned());
+            }
+        });
+    }
+    found
+}
+
+/// Whether a stored expression selects a field of this name from a composite value.
+pub fn selects_field(text: &str, name: &str) -> bool {
+    let mut found = false;
+    if let Ok(mut expr) = expression(text) {
+        walk_expression(&mut expr, &mut |node| {
+            found |=
+                matches!(node, Node::Expr(Expr { kind: ExprKind::Field { field, .. }, .. }) if field == name);
+        });
+    }
+    found
+}
+
+/// The name of a routine in a kept text.
+pub fn name_of_routine(oid: u32) -> Vec<String> {
+    vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]
+}
+
+/// The routine that a name in a kept text stands for.
+pub fn routine_of_name(name: &ObjectName) -> Option<u32> {
+    if name.schema() == Some(ROUTINE_BY_OID) { name.name().parse().ok() } else { None }
+}
+
+/// The collation that a name in a kept text stands for.
+pub fn collation_of_name(name: &ObjectName) -> Option<u32> {
+    if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
+}
+
+/// Whether a kept text names a collation.
+pub fn names_collation(text: &str, oid: u32) -> bool {
+    text.contains(&format!("{COLLATION_BY_OID}.\"{oid}\""))
+}
+
+/// Whether a kept text calls a routine.
+pub fn names_routine(text: &str, oid: u32) -> bool {
+    text.contains(&format!("{ROUTINE_BY_OID}.\"{oid}\""))
+}
+
+/// What stands before the OID of a relation in the place of its schema: `"pg_class.16400".t`. So the query still knows it by its name.
+const RELATION_BY_OID: &str = "pg_class.";
+
+/// The relation that a schema in a kept text stands for.
+pub fn relation_of_schema(schema: &str) -> Option<u32> {
+    schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
+}
+
+/// Whether a kept text names a relation so.
+pub fn names_relation(text: &str, oid: u32) -> bool {
+    text.contains(&format!("\"{RELATION_BY_OID}{oid}\""))
+}
+
+/// What the names in a text stand for, by OID.
+pub struct Meanings<'a> {
+    /// A type, if a user made it.
+    pub ty: &'a dyn Fn(&TypeName) -> SqlResult<Option<u32>>,
+    /// A relation whose name is a literal.
+    pub literal: &'a dyn Fn(&str) -> Option<u32>,
+    pub routine: &'a dyn Fn(&FunctionCall) -> Option<u32>,
+    /// A relation that a query names; nothing for those of WITH.
+    pub relation: &'a dyn Fn(&ObjectName) -> Option<u32>,
+    /// A collation, if a user made it.
+    pub collation: &'a dyn Fn(&ObjectName) -> Option<u32>,
+    pub spellings: Option<&'a Spellings>,
+}
+
+impl Meanings<'_> {
+    /// Names what there is at a node by its OID.
+    fn keep(&self, mut node: Node<'_>, result: &mut SqlResult<()>) {
+        if result.is_err() {
+            return;
+        }
+        if let Some(spellings) = self.spellings {
+            spellings.respell(&mut node);
+        }
+        match node {
+            Node::Type(ty) => match (self.ty)(ty) {
+                Ok(None) => {}
+                Ok(Some(oid)) => ty.name.parts = vec![BY_OID.to_owned(), oid.to_string()],
+                Err(error) => *result = Err(error),
+            },
+            Node::Expr(expr) => {
+                if let ExprKind::Call(call) = &mut expr.kind
+                    && let Some(oid) = (self.routine)(call)
+                {
+                    call.name.parts = name_of_routine(oid);
+                }
+                if let ExprKind::Collate { collation, .. } = &mut expr.kind
+                    && let Some(oid) = (self.collation)(collation)
+                {
+                    collation.parts = vec![COLLATION_BY_OID.to_owned(), oid.to_string()];
+                }
+                if let Some(name) = relation_name(expr)
+                    && let Some(oid) = (self.literal)(name)
+                {
+                    *name = oid.to_string();
+                }
+            }
+            Node::Relation(name) => {
+                if let Some(oid) = (self.relation)(name) {
+                    name.parts = vec![format!("{RELATION_BY_OID}{oid}"), name.name().to_owned()];
+                }
+            }
+        }
+    }
+}
+
+/// An expression as the catalog keeps it.
+pub fn text_of(expr: &Expr, meanings: &Meanings<'_>) -> SqlResult<String> {
+    let (mut expr, mut result) = (expr.clone(), Ok(()));
+    walk_expression(&mut expr, &mut |node| meanings.keep(node, &mut result));
+    result.map(|()| expr.to_string())
+}
+
+/// The same of a query.
+pub fn query_text_of(query: &Query, meanings: &Meanings<'_>) -> SqlResult<String> {
+    let (mut query, mut result) = (query.clone(), Ok(()));
+    walk_query(&mut query, &mut |node| meanings.keep(node, &mut result));
+    result.map(|()| query.to_string())
+}
+
+/// The same of a statement that changes rows.
+pub fn statement_text_of(statement: &Statement, meanings: &Meanings<'_>) -> SqlResult<String> {
+    let (mut statement, mut result) = (statement.clone(), Ok(()));
+    walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
+    result.map(|()| statement.to_string())
+}
+
+/// Gives what is named by its OID in an expression the names that it has now.
+pub fn with_names(expr: &mut Expr, names: &Names<'_>) {
+    walk_expression(expr, &mut |node| name_node(node, names));
+}
+
+/// The same of a query.
+pub fn query_with_names(query: &mut Query, names: &Names<'_>) {
+    walk_query(query, &mut |node| name_node(node, names));
+}
+
+fn name_node(node: Node<'_>, names: &Names<'_>) {
+    let shown = |ty: SqlType, oid: u32| crate::identifiers::split(&names.object_name(ty, oid)?);
+    match node {
+        Node::Type(ty) => {
+            let oid = type_of_name(&ty.name);
+            if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGTYPE, oid)) {
+                ty.name.parts = parts;
+            }
+        }
+        Node::Expr(Expr { kind: ExprKind::Call(call), .. }) => {
+            let oid = routine_of_name(&call.name);
+            if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGPROC, oid)) {
+                call.name.parts = parts;
+            }
+        }
+        Node::Expr(Expr { kind: ExprKind::Collate { collation, .. }, .. }) => {
+            if let Some(parts) = collation_of_name(collation).and_then(|oid| names.collation_parts(oid)) {
+                collation.parts = parts;
+            }
+        }
+        Node::Expr(_) => {}
+        Node::Relation(name) => {
+            let oid = name.schema().and_then(relation_of_schema);
+            if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGCLASS, oid)) {
+                name.parts = parts;
+            }
+        }
+    }
+}
+
+/// The literal that names a relation: `'s'` in `nextval('s')` and `'s'::regclass`.
+fn relation_name(expr: &mut Expr) -> Option<&mut String> {
+    let literal = match &mut expr.kind {
+        ExprKind::Cast { arg, ty } if ty.name.name() == "regclass" => &mut arg.kind,
+        ExprKind::Call(call) if matches!(call.name.name(), "nextval" | "currval" | "setval") => {
+            &mut call.args.first_mut()?.value.kind
+        }
+        _ => return None,
+    };
+    match literal {
+        ExprKind::Literal(Literal::String(name)) => Some(name),
+        _ => None,
+    }
+}
+
+/// The type that a name in a kept text stands for.
+pub fn type_of_name(name: &ObjectName) -> Option<u32> {
+    if name.schema() == Some(BY_OID) { name.name().parse().ok() } else { None }
+}
+
+/// Whether a kept text names a type.
+pub fn names_type(text: &str, oid: u32) -> bool {
+    text.contains(&format!("{BY_OID}.\"{oid}\""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_types_of_users_are_written_anew() {
+        let nothing = Meanings {
+            ty: &|_| Ok(None),
+            literal: &|_| None,
+            routine: &|_| None,
+            relation: &|_| None,
+            collation: &|name| (name.name() == "loose").then_some(16_402),
+            spellings: None,
+        };
+        let find = |ty: &TypeName| Ok((ty.name.name() == "mood").then_some(16_400));
+        for (text, wanted) in [
+            ("a = 'ok'::mood", "a = 'ok'::pg_type.\"16400\""),
+            ("CAST('ok' AS s.mood) < mood", "'ok'::pg_type.\"16400\" < mood"),
+            ("x::mood::text || 'mood'", "x::pg_type.\"16400\"::text || 'mood'"),
+            ("x::double precision + mood(a)", "x::double precision + mood(a)"),
+            ("a COLLATE loose < b COLLATE \"C\"", "a COLLATE pg_collation.\"16402\" < b COLLATE \"C\""),
+        ] {
+            let kept = text_of(&expression(text).unwrap(), &Meanings { ty: &find, ..nothing }).unwrap();
+            assert_eq!(kept, wanted);
+            assert_eq!(names_type(&kept, 16_400), kept.contains("pg_type"));
+            assert_eq!(names_collation(&kept, 16_402), kept.contains("pg_collation"));
+            assert!(!names_type(&kept, 1640));
+        }
+        let sequence = |name: &str| (name == "s").then_some(16_401);
+        for (text, wanted) in [
+            ("nextval('s')", "nextval('16401')"),
+            ("nextval('s'::regclass) || 's'", "nextval('16401'::regclass) || 's'"),
+            ("nextval('other')", "nextval('other')"),
+        ] {
+            assert_eq!(
+                text_of(&expression(text).unwrap(), &Meanings { literal: &sequence, ..nothing }).unwrap(),
+                wanted
+            );
+        }
+        let name = |text: &str| sextant_parser::parse_types(text).unwrap().remove(0).name;
+        assert_eq!(type_of_name(&name("pg_type.\"16400\"")), Some(16_400));
+        assert_eq!(type_of_name(&name("\"16400\"")), None);
+    }
+}

@@ -1,0 +1,361 @@
+//! Aggregation: groups by hash, in the order in which their first rows came. When there is no room for another group, rows of
+//! groups that are not there yet go to partitions, which are aggregated one after the other behind what is there. Rows of calls
+//! that want them in order are sorted, those of all groups together; so is what DISTINCT has no room to remember.
+
+mod folded;
+mod slot;
+pub(crate) mod user_defined;
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use foldhash::fast::RandomState;
+use sextant_catalog::RowBatch;
+use sextant_query::bind::AggregateCall;
+use sextant_query::expr::EvalCx;
+use sextant_query::plan::Aggregation;
+use sextant_tables::spill::{Budget, Sorter};
+use sextant_tables::turn;
+use sextant_tables::turn::Pace;
+use sextant_values::key::KeyOrder;
+use sextant_values::{Datum, SqlError, SqlResult, key};
+
+use self::slot::{Admitted, OVERHEAD, Slot, is_sorted, put_sort_key};
+pub(super) use self::slot::{state_cx, with_args};
+use self::user_defined::RunAggregate;
+use super::Cx;
+use super::node::{BATCH, Node};
+use super::spill::{LEVELS, Partitions, Row, Stored, StoredRows, hash_budget_at, held};
+
+/// An aggregation being run.
+pub struct AggregateNode {
+    input: Option<Node>,
+    plan: Arc<Aggregation>,
+    groups: std::vec::IntoIter<Group>,
+    /// Rows whose groups come later, and their width.
+    stored: Vec<Stored>,
+    width: usize,
+}
+
+struct Group {
+    keys: Vec<Datum>,
+    slots: Vec<Slot>,
+}
+
+impl Group {
+    fn new(keys: Vec<Datum>, calls: &[AggregateCall]) -> Group {
+        Group { keys, slots: calls.iter().map(Slot::new).collect() }
+    }
+}
+
+impl AggregateNode {
+    pub(super) fn new(input: Node, plan: Arc<Aggregation>) -> AggregateNode {
+        let groups = Vec::new().into_iter();
+        AggregateNode { input: Some(input), plan, groups, stored: Vec::new(), width: 0 }
+    }
+
+    /// What it computes.
+    pub(super) fn plan(&self) -> &Aggregation {
+        &self.plan
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        loop {
+            finish_made(self.groups.as_mut_slice(), &self.plan.calls, cx).await?;
+            let calls = &self.plan.calls;
+            let mut out = RowBatch::new(self.plan.keys.len() + calls.len());
+            {
+                let (eval, mut pace) = (cx.eval(), Pace::default());
+                while out.len() < BATCH
+                    && !pace.is_over()
+                    && let Some(group) = self.groups.next()
+                {
+                    out.push_with(|data| {
+                        data.extend(group.keys);
+                        for (slot, call) in group.slots.into_iter().zip(calls) {
+                            data.push(slot.state.result(&state_cx(call, &eval))?);
+                        }
+                        Ok::<_, SqlError>(true)
+                    })?;
+                }
+            }
+            if !out.is_empty() {
+                return Ok(Some(out));
+            }
+            let level = self.stored.last().map_or(0, |stored| stored.level);
+            let mut pass = Pass::new(self.plan.clone(), hash_budget_at(cx, level), self.input.is_some());
+            if let Some(mut input) = self.input.take() {
+                if let Some(width) = Box::pin(pass.fold(&mut input, cx)).await? {
+                    self.width = width;
+                }
+                while let Some(batch) = input.next_boxed(cx).await? {
+                    self.width = batch.width();
+                    pass.take(&batch, cx).await?;
+                }
+            } else if let Some(stored) = self.stored.pop() {
+                pass.level = level;
+                let mut rows: StoredRows = stored.read(self.width, pass.budget.block());
+                while let Some(batch) = rows.next().await? {
+                    pass.take(&batch, cx).await?;
+                }
+            } else {
+                return Ok(None);
+            }
+            let (groups, later) = pass.finish(cx).await?;
+            self.groups = groups.into_iter();
+            self.stored.extend(later.into_iter().filter(|stored| stored.rows() > 0));
+        }
+    }
+}
+
+/// Lets the aggregates that users made say what the groups that come next have come to.
+async fn finish_made(groups: &mut [Group], calls: &[AggregateCall], cx: &mut Cx<'_>) -> SqlResult<()> {
+    for (n, call) in calls.iter().enumerate() {
+        let Some(made) = &call.made else { continue };
+        for group in groups.iter_mut().take(BATCH) {
+            let keys = &group.keys;
+            let direct = call.direct.iter().map(|arg| arg.eval(keys, &cx.eval()).map(Cow::into_owned));
+            let direct = direct.collect::<SqlResult<Vec<Datum>>>()?;
+            if let Some(folded) = group.slots[n].state.folded() {
+                folded.finish(made.steps(), (&direct, call.types.len()), cx).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// What has to be done before the next row.
+enum Need {
+    Flush(usize),
+    Room,
+    /// The turn is over.
+    Turn,
+}
+
+/// Rows going to groups as long as there is room for these.
+struct Pass {
+    plan: Arc<Aggregation>,
+    budget: Budget,
+    level: u32,
+    groups: Vec<Group>,
+    by_key: HashMap<Vec<u8>, usize, RandomState>,
+    /// The keys of the row at hand, and their bytes.
+    keys: Vec<Datum>,
+    key: Vec<u8>,
+    partitions: Option<Partitions>,
+    /// Rows whose group does not fit may go to partitions.
+    may_partition: bool,
+    /// Arguments to be sorted: by group, call and what sorts them.
+    sorter: Sorter<Row>,
+    /// Arguments of aggregates that users made, with group and call: their functions are called once a batch is through.
+    waiting: Vec<(usize, usize, Vec<Datum>)>,
+}
+
+impl Pass {
+    /// The first pass has the groups that are there even without rows.
+    fn new(plan: Arc<Aggregation>, budget: Budget, is_first: bool) -> Pass {
+        let (mut groups, mut by_key) = (Vec::new(), HashMap::default());
+        for keys in plan.always.iter().filter(|_| is_first) {
+            let mut bytes = Vec::new();
+            for (value, (_, ty)) in keys.iter().zip(&plan.keys) {
+                key::encode(value, *ty, KeyOrder::default(), &mut bytes);
+            }
+            by_key.insert(bytes, groups.len());
+            groups.push(Group::new(keys.clone(), &plan.calls));
+        }
+        let sorter = Sorter::new(budget.another(), usize::MAX);
+        let (keys, key, partitions, waiting) = (Vec::new(), Vec::new(), None, Vec::new());
+        Pass {
+            plan,
+            budget,
+            level: 0,
+            groups,
+            by_key,
+            keys,
+            key,
+            partitions,
+            may_partition: true,
+            sorter,
+            waiting,
+        }
+    }
+
+    async fn take(&mut self, batch: &RowBatch, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let mut at = 0;
+        while let Some(need) = self.take_some(batch, &mut at, cx)? {
+            match (need, &mut self.partitions) {
+                (Need::Flush(n), Some(partitions)) => partitions.flush(n).await?,
+                (Need::Flush(_), None) => {}
+                (Need::Turn, _) => turn::give_way().await,
+                (Need::Room, _) => self.sorter.make_room().await?,
+            }
+        }
+        match self.waiting.is_empty() {
+            true => Ok(()),
+            false => Box::pin(self.take_waiting(cx)).await,
+        }
+    }
+
+    /// Gives aggregates that users made their arguments.
+    async fn take_waiting(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let plan = self.plan.clone();
+        for (group, n, args) in self.waiting.drain(..) {
+            let slot = &mut self.groups[group].slots[n];
+            if let (Some(made), Some(folded)) = (&plan.calls[n].made, slot.state.folded()) {
+                self.budget.take(folded.take(made.steps(), &args, cx).await?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes rows until there are no more, or something is needed.
+    fn take_some(&mut self, batch: &RowBatch, at: &mut usize, cx: &Cx<'_>) -> SqlResult<Option<Need>> {
+        let (eval, mut pace) = (cx.eval(), Pace::default());
+        while *at < batch.len() {
+            if pace.is_over() {
+                return Ok(Some(Need::Turn));
+            }
+            let row = batch.row(*at);
+            *at += 1;
+            let need = match self.group_of(row, &eval)? {
+                Some(n) => self.add(n, row, &eval)?.then_some(Need::Room),
+                None => {
+                    let partitions = match &mut self.partitions {
+                        Some(partitions) => partitions,
+                        None => self.partitions.insert(Partitions::new(&self.budget, self.level)?),
+                    };
+                    partitions.push(&self.key, row).map(Need::Flush)
+                }
+            };
+            if need.is_some() {
+                return Ok(need);
+            }
+        }
+        Ok(None)
+    }
+
+    /// The row's group; `None` when that is not there and there is no room for it.
+    fn group_of(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Option<usize>> {
+        let Pass { plan, keys, key, .. } = self;
+        if plan.keys.is_empty() {
+            return Ok(Some(0));
+        }
+        keys.clear();
+        key.clear();
+        for (expr, ty) in &plan.keys {
+            let value = expr.eval(row, eval)?;
+            key::encode(&value, *ty, KeyOrder::default(), key);
+            keys.push(value.into_owned());
+        }
+        if let Some(n) = self.by_key.get(key) {
+            return Ok(Some(*n));
+        }
+        if self.budget.is_full() && self.may_partition && self.level < LEVELS && !self.groups.is_empty() {
+            return Ok(None);
+        }
+        let (key, keys) = (key.clone(), keys.split_off(0));
+        Ok(Some(self.add_group(key, keys)))
+    }
+
+    /// Adds a group, charges it to the memory budget and returns its number. `key` is the encoding of `keys`.
+    fn add_group(&mut self, key: Vec<u8>, keys: Vec<Datum>) -> usize {
+        let calls = &self.plan.calls;
+        self.budget.take(key.len() + held(&keys) + calls.len() * (size_of::<Slot>() + OVERHEAD) + OVERHEAD);
+        self.groups.push(Group::new(keys, calls));
+        self.by_key.insert(key, self.groups.len() - 1);
+        self.groups.len() - 1
+    }
+
+    /// Adds a row to its group. True when the arguments that are to be sorted need room.
+    fn add(&mut self, group: usize, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<bool> {
+        let plan = &*self.plan;
+        let (budget, sorter, waiting) = (&mut self.budget, &mut self.sorter, &mut self.waiting);
+        let mut is_full = false;
+        for (n, (call, slot)) in plan.calls.iter().zip(&mut self.groups[group].slots).enumerate() {
+            with_args(call, row, eval, |args| {
+                let mut key = if is_sorted(call) {
+                    slot.sorted += 1;
+                    place(group, n)
+                } else {
+                    match slot.admit(call, args, !budget.is_full()) {
+                        Admitted::Counts(_) if call.made.is_some() => {
+                            waiting.push((group, n, args.to_vec()));
+                            return Ok(());
+                        }
+                        Admitted::Counts(taken) => {
+                            let kept = slot.state.add(args, &state_cx(call, eval))?;
+                            budget.take(taken + kept);
+                            return Ok(());
+                        }
+                        Admitted::Seen => return Ok(()),
+                        Admitted::Later => place(group, n),
+                    }
+                };
+                put_sort_key(call, args, row, eval, &mut key)?;
+                is_full |= sorter.push(key, Row(args.to_vec()));
+                Ok(())
+            })?;
+        }
+        Ok(is_full)
+    }
+
+    /// Tells aggregates over sorted rows what comes.
+    fn announce(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
+        if !self.plan.calls.iter().any(AggregateCall::is_over_sorted) {
+            return Ok(());
+        }
+        let eval = cx.eval();
+        for Group { keys, slots } in &mut self.groups {
+            for (slot, call) in
+                slots.iter_mut().zip(&self.plan.calls).filter(|(_, call)| call.is_over_sorted())
+            {
+                let direct = call.direct.iter().map(|arg| arg.eval(keys, &eval).map(Cow::into_owned));
+                let direct = direct.collect::<SqlResult<Vec<Datum>>>()?;
+                slot.state.expect(&direct, slot.sorted, &state_cx(call, &eval))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The groups that had room, and the rows of the others.
+    async fn finish(mut self, cx: &mut Cx<'_>) -> SqlResult<(Vec<Group>, Vec<Stored>)> {
+        self.announce(cx)?;
+        if !self.sorter.is_empty() {
+            let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());
+            while let Some((key, Row(args))) = sorted.next().await? {
+                turn::give_way_often().await;
+                let damaged = || SqlError::internal("the arguments of an aggregate lost their group");
+                let (group, rest) = key.split_first_chunk().ok_or_else(damaged)?;
+                let (n, _) = rest.split_first_chunk().ok_or_else(damaged)?;
+                let (group, n) = (u64::from_be_bytes(*group) as usize, u32::from_be_bytes(*n) as usize);
+                let call = self.plan.calls.get(n).ok_or_else(damaged)?;
+                if call.distinct && key == last {
+                    continue;
+                }
+                let slot = self.groups.get_mut(group).and_then(|group| group.slots.get_mut(n));
+                let slot = slot.ok_or_else(damaged)?;
+                match &call.made {
+                    Some(made) => {
+                        let folded = slot.state.folded().ok_or_else(damaged)?;
+                        Box::pin(folded.take(made.steps(), &args, cx)).await?;
+                    }
+                    None => _ = slot.state.add(&args, &state_cx(call, &cx.eval()))?,
+                }
+                last = key;
+            }
+        }
+        let stored = match self.partitions {
+            Some(partitions) => partitions.finish().await?,
+            None => Vec::new(),
+        };
+        Ok((self.groups, stored))
+    }
+}
+
+/// The first bytes by which arguments are sorted: those of a call of a group come together.
+fn place(group: usize, call: usize) -> Vec<u8> {
+    let mut key = (group as u64).to_be_bytes().to_vec();
+    key.extend_from_slice(&(call as u32).to_be_bytes());
+    key
+}

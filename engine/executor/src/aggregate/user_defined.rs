@@ -1,0 +1,128 @@
+//! Runs the transition and final functions of user-defined aggregates.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use sextant_query::aggregates::Folded;
+use sextant_query::bind::{MadeSteps, Step};
+use sextant_query::expr::Expr;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use crate::Cx;
+
+async fn call(step: &Step, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Datum> {
+    cx.compute(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
+}
+
+/// What `array_append` makes of a state, which it changes where it is: it would copy all values before for each one. The state again
+/// where the function is another one.
+fn appended(step: &Step, mut state: Datum, args: &[Datum]) -> Result<Datum, Datum> {
+    let (Expr::Call(call), [value]) = (&step.expr, args) else { return Err(state) };
+    let is_plain = call.function.name == "array_append" && call.args == [Expr::Column(0), Expr::Column(1)];
+    if let (true, Datum::Array(array)) = (is_plain, &mut state)
+        && let [dimension] = &mut Arc::make_mut(array).dims[..]
+    {
+        dimension.len += 1;
+        Arc::make_mut(array).items.push(value.clone());
+        return Ok(state);
+    }
+    Err(state)
+}
+
+/// Advances the state of a user-defined aggregate, whose functions may be routines.
+pub(crate) trait RunAggregate {
+    /// Takes the arguments of a row. Bytes that the state grew by.
+    async fn take(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<usize>;
+
+    /// Takes the earliest row out again; false when that cannot be done.
+    async fn give_back(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool>;
+
+    /// What the rows so far come to, of an aggregate with so many arguments, of which the first are these.
+    async fn outcome(&self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<Datum>;
+
+    /// There are no more rows.
+    async fn finish(&mut self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<()>;
+}
+
+impl RunAggregate for Folded {
+    async fn take(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<usize> {
+        let before = self.state.take().unwrap_or_else(|| steps.initial.clone());
+        if steps.transition.strict && (args.iter().any(Datum::is_null) || before.is_null()) {
+            let begins = self.rows == 0 && !args.iter().any(Datum::is_null);
+            self.state = Some(match &steps.first {
+                Some(first) if begins => {
+                    self.rows = 1;
+                    cx.compute(&mut |eval| first.eval(args, eval).map(Cow::into_owned)).await?
+                }
+                _ => before,
+            });
+            return Ok(0);
+        }
+        self.rows += 1;
+        let before = match appended(&steps.transition, before, args) {
+            Ok(state) => {
+                self.state = Some(state);
+                return Ok(size_of::<Datum>() + args[0].string_bytes());
+            }
+            Err(before) => before,
+        };
+        let held = before.string_bytes();
+        let row: Vec<Datum> = std::iter::once(before).chain(args.iter().cloned()).collect();
+        let state = call(&steps.transition, &row, cx).await?;
+        if steps.inverse.is_some() && state.is_null() {
+            let message = "moving-aggregate transition function must not return null";
+            return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
+        }
+        let grown = state.string_bytes().saturating_sub(held);
+        self.state = Some(state);
+        Ok(grown)
+    }
+
+    async fn give_back(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool> {
+        let Some(inverse) = &steps.inverse else { return Ok(false) };
+        if inverse.strict && args.iter().any(Datum::is_null) {
+            return Ok(true);
+        }
+        if self.rows <= 1 {
+            *self = Folded::default();
+            return Ok(true);
+        }
+        let state = self.state.take().unwrap_or_default();
+        let row: Vec<Datum> = std::iter::once(state).chain(args.iter().cloned()).collect();
+        let state = call(inverse, &row, cx).await?;
+        self.rows -= 1;
+        let is_done = !state.is_null();
+        self.state = Some(state);
+        Ok(is_done)
+    }
+
+    async fn outcome(
+        &self,
+        steps: &MadeSteps,
+        (direct, args): (&[Datum], usize),
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Datum> {
+        let state = self.state.as_ref().unwrap_or(&steps.initial).clone();
+        match &steps.finish {
+            None => Ok(state),
+            Some(finish) if finish.strict && state.is_null() => Ok(Datum::Null),
+            Some(finish) => {
+                // FINALFUNC_EXTRA: it sees the types of the arguments.
+                let mut row = vec![Datum::Null; args + 1];
+                row[0] = state;
+                row[1..=direct.len()].clone_from_slice(direct);
+                if finish.strict && direct.iter().any(Datum::is_null) {
+                    return Ok(Datum::Null);
+                }
+                call(finish, &row, cx).await
+            }
+        }
+    }
+
+    async fn finish(&mut self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<()> {
+        if self.result.is_none() {
+            self.result = Some(self.outcome(steps, args, cx).await?);
+        }
+        Ok(())
+    }
+}

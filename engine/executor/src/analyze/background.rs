@@ -1,0 +1,75 @@
+//! Tables that have changed much since they were looked at are analyzed again, by PostgreSQL's rule for its autovacuum.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use sextant_catalog::{Relation, TEMPORARY, TableInfo};
+use sextant_query::OpenDatabase;
+use sextant_values::SqlResult;
+
+use super::{is_analyzed, keep, learn};
+
+/// Between two looks at all tables.
+const INTERVAL: Duration = Duration::from_secs(10);
+/// Tables whose statistics are kept by one transaction: each makes every plan anew, and replicas read the catalog again.
+const AT_ONCE: usize = 32;
+/// `autovacuum_analyze_threshold` and `autovacuum_analyze_scale_factor`.
+const CHANGES_MIN: f64 = 50.0;
+const CHANGES_SHARE: f64 = 0.1;
+
+/// Starts it; it ends with the database.
+pub fn watch(db: &Arc<OpenDatabase>) {
+    tokio::spawn(passes(Arc::downgrade(db)));
+}
+
+async fn passes(db: Weak<OpenDatabase>) {
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let Some(db) = db.upgrade().filter(|db| !db.is_gone()) else { return };
+        match pass(&db).await {
+            Ok(()) => {}
+            Err(error) => tracing::warn!(%error, "statistics could not be kept; they are taken again"),
+        }
+    }
+}
+
+/// Analyzes what is due.
+pub async fn pass(db: &Arc<OpenDatabase>) -> SqlResult<()> {
+    let view = db.catalog.view(None);
+    let tables = view.relations().filter_map(|relation| match relation {
+        Relation::Table(table) if is_due(table) => Some(table.oid),
+        _ => None,
+    });
+    let due: Vec<u32> = tables.collect();
+    for some in due.chunks(AT_ONCE) {
+        let mut learned = Vec::new();
+        for oid in some {
+            match learn(db, *oid, None).await {
+                Ok(found) => learned.extend(found),
+                // The others may have better luck.
+                Err(error) => {
+                    tracing::warn!(%error, table = oid, "a table could not be analyzed; it is tried again")
+                }
+            }
+        }
+        keep(db, &learned).await?;
+    }
+    Ok(())
+}
+
+fn is_due(table: &TableInfo) -> bool {
+    let (ids, changes) = (table.store.rows_known(), table.activity.changes());
+    let is_off =
+        |option: &String| matches!(option.split_once('='), Some(("autovacuum_enabled", "false" | "off")));
+    let is_temporary = table.schema.starts_with(TEMPORARY);
+    if ids + changes == 0 || is_temporary || !is_analyzed(table) || table.options.iter().any(is_off) {
+        return false;
+    }
+    let (rows, inserted) = match table.analyzed() {
+        None => (0.0, ids),
+        // It was emptied since.
+        Some(then) if ids < then.ids => (0.0, ids),
+        Some(then) => (then.rows, ids - then.ids),
+    };
+    (inserted + changes) as f64 > CHANGES_MIN + CHANGES_SHARE * rows
+}

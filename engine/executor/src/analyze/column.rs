@@ -1,0 +1,206 @@
+//! From a sample of a column's values to what plans want to know of them. The rules are those of PostgreSQL's `std_typanalyze`.
+
+use sextant_catalog::ColumnStatistics;
+use sextant_values::key::KeyOrder;
+use sextant_values::{Datum, SqlType, key};
+
+/// Most common values, and parts of the histogram, at most.
+const TARGET: usize = 64;
+/// Longer values are counted, and not kept.
+const LONG: usize = 128;
+
+/// Values up to this length are compared.
+const COMPARED: usize = 1024;
+
+/// Values of a table's column, in the order of its rows.
+pub(super) struct Sample<'a> {
+    pub(super) column: usize,
+    pub(super) ty: SqlType,
+    pub(super) values: &'a [Datum],
+    /// Rows of the table.
+    pub(super) rows: f64,
+}
+
+/// Equal values of a sample.
+struct Group<'a> {
+    value: &'a Datum,
+    count: usize,
+}
+
+pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
+    let Sample { column, ty, values, rows } = *sample;
+    let there: Vec<&Datum> = values.iter().filter(|value| !value.is_null()).collect();
+    let all = values.len().max(1) as f64;
+    let width = |value: &&Datum| match value {
+        Datum::Large(at) => at.len as usize,
+        _ if ty.is_fixed() => ty.len().max(1) as usize,
+        value => value.string_bytes(),
+    };
+    let bytes: usize = there.iter().map(width).sum();
+    let mut found = ColumnStatistics {
+        column,
+        ty,
+        nulls: 1.0 - there.len() as f64 / all,
+        width: bytes as f64 / there.len().max(1) as f64,
+        distinct: 0.0,
+        correlation: 0.0,
+        common: Vec::new(),
+        histogram: Vec::new(),
+    };
+    // Labels, rows and arrays of what users made are not kept as text.
+    if there.is_empty() || !ty.is_comparable() || SqlType::from_oid(ty.oid).is_none() || ty.is_array() {
+        return found;
+    }
+    // Long values are taken to be all different, without looking at them.
+    let (there, long): (Vec<&Datum>, Vec<&Datum>) =
+        there.into_iter().partition(|value| width(value) <= COMPARED && !matches!(value, Datum::Large(_)));
+    let mut sorted: Vec<(Vec<u8>, usize)> = Vec::with_capacity(there.len());
+    for (n, value) in there.iter().enumerate() {
+        let mut bytes = Vec::with_capacity(12);
+        key::encode(value, ty, KeyOrder::default(), &mut bytes);
+        sorted.push((bytes, n));
+    }
+    sorted.sort_unstable();
+    found.correlation = correlation(&sorted);
+    let mut groups: Vec<Group<'_>> = Vec::new();
+    for (n, (bytes, at)) in sorted.iter().enumerate() {
+        match groups.last_mut().filter(|_| n > 0 && sorted[n - 1].0 == *bytes) {
+            Some(group) => group.count += 1,
+            None => groups.push(Group { value: there[*at], count: 1 }),
+        }
+    }
+    let long = long.len() as f64 / all * rows;
+    found.distinct = distinct(&groups, there.len(), rows * (1.0 - found.nulls) - long) + long;
+    // What grows with the table is kept as a share of it.
+    if found.distinct > 0.1 * rows {
+        found.distinct = -(found.distinct / rows.max(1.0)).min(1.0);
+    }
+    let is_common = common(&groups, there.len(), found.distinct);
+    let (mut common, rest): (Vec<_>, Vec<_>) = groups.iter().enumerate().partition(|(n, _)| is_common[*n]);
+    common.sort_by_key(|(_, group)| std::cmp::Reverse(group.count));
+    let share = |group: &Group<'_>| group.count as f64 / all;
+    found.common = common.iter().map(|(_, group)| (group.value.clone(), share(group))).collect();
+    found.histogram = histogram(&rest);
+    found
+}
+
+/// Of how many values the column has, by those of a sample (Haas and Stokes, 1998).
+fn distinct(groups: &[Group<'_>], sampled: usize, rows: f64) -> f64 {
+    let (d, n) = (groups.len() as f64, sampled as f64);
+    let once = groups.iter().filter(|group| group.count == 1).count() as f64;
+    if n >= rows || once == 0.0 {
+        return d;
+    }
+    if once >= n {
+        return rows;
+    }
+    (n * d / (n - once + once * n / rows)).clamp(d, rows.max(d))
+}
+
+/// Which values are so common that it pays to know their shares.
+fn common(groups: &[Group<'_>], sampled: usize, distinct: f64) -> Vec<bool> {
+    let is_short = |group: &Group<'_>| group.value.string_bytes() <= LONG;
+    // All that there are.
+    if distinct > 0.0 && groups.len() <= TARGET && distinct <= groups.len() as f64 {
+        return groups.iter().map(is_short).collect();
+    }
+    let average = sampled as f64 / groups.len().max(1) as f64;
+    let least = (average * 1.25).max(2.0);
+    let mut order: Vec<usize> = (0..groups.len()).filter(|n| groups[*n].count as f64 >= least).collect();
+    order.sort_unstable_by_key(|n| std::cmp::Reverse(groups[*n].count));
+    let mut marks = vec![false; groups.len()];
+    for n in order.into_iter().filter(|n| is_short(&groups[*n])).take(TARGET) {
+        marks[n] = true;
+    }
+    marks
+}
+
+/// The ends of parts with equally many values.
+fn histogram(groups: &[(usize, &Group<'_>)]) -> Vec<Datum> {
+    let groups: Vec<&Group<'_>> =
+        groups.iter().map(|(_, group)| *group).filter(|group| group.value.string_bytes() <= LONG).collect();
+    if groups.len() < 2 {
+        return Vec::new();
+    }
+    let all: usize = groups.iter().map(|group| group.count).sum();
+    let ends = (TARGET + 1).min(groups.len());
+    let (mut found, mut behind) = (Vec::with_capacity(ends), 0);
+    let mut next = groups.iter();
+    let mut group = next.next();
+    for n in 0..ends {
+        let place = n * (all - 1) / (ends - 1);
+        while let Some(of) = group.filter(|of| behind + of.count <= place) {
+            behind += of.count;
+            group = next.next();
+        }
+        found.extend(group.map(|of| of.value.clone()));
+    }
+    found
+}
+
+/// Of the places that values have among the rows, and in their order.
+fn correlation(sorted: &[(Vec<u8>, usize)]) -> f64 {
+    let n = sorted.len() as f64;
+    if n < 2.0 {
+        return 0.0;
+    }
+    let sum = n * (n - 1.0) / 2.0;
+    let squares = n * (n - 1.0) * (2.0 * n - 1.0) / 6.0;
+    let products: f64 = sorted.iter().enumerate().map(|(place, (_, row))| place as f64 * *row as f64).sum();
+    ((n * products - sum * sum) / (n * squares - sum * sum)).clamp(-1.0, 1.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(values: &[Datum], rows: f64) -> ColumnStatistics {
+        summarize(&Sample { column: 0, ty: SqlType::INT4, values, rows })
+    }
+
+    #[test]
+    fn few_values_are_all_common() {
+        let values: Vec<Datum> =
+            (0..1000).map(|n| if n % 4 == 3 { Datum::Null } else { Datum::Int4(n % 4) }).collect();
+        let found = of(&values, 1000.0);
+        assert_eq!((found.nulls, found.distinct, found.width), (0.25, 3.0, 4.0));
+        assert_eq!(found.common.len(), 3);
+        assert!(found.common.iter().all(|(_, share)| *share == 0.25), "{found:?}");
+        assert!(found.histogram.is_empty());
+    }
+
+    #[test]
+    fn a_key_has_as_many_values_as_the_table_rows() {
+        let values: Vec<Datum> = (0..3000).map(|n| Datum::Int4(n * 7)).collect();
+        let found = of(&values, 1_000_000.0);
+        assert_eq!((found.distinct, found.values_among(2_000_000.0)), (-1.0, 2_000_000.0));
+        assert!(found.common.is_empty() && (found.correlation - 1.0).abs() < 1e-9);
+        assert_eq!(found.histogram.len(), TARGET + 1);
+        assert_eq!(
+            (found.histogram[0].as_i64(), found.histogram[TARGET].as_i64()),
+            (Some(0), Some(2999 * 7))
+        );
+    }
+
+    #[test]
+    fn values_of_a_sample_stand_for_those_that_it_missed() {
+        // Each of 10,000 values 100 times; of a million rows 3,000 are looked at.
+        let mut random = 1u64;
+        let values: Vec<Datum> = (0..3000)
+            .map(|_| {
+                random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+                Datum::Int4(((random >> 33) % 10_000) as i32)
+            })
+            .collect();
+        let found = of(&values, 1_000_000.0).distinct;
+        assert!((5_000.0..20_000.0).contains(&found), "{found}");
+    }
+
+    #[test]
+    fn what_is_common_is_left_out_of_the_histogram() {
+        let values: Vec<Datum> = (0..4000).map(|n| Datum::Int4(if n % 2 == 0 { 5 } else { n })).collect();
+        let found = of(&values, 100_000.0);
+        assert_eq!(found.common, vec![(Datum::Int4(5), 0.50025)]);
+        assert!(!found.histogram.contains(&Datum::Int4(5)));
+    }
+}

@@ -1,0 +1,142 @@
+//! ANALYZE: what is known of a table's rows is learned from a sample of them, and kept in the catalog. Every plan that was made before
+//! is made anew then, by what is known now.
+//!
+//! | module | idea |
+//! | --- | --- |
+//! | `sample` | rows drawn at random |
+//! | `column` | what a sample says of a column |
+//! | `background` | tables that have changed much, without being asked |
+
+mod background;
+mod column;
+mod sample;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sextant_catalog::{TableInfo, TableStatistics, place_of_statistics};
+use sextant_pages::btree::Tree;
+use sextant_query::OpenDatabase;
+use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
+use sextant_values::{SqlError, SqlResult, now_micros};
+
+pub use self::background::pass;
+pub use self::background::watch;
+use self::column::{Sample, summarize};
+
+/// What was learned of a table, to be kept.
+pub struct Learned {
+    table: u32,
+    /// Where its rows were.
+    tree: Tree,
+    /// Updates and deletes until then.
+    changes: u64,
+    statistics: TableStatistics,
+}
+
+/// Whether a table has rows of its own that statistics are kept of.
+pub fn is_analyzed(table: &TableInfo) -> bool {
+    !table.is_system() && table.partitioning.is_none()
+}
+
+/// Learns about a table. `None` if it is gone, or if others keep its definition locked longer than `patience`; without that, nobody
+/// has asked for it.
+pub async fn learn(
+    db: &Arc<OpenDatabase>,
+    oid: u32,
+    patience: Option<Duration>,
+) -> SqlResult<Option<Learned>> {
+    let mut txn = db.txns.begin(Isolation::RepeatableRead);
+    txn.set_lock_timeout(patience);
+    let wait = if patience.is_some() { LockWait::Block } else { LockWait::NoWait };
+    match txn.lock_table(oid, TableLock::ShareUpdateExclusive, wait).await {
+        Err(TxnError::LockNotAvailable | TxnError::LockTimeout) => return Ok(None),
+        other => other?,
+    }
+    txn.begin_statement();
+    let view = db.catalog.view(None);
+    let Some(table) = view.table(oid).filter(|table| is_analyzed(table)).cloned() else { return Ok(None) };
+    let seen = Seen::of(table, txn.snapshot()).await?;
+    txn.rollback();
+    seen.learned(patience.is_none()).await.map(Some)
+}
+
+/// What a snapshot shows of a table.
+struct Seen {
+    table: Arc<TableInfo>,
+    changes: u64,
+    ids: u64,
+    drawn: sample::Drawn,
+}
+
+impl Seen {
+    async fn of(table: Arc<TableInfo>, snapshot: Snapshot) -> SqlResult<Seen> {
+        let changes = table.activity.changes();
+        // Then it is known.
+        table.store.rows_at_most().await?;
+        let ids = table.store.rows_known();
+        let drawn = sample::draw(&table, snapshot).await?;
+        Ok(Seen { table, changes, ids, drawn })
+    }
+
+    async fn learned(self, by_itself: bool) -> SqlResult<Learned> {
+        let Seen { table, changes, ids, drawn } = self;
+        let (oid, tree) = (table.oid, table.store.tree);
+        // Sorting the values of a column takes longer than a session may keep a thread.
+        let summary = tokio::task::spawn_blocking(move || summary(&table, drawn));
+        let (rows, columns) = summary.await.map_err(|_| SqlError::internal("ANALYZE was interrupted"))?;
+        let statistics = TableStatistics { rows, ids, at: now_micros(), by_itself, columns };
+        Ok(Learned { table: oid, tree, changes, statistics })
+    }
+}
+
+/// Learns about a table that a transaction may have made or filled, and keeps it with what else that has done.
+pub async fn learn_within(db: &OpenDatabase, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
+    txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
+    txn.begin_statement();
+    let view = db.catalog.view(Some(txn));
+    let Some(table) = view.table(oid).filter(|table| is_analyzed(table)).cloned() else { return Ok(()) };
+    let activity = table.activity.clone();
+    let learned = Seen::of(table, txn.snapshot()).await?.learned(false).await?;
+    let text = learned.statistics.text();
+    db.catalog.comment(txn, place_of_statistics(oid), Some(&text)).await?;
+    activity.forget(learned.changes);
+    Ok(())
+}
+
+fn summary(table: &TableInfo, drawn: sample::Drawn) -> (f64, Vec<sextant_catalog::ColumnStatistics>) {
+    let sample::Drawn { mut rows, all } = drawn;
+    let columns = table.live_columns().map(|(column, info)| {
+        let values: Vec<_> = rows.iter_mut().map(|row| std::mem::take(&mut row[column])).collect();
+        summarize(&Sample { column, ty: info.ty, values: &values, rows: all })
+    });
+    let columns = if all > 0.0 { columns.collect() } else { Vec::new() };
+    (all, columns)
+}
+
+/// Keeps what was learned, in one transaction. What was learned of a table that has other rows by now, or that somebody is changing, is
+/// forgotten.
+pub async fn keep(db: &OpenDatabase, learned: &[Learned]) -> SqlResult<()> {
+    if learned.is_empty() {
+        return Ok(());
+    }
+    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    let mut kept = Vec::new();
+    for one in learned {
+        match txn.lock_table(one.table, TableLock::ShareUpdateExclusive, LockWait::NoWait).await {
+            Err(TxnError::LockNotAvailable) => continue,
+            other => other?,
+        }
+        txn.begin_statement();
+        let view = db.catalog.view(Some(&mut txn));
+        let Some(table) = view.table(one.table).filter(|table| table.store.tree == one.tree) else {
+            continue;
+        };
+        let text = one.statistics.text();
+        db.catalog.comment(&mut txn, place_of_statistics(table.oid), Some(&text)).await?;
+        kept.push((table.activity.clone(), one.changes));
+    }
+    txn.commit().await?;
+    kept.iter().for_each(|(activity, changes)| activity.forget(*changes));
+    Ok(())
+}

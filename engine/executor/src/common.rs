@@ -1,0 +1,157 @@
+//! Queries of WITH that are read more than once: each runs once, as far as its readers ask for rows. What was read is kept for the
+//! others, in memory as long as it fits `work_mem`, then in a file.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_catalog::RowBatch;
+use sextant_query::bind::CommonQuery;
+use sextant_query::expr::Expr;
+use sextant_tables::spill::Budget;
+use sextant_values::{Datum, SqlResult};
+
+use super::Cx;
+use super::node::{Node, values_of};
+use super::spill::{Spool, Stored, StoredRows, budget, held};
+
+/// The rows of a query of WITH.
+pub(crate) struct SharedRows {
+    /// What the query runs for.
+    args: Vec<Datum>,
+    kept: Mutex<Kept>,
+}
+
+struct Kept {
+    /// Gives the rows that are still to come.
+    source: Option<Box<Node>>,
+    /// Parts that are in files.
+    stored: Vec<Stored>,
+    /// The part behind those.
+    memory: Vec<RowBatch>,
+    budget: Option<Budget>,
+}
+
+/// What a reader finds.
+enum Found {
+    Batch(RowBatch),
+    Stored(Stored),
+    /// No reader has come further.
+    Source(Box<Node>),
+    End,
+}
+
+impl SharedRows {
+    pub(crate) fn new(source: Node, args: Vec<Datum>) -> SharedRows {
+        let source = Some(Box::new(source));
+        let kept = Kept { source, stored: Vec::new(), memory: Vec::new(), budget: None };
+        SharedRows { args, kept: Mutex::new(kept) }
+    }
+
+    /// Reads the next rows of the query, and keeps them.
+    async fn read_on(&self, mut source: Box<Node>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let mut inner = Cx { outer: &self.args, instead: &[], ..cx.part() };
+        let Some(batch) = source.next_boxed(&mut inner).await? else { return Ok(()) };
+        let overflowing = {
+            let mut kept = self.kept.lock();
+            let held: usize = batch.rows().map(held).sum();
+            kept.source = Some(source);
+            kept.memory.push(batch);
+            let budget = kept.budget.get_or_insert_with(|| budget(cx));
+            budget.take(held);
+            match budget.is_full() {
+                true => kept.budget.take().map(|budget| (std::mem::take(&mut kept.memory), budget)),
+                false => None,
+            }
+        };
+        if let Some((batches, budget)) = overflowing {
+            let mut spool = Spool::new(&budget)?;
+            for row in batches.iter().flat_map(RowBatch::rows) {
+                spool.push(row).await?;
+            }
+            let stored = spool.finish().await?;
+            self.kept.lock().stored.push(stored);
+        }
+        Ok(())
+    }
+}
+
+/// A reader.
+pub struct CommonNode {
+    query: Arc<CommonQuery>,
+    args: Arc<Vec<Expr>>,
+    rows: Option<Arc<SharedRows>>,
+    /// The part that it reads, the next batch there if that is in memory, and how many of its rows were read.
+    part: usize,
+    batch: usize,
+    read: usize,
+    /// The part that it reads from a file, and how many rows are to be left out.
+    file: Option<(StoredRows, usize)>,
+}
+
+impl CommonNode {
+    pub(super) fn new(query: Arc<CommonQuery>, args: Arc<Vec<Expr>>) -> CommonNode {
+        CommonNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        let rows = match &self.rows {
+            Some(rows) => rows.clone(),
+            None => {
+                let args = &self.args;
+                let values = cx.compute(&mut |eval| values_of(args, &[], eval)).await?;
+                let remembered = cx.remembered()?;
+                let new = || {
+                    SharedRows::new(
+                        Node::watched(self.query.plan(), remembered.watch.as_ref()),
+                        values.clone(),
+                    )
+                };
+                let rows = remembered.common(&self.query, &values, new);
+                self.rows.insert(rows).clone()
+            }
+        };
+        loop {
+            match self.find(&rows) {
+                Found::Batch(batch) => {
+                    self.batch += 1;
+                    self.read += batch.len();
+                    return Ok(Some(batch));
+                }
+                Found::Source(source) => rows.read_on(source, cx).await?,
+                Found::End => return Ok(None),
+                Found::Stored(stored) => {
+                    let (file, skip) = match &mut self.file {
+                        Some(file) => file,
+                        None => {
+                            let rows = stored.read(self.query.width, budget(cx).block());
+                            self.file.insert((rows, self.read))
+                        }
+                    };
+                    let Some(mut batch) = file.next().await? else {
+                        self.file = None;
+                        self.part += 1;
+                        (self.batch, self.read) = (0, 0);
+                        continue;
+                    };
+                    let skipped = (*skip).min(batch.len());
+                    batch.skip(skipped);
+                    *skip -= skipped;
+                    if !batch.is_empty() {
+                        return Ok(Some(batch));
+                    }
+                }
+            }
+        }
+    }
+
+    fn find(&self, rows: &SharedRows) -> Found {
+        let mut kept = rows.kept.lock();
+        if let Some(stored) = kept.stored.get(self.part) {
+            return Found::Stored(stored.clone());
+        }
+        match kept.memory.get(self.batch) {
+            Some(batch) => Found::Batch(batch.clone()),
+            None => kept.source.take().map_or(Found::End, Found::Source),
+        }
+    }
+}

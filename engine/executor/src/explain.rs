@@ -1,0 +1,80 @@
+//! EXPLAIN, and EXPLAIN ANALYZE, which runs the statement and says what its parts did.
+
+use std::time::{Duration, Instant};
+
+use sextant_catalog::RowBatch;
+use sextant_query::parse::explain::ExplainOptions;
+use sextant_query::plan::{Plan, Shown, Value, Watch, millis};
+use sextant_values::{Datum, SqlResult};
+
+use crate::subquery::Before;
+use crate::{Change, Cx, Node, Remembered};
+
+/// What is explained.
+pub enum Explained {
+    Query(Plan),
+    Change(Box<Change>),
+}
+
+/// A planned EXPLAIN.
+pub struct Explain {
+    pub explained: Explained,
+    pub options: ExplainOptions,
+    /// How long it took to plan.
+    pub planning: Duration,
+}
+
+impl Explain {
+    /// The answer; with ANALYZE the statement is run first.
+    pub async fn rows(&self, before: &Before, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+        let watch = self.options.analyze.then(|| Watch::new(self.options.timing, &cx.db.spill));
+        let began = Instant::now();
+        if let Some(watch) = &watch {
+            let remembered = Remembered::watched(watch);
+            let mut cx = Cx { remembered: Some(&remembered), ..cx.part() };
+            self.run(before, &mut cx, watch).await?;
+        }
+        let took = began.elapsed();
+        let mut shown = Shown::new(watch.as_ref(), self.options.costs);
+        match &self.explained {
+            Explained::Query(plan) => shown.plan(plan),
+            Explained::Change(change) => change.explain(&mut shown),
+        }
+        before.subqueries.iter().enumerate().for_each(|(n, subquery)| subquery.explain(n, &mut shown));
+        let summary = self.summary(took);
+        let mut batch = RowBatch::new(1);
+        match self.options.format {
+            Some(format) => {
+                let summary = summary.into_iter().map(|(name, ms)| (name, Value::Bare(ms))).collect();
+                batch.push([Datum::text(shown.structured(format, summary).as_str())]);
+            }
+            None => {
+                let summary = summary.into_iter().map(|(name, ms)| format!("{name}: {ms} ms"));
+                let lines = shown.text().into_iter().chain(summary);
+                lines.for_each(|line| batch.push([Datum::text(line.as_str())]));
+            }
+        }
+        Ok(batch)
+    }
+
+    /// How long it took to plan it, and to run it.
+    fn summary(&self, took: Duration) -> Vec<(&'static str, String)> {
+        let ExplainOptions { analyze, summary, .. } = self.options;
+        let all = [(true, "Planning Time", self.planning), (analyze, "Execution Time", took)];
+        let said = all.into_iter().filter(|(was, ..)| summary && *was);
+        said.map(|(_, name, time)| (name, millis(time))).collect()
+    }
+
+    async fn run(&self, before: &Before, cx: &mut Cx<'_>, watch: &Watch) -> SqlResult<()> {
+        let (answers, made) = before.begin(cx, Some(watch)).await?;
+        let mut cx = Cx { subqueries: &answers, ..cx.part() };
+        match &self.explained {
+            Explained::Query(plan) => {
+                let mut node = Node::watched(plan, Some(watch));
+                while node.next(&mut cx).await?.is_some() {}
+                made.settle(&mut cx).await
+            }
+            Explained::Change(change) => change.run_watched(&mut cx, watch, made).await,
+        }
+    }
+}

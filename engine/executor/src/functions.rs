@@ -1,0 +1,240 @@
+//! Functions that give rows: those of FROM, and those of a select list, which are run for each row. Several run side by side: where
+//! one has ended, its columns are NULL until the last one ends.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_catalog::RowBatch;
+use sextant_query::expr::{EvalCx, RowsItem, RowsSource};
+use sextant_tables::turn;
+use sextant_tables::turn::Pace;
+use sextant_values::functions::Rows;
+use sextant_values::{Datum, SqlResult};
+
+use super::Cx;
+use super::node::{BATCH, BATCH_BYTES, Node};
+use crate::modify::returned::ReturnedRows;
+
+/// Functions being run side by side; `None` where one has ended.
+struct Running(Vec<Option<Source>>);
+
+/// Where the rows of one come from.
+enum Source {
+    /// The mutex is never locked: it lets threads share a node that is looked at by one of them at a time.
+    Made(Mutex<Rows>),
+    /// Of a routine: those that are at hand, and those behind them.
+    Given(VecDeque<Vec<Datum>>, Box<ReturnedRows>),
+}
+
+impl Running {
+    fn begin(items: &[RowsItem], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Running> {
+        let begin = |item: &RowsItem| Ok(Some(Source::Made(Mutex::new(item.begin(row, eval)?))));
+        items.iter().map(begin).collect::<SqlResult<_>>().map(Running)
+    }
+
+    /// The same where there are routines among them, which have to be waited for.
+    async fn begin_waiting(items: &[RowsItem], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Running> {
+        let mut sources = Vec::with_capacity(items.len());
+        for item in items {
+            let RowsSource::Routine(call, declared) = &item.source else {
+                let rows = cx.compute(&mut |eval| item.begin(row, eval)).await?;
+                sources.push(Some(Source::Made(Mutex::new(rows))));
+                continue;
+            };
+            let args = cx.compute(&mut |eval| call.arguments(row, eval)).await?;
+            if call.callee.routine.strict && args.iter().any(Datum::is_null) {
+                sources.push(None);
+                continue;
+            }
+            let rows = cx.routines.rows(&call.callee, args, declared.as_ref(), cx).await?;
+            sources.push(Some(Source::Given(VecDeque::new(), Box::new(rows))));
+        }
+        Ok(Running(sources))
+    }
+
+    /// Sees to it that routines have a row at hand if they have one left.
+    async fn fetch(&mut self) -> SqlResult<()> {
+        for source in self.0.iter_mut().flatten() {
+            if let Source::Given(at_hand, rows) = source
+                && at_hand.is_empty()
+                && let Some(batch) = rows.next().await?
+            {
+                at_hand.extend(batch.into_rows());
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends the next values of all; false, and nothing is appended, when all have ended.
+    fn put_next(&mut self, items: &[RowsItem], out: &mut Vec<Datum>) -> SqlResult<bool> {
+        let (start, mut has_row) = (out.len(), false);
+        for (running, item) in self.0.iter_mut().zip(items) {
+            let next = match running.as_mut() {
+                Some(Source::Made(rows)) => rows.get_mut().next().transpose()?,
+                Some(Source::Given(at_hand, _)) => at_hand.pop_front(),
+                None => None,
+            };
+            match next {
+                Some(values) => {
+                    has_row = true;
+                    item.put(values, out)?;
+                }
+                None => {
+                    *running = None;
+                    out.extend(std::iter::repeat_n(Datum::Null, item.width()));
+                }
+            }
+        }
+        if !has_row {
+            out.truncate(start);
+        }
+        Ok(has_row)
+    }
+}
+
+fn has_routine(items: &[RowsItem]) -> bool {
+    items.iter().any(|item| matches!(item.source, RowsSource::Routine(..)))
+}
+
+/// Whether a batch has room for another row.
+struct Room {
+    pace: Pace,
+    bytes: usize,
+}
+
+impl Room {
+    fn new() -> Room {
+        Room { pace: Pace::default(), bytes: 0 }
+    }
+
+    fn is_there(&mut self, out: &RowBatch) -> bool {
+        if let Some(last) = out.len().checked_sub(1) {
+            self.bytes += out.row(last).iter().map(Datum::string_bytes).sum::<usize>();
+        }
+        out.len() < BATCH && self.bytes < BATCH_BYTES && !self.pace.is_over()
+    }
+}
+
+/// Functions of FROM being run.
+pub struct FunctionsNode {
+    items: Arc<Vec<RowsItem>>,
+    ordinality: bool,
+    width: usize,
+    running: Option<Running>,
+    count: i64,
+}
+
+impl FunctionsNode {
+    pub(super) fn new(items: Arc<Vec<RowsItem>>, ordinality: bool) -> FunctionsNode {
+        let width = items.iter().map(RowsItem::width).sum::<usize>() + usize::from(ordinality);
+        FunctionsNode { items, ordinality, width, running: None, count: 0 }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        let items = &self.items;
+        let running = match &mut self.running {
+            Some(running) => running,
+            None => {
+                let running = match has_routine(items) {
+                    true => Running::begin_waiting(items, &[], cx).await?,
+                    false => cx.compute(&mut |eval| Running::begin(items, &[], eval)).await?,
+                };
+                self.running.insert(running)
+            }
+        };
+        let (mut out, mut room) = (RowBatch::new(self.width), Room::new());
+        loop {
+            running.fetch().await?;
+            let has_row = out.push_with(|data| {
+                let has_row = running.put_next(items, data)?;
+                if has_row && self.ordinality {
+                    self.count += 1;
+                    data.push(Datum::Int8(self.count));
+                }
+                SqlResult::Ok(has_row)
+            })?;
+            if !has_row || !room.is_there(&out) {
+                return Ok((!out.is_empty()).then_some(out));
+            }
+        }
+    }
+}
+
+/// Functions of a select list being run for each row.
+pub struct ProjectSetNode {
+    input: Node,
+    sets: Arc<Vec<RowsItem>>,
+    /// The rows at hand, and which of them the functions run for.
+    batch: RowBatch,
+    row: usize,
+    running: Option<Running>,
+}
+
+impl ProjectSetNode {
+    pub(super) fn new(input: Node, sets: Arc<Vec<RowsItem>>) -> ProjectSetNode {
+        ProjectSetNode { input, sets, batch: RowBatch::new(0), row: 0, running: None }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        loop {
+            if self.row == self.batch.len() {
+                let Some(batch) = self.input.next_boxed(cx).await? else { return Ok(None) };
+                (self.batch, self.row) = (batch, 0);
+            }
+            let mut out = RowBatch::new(self.batch.width() + self.sets.len());
+            match has_routine(&self.sets) {
+                true => self.fill_waiting(cx, &mut out).await?,
+                false => cx.compute(&mut |eval| self.fill(eval, &mut out)).await?,
+            }
+            if !out.is_empty() {
+                return Ok(Some(out));
+            }
+            turn::give_way().await;
+        }
+    }
+
+    /// The same where routines are among the functions.
+    async fn fill_waiting(&mut self, cx: &mut Cx<'_>, out: &mut RowBatch) -> SqlResult<()> {
+        let mut room = Room::new();
+        while self.row < self.batch.len() && room.is_there(out) {
+            let row = self.batch.row(self.row);
+            let running = match &mut self.running {
+                Some(running) => running,
+                None => self.running.insert(Running::begin_waiting(&self.sets, row, cx).await?),
+            };
+            running.fetch().await?;
+            let has_row = out.push_with(|data| {
+                data.extend(row.iter().cloned());
+                running.put_next(&self.sets, data)
+            })?;
+            if !has_row {
+                self.running = None;
+                self.row += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends rows as long as there is room, and rows are at hand.
+    fn fill(&mut self, eval: &EvalCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
+        let mut room = Room::new();
+        while self.row < self.batch.len() && room.is_there(out) {
+            let row = self.batch.row(self.row);
+            let running = match &mut self.running {
+                Some(running) => running,
+                None => self.running.insert(Running::begin(&self.sets, row, eval)?),
+            };
+            let has_row = out.push_with(|data| {
+                data.extend(row.iter().cloned());
+                running.put_next(&self.sets, data)
+            })?;
+            if !has_row {
+                self.running = None;
+                self.row += 1;
+                eval.row_done();
+            }
+        }
+        Ok(())
+    }
+}

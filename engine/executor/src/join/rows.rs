@@ -1,0 +1,131 @@
+//! How a join computes the keys of its input rows and builds its output rows.
+
+use sextant_catalog::RowBatch;
+use sextant_query::bind::JoinKind;
+use sextant_query::expr::{EvalCx, Expr};
+use sextant_query::plan::Join;
+use sextant_values::{Datum, SqlResult, SqlType, key};
+
+/// The row operations of a join, which all its algorithms share.
+pub(super) trait JoinRows {
+    /// Columns of what it gives.
+    fn width(&self) -> usize;
+
+    /// Whether a left row comes out alone, having found something or not.
+    fn gives_alone(&self, matched: bool) -> bool;
+
+    /// Whether two rows pass the rest of the condition; they are appended if the join gives both.
+    fn meet(
+        &self,
+        rows: (&[Datum], &[Datum]),
+        eval: &EvalCx<'_>,
+        scratch: &mut RowBatch,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool>;
+
+    /// Room for two rows side by side.
+    fn scratch(&self) -> RowBatch;
+
+    /// Appends the bytes of a left row's key; false when a part of it is NULL, which equals nothing.
+    fn left_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool>;
+
+    /// The same of a right row's.
+    fn right_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool>;
+
+    /// Appends two rows side by side, if they pass the rest of the condition.
+    fn pair(&self, rows: (&[Datum], &[Datum]), eval: &EvalCx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
+
+    /// Appends a right row that no left row found.
+    fn right_alone(&self, right: &[Datum], out: &mut RowBatch);
+
+    /// Appends a left row without a right one.
+    fn alone(&self, left: &[Datum], out: &mut RowBatch);
+}
+
+impl JoinRows for Join {
+    fn width(&self) -> usize {
+        self.left_width + if self.kind.gives_left() { 0 } else { self.right_width }
+    }
+
+    fn gives_alone(&self, matched: bool) -> bool {
+        match self.kind {
+            JoinKind::Inner => false,
+            JoinKind::Left | JoinKind::Full | JoinKind::Anti => !matched,
+            JoinKind::Semi => matched,
+        }
+    }
+
+    fn meet(
+        &self,
+        rows: (&[Datum], &[Datum]),
+        eval: &EvalCx<'_>,
+        scratch: &mut RowBatch,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool> {
+        if !self.kind.gives_left() {
+            return self.pair(rows, eval, out);
+        }
+        if self.filter.is_none() {
+            return Ok(true);
+        }
+        let found = self.pair(rows, eval, scratch)?;
+        if found {
+            scratch.pop();
+        }
+        Ok(found)
+    }
+
+    fn scratch(&self) -> RowBatch {
+        RowBatch::new(self.left_width + self.right_width)
+    }
+
+    fn left_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool> {
+        join_key(self.keys.iter().map(|(left, _, ty)| (left, *ty)), row, eval, out)
+    }
+
+    fn right_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool> {
+        join_key(self.keys.iter().map(|(_, right, ty)| (right, *ty)), row, eval, out)
+    }
+
+    fn pair(
+        &self,
+        (left, right): (&[Datum], &[Datum]),
+        eval: &EvalCx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool> {
+        out.push_with(|data| {
+            let start = data.len();
+            data.extend(left.iter().chain(right).cloned());
+            match &self.filter {
+                Some(filter) => filter.is_true(&data[start..], eval),
+                None => Ok(true),
+            }
+        })
+    }
+
+    fn right_alone(&self, right: &[Datum], out: &mut RowBatch) {
+        let nulls = std::iter::repeat_n(Datum::Null, self.left_width);
+        out.push(nulls.chain(right.iter().cloned()));
+    }
+
+    fn alone(&self, left: &[Datum], out: &mut RowBatch) {
+        let nulls = std::iter::repeat_n(Datum::Null, self.width() - self.left_width);
+        out.push(left.iter().cloned().chain(nulls));
+    }
+}
+
+fn join_key<'e>(
+    keys: impl Iterator<Item = (&'e Expr, SqlType)>,
+    row: &[Datum],
+    eval: &EvalCx<'_>,
+    out: &mut Vec<u8>,
+) -> SqlResult<bool> {
+    for (expr, ty) in keys {
+        let value = expr.eval(row, eval)?;
+        if value.is_null() {
+            return Ok(false);
+        }
+        key::encode_equal(&value, ty, out);
+    }
+    Ok(true)
+}

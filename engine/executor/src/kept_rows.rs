@@ -1,0 +1,138 @@
+//! The rows that a cursor has passed, for those who go back: in memory as long as they fit `work_mem`, then on the local disk.
+
+use std::sync::Arc;
+
+use sextant_catalog::RowBatch;
+use sextant_query::{OpenDatabase, SessionContext};
+use sextant_tables::spill::{Budget, SpillFile};
+use sextant_values::{Datum, SqlResult};
+
+use super::spill::{Stored, budget_of, held, store};
+
+/// How far one can go back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Keeping {
+    /// Not beyond the rows that came last.
+    Last,
+    /// To the first row, while all fit into memory.
+    InMemory,
+    /// To the first row.
+    All,
+}
+
+/// Rows that came together, and how many came before them.
+struct Chunk {
+    first: u64,
+    len: usize,
+    width: usize,
+    rows: Place,
+}
+
+enum Place {
+    Memory(RowBatch),
+    Disk(Stored),
+}
+
+/// See the module.
+pub struct KeptRows {
+    keeping: Keeping,
+    chunks: Vec<Chunk>,
+    count: u64,
+    budget: Budget,
+    file: Option<SpillFile>,
+    /// What was read last from the disk, and which chunk that is.
+    read: Option<(usize, RowBatch)>,
+    /// Chunks before this one are on the disk.
+    in_memory: usize,
+}
+
+impl KeptRows {
+    /// None yet.
+    #[must_use]
+    pub fn new(db: &Arc<OpenDatabase>, ctx: &SessionContext, keeping: Keeping) -> KeptRows {
+        let budget = budget_of(&db.spill, ctx);
+        KeptRows { keeping, chunks: Vec::new(), count: 0, budget, file: None, read: None, in_memory: 0 }
+    }
+
+    /// How many have come.
+    #[must_use]
+    pub fn count(&self) -> u64 {
+        self.count
+    }
+
+    /// How many of the first are gone.
+    #[must_use]
+    pub fn forgotten(&self) -> u64 {
+        self.chunks.first().map_or(self.count, |chunk| chunk.first)
+    }
+
+    /// From now on all that are there stay, and all that come.
+    pub fn keep_all(&mut self) {
+        self.keeping = Keeping::All;
+    }
+
+    /// Adds rows.
+    pub async fn push(&mut self, rows: RowBatch) -> SqlResult<()> {
+        if self.keeping == Keeping::Last {
+            self.chunks.clear();
+        }
+        let bytes: usize = rows.rows().map(held).sum();
+        let (first, len, width) = (self.count, rows.len(), rows.width());
+        self.count += len as u64;
+        self.chunks.push(Chunk { first, len, width, rows: Place::Memory(rows) });
+        if self.keeping == Keeping::Last {
+            return Ok(());
+        }
+        self.budget.take(bytes);
+        if !self.budget.is_full() {
+            return Ok(());
+        }
+        if self.keeping == Keeping::InMemory {
+            self.keeping = Keeping::Last;
+            self.chunks.drain(..self.chunks.len() - 1);
+            self.budget.give(usize::MAX);
+            return Ok(());
+        }
+        let file = match &self.file {
+            Some(file) => file.clone(),
+            None => self.file.insert(self.budget.file()?).clone(),
+        };
+        for chunk in &mut self.chunks[self.in_memory..] {
+            if let Place::Memory(rows) = &chunk.rows {
+                let bytes: usize = rows.rows().map(held).sum();
+                chunk.rows = Place::Disk(store(&file, rows).await?);
+                self.budget.give(bytes);
+            }
+        }
+        self.in_memory = self.chunks.len();
+        Ok(())
+    }
+
+    /// A row by its number from 0; `None` for one that has not come, or is gone.
+    pub async fn get(&mut self, n: u64) -> SqlResult<Option<&[Datum]>> {
+        let at = self.chunks.partition_point(|chunk| chunk.first <= n);
+        let Some(at) = at.checked_sub(1).filter(|_| n < self.count) else { return Ok(None) };
+        let chunk = &self.chunks[at];
+        let place = (n - chunk.first) as usize;
+        if let Place::Disk(stored) = &chunk.rows
+            && self.read.as_ref().is_none_or(|(read, _)| *read != at)
+        {
+            self.read = Some((at, read(stored, (chunk.width, chunk.len)).await?));
+        }
+        Ok(match (&chunk.rows, &self.read) {
+            (Place::Memory(rows), _) => Some(rows.row(place)),
+            (Place::Disk(_), Some((_, rows))) => Some(rows.row(place)),
+            (Place::Disk(_), None) => None,
+        })
+    }
+}
+
+async fn read(stored: &Stored, (width, len): (usize, usize)) -> SqlResult<RowBatch> {
+    let (mut all, mut rows) = (RowBatch::new(width), stored.read(width, usize::MAX));
+    while all.len() < len
+        && let Some(some) = rows.next().await?
+    {
+        some.into_rows().for_each(|row| all.push(row));
+    }
+    Ok(all)
+}

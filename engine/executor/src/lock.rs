@@ -1,0 +1,117 @@
+//! Locking rows above joins and sorts: what is locked is what the query gives, row by row, no more.
+//!
+//! A row that somebody changed since the snapshot was taken is made again from the newest versions of its parts (READ
+//! COMMITTED; `lock_row` refuses it above): the plan below is run with each of its tables holding that one row. What it
+//! no longer gives is left out; what it gives takes the old row's place in the order, as in PostgreSQL.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use sextant_catalog::{RowBatch, TableInfo};
+use sextant_query::bind::{LockMark, Marked, RowLocking};
+use sextant_query::plan::Plan;
+use sextant_tables::table::{LockOutcome, RowId};
+use sextant_tables::txn::{RowLock, TxnError};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::node::Node;
+use super::{Cx, Instead, StandIn};
+
+/// Locks a row, its newest version in `bytes`: true when that is another than the snapshot's. `None` when the row is
+/// gone, or is to be skipped.
+pub(super) async fn lock_row(
+    cx: &mut Cx<'_>,
+    table: &TableInfo,
+    locking: RowLocking,
+    id: RowId,
+    bytes: &mut Vec<u8>,
+) -> SqlResult<Option<bool>> {
+    let locked = match locking.lock {
+        RowLock::KeyShare => {
+            let keys: Vec<_> = table.indexes.iter().filter(|i| i.is_key()).map(|i| &i.store).collect();
+            table.store.lock_keys(cx.txn, id, &keys, locking.wait, bytes).await
+        }
+        lock => table.store.lock_row(cx.txn, id, lock, locking.wait, bytes).await,
+    };
+    match locked {
+        Ok(LockOutcome::Locked) => Ok(Some(false)),
+        Ok(LockOutcome::Updated) => Ok(Some(true)),
+        Ok(LockOutcome::Gone | LockOutcome::SelfModified) => Ok(None),
+        Err(TxnError::LockNotAvailable) if locking.skip_locked => Ok(None),
+        Err(TxnError::LockNotAvailable) => Err(SqlError::new(
+            sqlstate::LOCK_NOT_AVAILABLE,
+            format!("could not obtain lock on row in relation \"{}\"", table.name),
+        )),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// See the module.
+pub struct LockNode {
+    plan: Arc<Plan>,
+    input: Node,
+    marks: Arc<Vec<LockMark>>,
+    found: VecDeque<Vec<Datum>>,
+}
+
+impl LockNode {
+    pub(super) fn new(input: Node, plan: Arc<Plan>, marks: Arc<Vec<LockMark>>) -> LockNode {
+        LockNode { input, plan, marks, found: VecDeque::new() }
+    }
+
+    /// One row at a time, so that LIMIT locks no more than it returns.
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        loop {
+            while let Some(row) = self.found.pop_front() {
+                if let Some(row) = self.lock(row, cx).await? {
+                    let mut batch = RowBatch::new(row.len());
+                    batch.push(row);
+                    return Ok(Some(batch));
+                }
+            }
+            match self.input.next_boxed(cx).await? {
+                Some(batch) => self.found.extend(batch.into_rows()),
+                None => return Ok(None),
+            }
+        }
+    }
+
+    async fn lock(&self, row: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+        let mut parts = Vec::with_capacity(self.marks.len());
+        let mut changed = false;
+        for mark in self.marks.iter() {
+            let row = match &mark.of {
+                Marked::Copy => StandIn::Copy(match &row[mark.column] {
+                    Datum::Record(whole) => Some(whole.clone()),
+                    _ => None,
+                }),
+                Marked::Rows { tables, table, locking } => {
+                    let oid = table.map_or(Some(0), |column| row[column].as_i64());
+                    let table = oid.and_then(|oid| tables.get(&(oid as u32)));
+                    let mut part = None;
+                    if let Some((id, table)) = row[mark.column].as_i64().zip(table) {
+                        let (id, mut bytes) = (RowId(id as u64), Vec::new());
+                        match *locking {
+                            Some(locking) => match lock_row(cx, table, locking, id, &mut bytes).await? {
+                                Some(is_newer) => changed |= is_newer,
+                                None => return Ok(None),
+                            },
+                            None => _ = table.store.get(cx.snapshot, id, &mut bytes).await?,
+                        }
+                        part = Some((table.oid, id, bytes));
+                    }
+                    StandIn::Version(part)
+                }
+            };
+            parts.push(Instead { alias: mark.alias.clone(), row });
+        }
+        if changed { self.again(&parts, cx).await } else { Ok(Some(row)) }
+    }
+
+    /// The row as its parts make it now.
+    async fn again(&self, parts: &[Instead], cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+        let mut cx = Cx { instead: parts, ..cx.part() };
+        let made = Node::new(&self.plan).next_boxed(&mut cx).await?;
+        Ok(made.and_then(|batch| batch.into_rows().next()))
+    }
+}

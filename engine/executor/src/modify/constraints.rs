@@ -1,0 +1,160 @@
+//! Putting a table's rules to a new row: what is generated is computed, then NOT NULL and CHECK are asked.
+
+use sextant_catalog::{ColumnInfo, RowBatch, TableInfo};
+use sextant_query::bind::{Check, Membership, Rules};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
+
+use crate::Cx;
+
+/// Computes the generated columns of a new row and checks the table's constraints.
+#[expect(
+    async_fn_in_trait,
+    reason = "callers know the one implementing type, and so that its futures are Send"
+)]
+pub trait ApplyRules {
+    /// Makes a row whole.
+    async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
+
+    /// Makes rows whole.
+    async fn complete_all(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch>;
+
+    /// Asks what domains want of values in some columns: 23502 or 23514.
+    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
+
+    /// Asks a row that is whole: 23502 for a NULL where none may be, 23514 for what a CHECK forbids.
+    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
+}
+
+impl ApplyRules for Rules {
+    async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+        if self.generated.is_empty() {
+            return Ok(());
+        }
+        cx.compute(&mut |eval| {
+            for (column, value) in &self.generated {
+                let value = value.eval(row, eval)?.into_owned();
+                row[*column] = value;
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    async fn complete_all(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+        if self.generated.is_empty() {
+            return Ok(rows);
+        }
+        let mut whole = RowBatch::new(rows.width());
+        for mut row in rows.into_rows() {
+            self.complete(&mut row, cx).await?;
+            whole.push(row);
+        }
+        Ok(whole)
+    }
+
+    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+        if self.domains.is_empty() {
+            return Ok(());
+        }
+        cx.compute(&mut |eval| {
+            let mut asked = self.domains.iter().filter(|(n, _)| columns.contains(n));
+            asked.try_for_each(|(n, rules)| rules.ask(&row[*n], eval))
+        })
+        .await
+    }
+
+    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+        if let Some(error) = &self.broken {
+            return Err(error.clone());
+        }
+        if let Some(membership) = &self.partition {
+            check_bound(membership, table, row)?;
+        }
+        check_not_null(table, row)?;
+        check_row(table, &self.checks, row, cx).await
+    }
+}
+
+/// `23514` for a row that belongs to another partition.
+pub(super) fn check_bound(membership: &Membership, table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
+    if membership.admits(row)? { Ok(()) } else { Err(outside_bound(table, row)) }
+}
+
+pub(crate) fn outside_bound(table: &TableInfo, row: &[Datum]) -> SqlError {
+    let message = format!("new row for relation \"{}\" violates partition constraint", table.name);
+    SqlError::new(sqlstate::CHECK_VIOLATION, message)
+        .detail(failing(table, row))
+        .schema(table.schema.clone())
+        .table(table.name.clone())
+}
+
+pub fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
+    let missing =
+        |(n, column): &(usize, &ColumnInfo)| column.not_null && !column.dropped && row[*n].is_null();
+    let Some((_, column)) = table.columns.iter().enumerate().find(missing) else { return Ok(()) };
+    Err(SqlError::new(
+        sqlstate::NOT_NULL_VIOLATION,
+        format!(
+            "null value in column \"{}\" of relation \"{}\" violates not-null constraint",
+            column.name, table.name
+        ),
+    )
+    .detail(failing(table, row))
+    .schema(table.schema.clone())
+    .table(table.name.clone())
+    .column(column.name.clone()))
+}
+
+/// `23514` for a row that a CHECK constraint forbids; what is neither true nor false forbids nothing.
+pub async fn check_row(table: &TableInfo, checks: &[Check], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+    if checks.is_empty() {
+        return Ok(());
+    }
+    cx.compute(&mut |eval| {
+        for check in checks {
+            if matches!(*check.condition.eval(row, eval)?, Datum::Bool(false)) {
+                return Err(forbidden(table, &check.name, row));
+            }
+        }
+        Ok(())
+    })
+    .await
+}
+
+/// `44000` for a new row that a view with a check option, through which it came, does not show.
+pub(crate) async fn check_views(
+    table: &TableInfo,
+    checks: &[Check],
+    row: &[Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    for Check { name, condition } in checks {
+        if !cx.compute(&mut |eval| condition.is_true(row, eval)).await? {
+            let message = format!("new row violates check option for view \"{name}\"");
+            return Err(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message).detail(failing(table, row)));
+        }
+    }
+    Ok(())
+}
+
+fn forbidden(table: &TableInfo, check: &str, row: &[Datum]) -> SqlError {
+    SqlError::new(
+        sqlstate::CHECK_VIOLATION,
+        format!("new row for relation \"{}\" violates check constraint \"{check}\"", table.name),
+    )
+    .detail(failing(table, row))
+    .schema(table.schema.clone())
+    .table(table.name.clone())
+    .constraint(check.to_owned())
+}
+
+fn failing(table: &TableInfo, row: &[Datum]) -> String {
+    let values: Vec<String> = table
+        .live_columns()
+        .map(|(n, c)| match &row[n] {
+            Datum::Null => "null".to_owned(),
+            value => text_of(value, c.ty, &Formatting::default()),
+        })
+        .collect();
+    format!("Failing row contains ({}).", values.join(", "))
+}

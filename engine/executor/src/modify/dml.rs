@@ -1,0 +1,727 @@
+//! INSERT, UPDATE, DELETE; MERGE and ON CONFLICT in files of their own.
+//!
+//! UPDATE and DELETE lock each row that their snapshot shows and that passes the condition. Under READ COMMITTED a row
+//! that somebody changed meanwhile is judged again in its newest version, and changed from there, as PostgreSQL does;
+//! under REPEATABLE READ that is 40001. What a statement changes it does not see, so no row is changed twice.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, Firing, RowBatch, TableInfo, relation};
+use sextant_query::bind::{
+    BoundChange, BoundDelete, BoundInsert, BoundMerge, BoundUpdate, Check, Guards, OnConflict, Referential,
+    Source, Triggers,
+};
+use sextant_query::expr::Expr;
+use sextant_query::plan::{Plan, Shown, Watch};
+use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::{functions, plan};
+use sextant_tables::table::RowId;
+use sextant_tables::turn;
+use sextant_tables::txn::RowLock;
+use sextant_values::{Datum, SqlResult};
+
+use super::conflict::arbiters_of;
+use super::constraints::check_views;
+use super::foreign_keys::Changes;
+use super::leaves::{Leaf, Leaves};
+use super::loading;
+use super::merge::Merge;
+use super::moving::{move_row, moves_away};
+use super::returned::{Returned, ReturnedRows};
+use super::target::{Rows, Target, Version, lock_for};
+use super::triggers::FireTriggers;
+use crate::node::{Node, project};
+use crate::{Cx, Unsettled};
+
+/// A planned change of rows.
+#[derive(Debug)]
+pub struct Change {
+    pub table: Arc<TableInfo>,
+    pub kind: Kind,
+    /// Where its rows lie.
+    pub leaves: Leaves,
+    /// What foreign keys want of it.
+    pub referential: Referential,
+    /// RETURNING, over the table's row and what was found beside it; none when there is none.
+    pub returning: Vec<Expr>,
+    /// The same for rows that ON CONFLICT updated, where that tells them from those that were inserted: `xmax`.
+    replaced: Vec<Expr>,
+    /// What views with a check option want of new rows.
+    view_checks: Vec<Check>,
+    /// What policies want of rows.
+    pub(crate) guards: Guards,
+}
+
+/// What is done.
+#[derive(Debug)]
+pub enum Kind {
+    /// Rows as wide as the table.
+    Insert(Plan, Option<Conflict>),
+    Update(Rows, Sets),
+    Delete(Rows),
+    Merge(Box<Merge>),
+}
+
+/// What UPDATE makes of a row.
+#[derive(Debug)]
+pub struct Sets {
+    /// Column, new value over the old row and what was found beside it.
+    pub values: Vec<(usize, Expr)>,
+    /// Columns of unique keys that are set, perhaps to what they are.
+    pub keys: Vec<usize>,
+}
+
+/// ON CONFLICT.
+#[derive(Debug)]
+pub struct Conflict {
+    /// The unique indexes whose keys count, of each table that rows lie in; or the error for a row that is routed there.
+    pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
+    /// DO UPDATE, over the row that is there and the one that was to be inserted: the new values, and WHERE.
+    pub update: Option<(Sets, Option<Expr>)>,
+}
+
+/// A new row as the table has it that it belongs to, which comes first.
+pub(crate) type New = (usize, Vec<Datum>);
+
+/// What was done.
+pub struct Changed {
+    pub count: u64,
+    pub returned: ReturnedRows,
+}
+
+/// What was done so far.
+pub struct Progress {
+    count: u64,
+    returned: Returned,
+    keys: Changes,
+}
+
+impl Sets {
+    pub fn new(table: &TableInfo, values: Vec<(usize, Expr)>) -> Sets {
+        let of_key =
+            |column: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*column));
+        let generated = table.live_columns().filter(|(_, column)| column.generated).map(|(n, _)| n);
+        let changed = values.iter().map(|(column, _)| *column).chain(generated);
+        Sets { keys: changed.filter(of_key).collect(), values }
+    }
+
+    /// The columns that get new values.
+    pub fn set(&self) -> impl Iterator<Item = usize> {
+        self.values.iter().map(|(column, _)| *column)
+    }
+
+    /// The columns that new values are made of.
+    pub fn columns(&self, columns: &mut Vec<usize>) {
+        self.values.iter().for_each(|(_, value)| value.columns(columns));
+    }
+}
+
+impl Change {
+    pub fn of(bound: BoundChange, rewrites: Rewrites) -> Change {
+        match bound {
+            BoundChange::Insert(bound) => Change::insert(bound, rewrites),
+            BoundChange::Update(bound) => Change::update(bound, rewrites),
+            BoundChange::Delete(bound) => Change::delete(bound, rewrites),
+        }
+    }
+
+    pub fn insert(bound: BoundInsert, rewrites: Rewrites) -> Change {
+        let width = bound.table.columns.len();
+        let source = match bound.source {
+            Source::Values(rows) => Plan::Values(Arc::new(rows), width),
+            Source::Query(rel) => plan::plan(rel, rewrites),
+        };
+        let leaves = Leaves::new(bound.leaves);
+        let conflict = bound.conflict.map(|OnConflict { arbiters, has_target, update }| Conflict {
+            arbiters: leaves
+                .all()
+                .iter()
+                .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
+                .collect(),
+            update: update.map(|(sets, filter)| (Sets::new(&bound.table, sets), filter)),
+        });
+        Change {
+            table: bound.table,
+            kind: Kind::Insert(source, conflict),
+            leaves,
+            referential: bound.referential,
+            replaced: replaced(&bound.returning.exprs),
+            returning: bound.returning.exprs,
+            view_checks: bound.view_checks,
+            guards: bound.guards,
+        }
+    }
+
+    pub fn update(bound: BoundUpdate, rewrites: Rewrites) -> Change {
+        let sees_all = sees_all(&bound.table, &bound.referential);
+        let sets = Sets::new(&bound.table, bound.sets);
+        let leaves = Leaves::new(bound.leaves);
+        let mut looked_at = of_constraints(&bound.table, &bound.referential);
+        leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.columns()));
+        sets.columns(&mut looked_at);
+        bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
+        bound.view_checks.iter().for_each(|check| check.condition.columns(&mut looked_at));
+        bound.guards.columns(&mut looked_at);
+        Change {
+            kind: Kind::Update(
+                Rows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
+                sets,
+            ),
+            table: bound.table,
+            leaves,
+            referential: bound.referential,
+            returning: bound.returning.exprs,
+            replaced: Vec::new(),
+            view_checks: bound.view_checks,
+            guards: bound.guards,
+        }
+    }
+
+    pub fn delete(bound: BoundDelete, rewrites: Rewrites) -> Change {
+        let sees_all = sees_all(&bound.table, &bound.referential);
+        let mut looked_at = of_constraints(&bound.table, &bound.referential);
+        bound.returning.exprs.iter().for_each(|expr| expr.columns(&mut looked_at));
+        Change {
+            kind: Kind::Delete(Rows::new(
+                &bound.table,
+                bound.found,
+                (!sees_all).then_some(&looked_at),
+                rewrites,
+            )),
+            table: bound.table,
+            leaves: Leaves::new(bound.leaves),
+            referential: bound.referential,
+            returning: bound.returning.exprs,
+            replaced: Vec::new(),
+            view_checks: Vec::new(),
+            guards: Guards::default(),
+        }
+    }
+
+    pub fn merge(bound: BoundMerge, rewrites: Rewrites) -> Change {
+        let merge = Merge::new(&bound.table, bound.found, bound.whens, rewrites);
+        Change {
+            table: bound.table,
+            kind: Kind::Merge(Box::new(merge)),
+            leaves: Leaves::new(bound.leaves),
+            referential: bound.referential,
+            returning: Vec::new(),
+            replaced: Vec::new(),
+            view_checks: Vec::new(),
+            guards: bound.guards,
+        }
+    }
+
+    /// As EXPLAIN shows it.
+    pub fn explain(&self, shown: &mut Shown<'_>) {
+        let (verb, rows) = match &self.kind {
+            Kind::Insert(source, _) => return shown.change("Insert", &self.table.name, self.place(), source),
+            Kind::Update(rows, _) => ("Update", rows),
+            Kind::Delete(rows) => ("Delete", rows),
+            Kind::Merge(merge) => ("Merge", &merge.rows),
+        };
+        match rows {
+            Rows::Scan(scan) | Rows::Current(scan, _) => {
+                shown.change(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
+            }
+            Rows::Joined(plan, ..) => shown.change(verb, &self.table.name, self.place(), plan),
+        }
+    }
+
+    /// Where it lies. Not all of it: that may be where its plan lies, too.
+    fn place(&self) -> usize {
+        std::ptr::from_ref(&self.table).addr()
+    }
+
+    /// Changes the rows. What foreign keys and triggers want behind that is left.
+    pub(crate) async fn make(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<(Changed, Changes)> {
+        let returned = Returned::new(self.returning.len());
+        let mut changed = Progress { count: 0, returned, keys: Changes::default() };
+        changed.keys.is_divided = self.leaves.is_divided();
+        if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
+            changed.keys.statement = Some((self.table.oid, self.events()));
+            Box::pin(self.fire_statement(triggers, Firing::Before, None, cx)).await?;
+        }
+        self.change_rows(cx, watch, &mut changed).await?;
+        if !matches!(self.kind, Kind::Insert(..)) {
+            // Which partition had how many does not matter much.
+            let leaves = self.leaves.all();
+            let each = changed.count.div_ceil(leaves.len().max(1) as u64);
+            leaves.iter().for_each(|leaf| leaf.table.activity.changed(each));
+        }
+        let returned = match self.returning.is_empty() {
+            true => ReturnedRows::none(),
+            false => Box::pin(changed.returned.finish()).await?,
+        };
+        Ok((Changed { count: changed.count, returned }, changed.keys))
+    }
+
+    /// The columns that it sets, if it updates rows.
+    pub(crate) fn set_columns(&self) -> Vec<usize> {
+        match &self.kind {
+            Kind::Update(_, sets) | Kind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
+                sets.set().collect()
+            }
+            Kind::Merge(merge) => merge.updates().flat_map(Sets::set).collect(),
+            Kind::Insert(..) | Kind::Delete(_) => Vec::new(),
+        }
+    }
+
+    /// The triggers of one of its tables that come before a row changes.
+    pub fn before(&self, leaf: usize, event: Events) -> Option<&Arc<Triggers>> {
+        let triggers = self.referential.triggers.get(&self.leaves.get(leaf).table.oid)?;
+        triggers.come_before(event, None).then_some(triggers)
+    }
+
+    /// Rows to be inserted, once triggers have seen them.
+    pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
+        let mut left = RowBatch::new(rows.width());
+        for row in rows.into_rows() {
+            let at = self.leaves.of(&row)?;
+            let Some(triggers) = self.before(at, Events::INSERT) else {
+                left.push(row);
+                continue;
+            };
+            let leaf = self.leaves.get(at);
+            let own = leaf.own(&row).into_owned();
+            if let Some(row) = triggers.before_row(Events::INSERT, None, Some(own), None, cx).await? {
+                if !self.leaves.stays(at, &row)? {
+                    return Err(moves_away(triggers, &leaf.table, &row));
+                }
+                left.push(leaf.shared(row));
+            }
+        }
+        Ok(left)
+    }
+
+    /// Whether rows must be inserted one by one, for a trigger sees those before its own.
+    pub(crate) fn is_seen_before(&self) -> bool {
+        (0..self.leaves.all().len()).any(|leaf| self.before(leaf, Events::INSERT).is_some())
+    }
+
+    /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
+    pub(crate) fn sees_earlier_rows(&self) -> bool {
+        let checks = self.leaves.all().iter().flat_map(|leaf| &leaf.rules.checks).chain(&self.view_checks);
+        let policies = self.guards.inserted.iter().map(|policy| &policy.condition);
+        checks
+            .map(|check| &check.condition)
+            .chain(policies)
+            .chain(&self.returning)
+            .any(Expr::sees_earlier_rows)
+    }
+
+    /// The same under EXPLAIN ANALYZE.
+    pub(crate) async fn run_watched(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: &Watch,
+        before: Unsettled<'_>,
+    ) -> SqlResult<()> {
+        let seen = watch.of(self.place());
+        let mut cx = Cx { spill: seen.spill(), ..cx.part() };
+        let began = seen.begin();
+        let changed = self.run(&mut cx, Some(watch), before).await?;
+        let given = if self.returning.is_empty() { 0 } else { changed.count };
+        seen.end(began, usize::try_from(given).unwrap_or(usize::MAX));
+        Ok(())
+    }
+
+    async fn change_rows(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: Option<&Watch>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        let rows = match &self.kind {
+            Kind::Insert(source, conflict) => {
+                let source = Node::watched(source, watch);
+                return match conflict {
+                    None => self.run_insert(source, cx, changed).await,
+                    Some(conflict) => Box::pin(self.run_insert_or(source, conflict, cx, changed)).await,
+                };
+            }
+            Kind::Update(rows, _) | Kind::Delete(rows) => rows,
+            Kind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
+        };
+        let (event, verb) = match self.kind {
+            Kind::Update(..) => (Events::UPDATE, "updated"),
+            _ => (Events::DELETE, "deleted"),
+        };
+        let mut finder = rows.find(&self.table, watch);
+        let (mut ids, mut bytes) = (Vec::new(), Vec::new());
+        while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
+            for (id, seen) in ids.iter().zip(found.rows()) {
+                let Some(at) = *id else { continue };
+                let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows, id: at.1, seen, verb };
+                if let Some(triggers) = self.before(at.0, event) {
+                    let triggers = triggers.clone();
+                    Box::pin(self.change_triggered(&triggers, at, &target, cx, changed)).await?;
+                    continue;
+                }
+                if let Kind::Update(_, sets) = &self.kind {
+                    let Some((old, new)) = self.lock_to_update(&target, sets, &mut bytes, cx).await? else {
+                        continue;
+                    };
+                    self.replace(at, &old, new, cx, changed).await?;
+                } else if let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? {
+                    self.remove(at, old, cx, changed).await?;
+                }
+            }
+            changed.keys.relieve(cx.db, cx.ctx).await?;
+        }
+        Ok(())
+    }
+
+    /// Changes a row that triggers see first: as it is by now, so it is locked before.
+    async fn change_triggered(
+        &self,
+        triggers: &Triggers,
+        at: (usize, RowId),
+        target: &Target<'_>,
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        let mut bytes = Vec::new();
+        let Kind::Update(_, sets) = &self.kind else {
+            let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? else { return Ok(()) };
+            let before = target.as_it_is(cx).await?;
+            let own = target.leaf.whole(at.1, &old[..self.table.columns.len()], cx).await?;
+            if triggers.before_row(Events::DELETE, Some(&own), None, None, cx).await?.is_some() {
+                target.must_be(&before, cx).await?;
+                drop(own);
+                self.remove(at, old, cx, changed).await?;
+            }
+            return Ok(());
+        };
+        let Some(old) = target.lock(RowLock::NoKeyUpdate, &mut bytes, cx).await? else { return Ok(()) };
+        let before = target.as_it_is(cx).await?;
+        let Some(new) = self.triggered_row(triggers, at, sets, &old, cx).await? else { return Ok(()) };
+        target.must_be(&before, cx).await?;
+        let stronger = self.lock_for(sets, target.leaf, &old, &new);
+        if stronger != RowLock::NoKeyUpdate && target.lock(stronger, &mut bytes, cx).await?.is_none() {
+            return Ok(());
+        }
+        self.replace(at, &old, new, cx, changed).await
+    }
+
+    /// The new row of an UPDATE, once triggers have seen it.
+    pub(crate) async fn triggered_row(
+        &self,
+        triggers: &Triggers,
+        from: (usize, RowId),
+        sets: &Sets,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<New>> {
+        let new = self.set_row(sets, old, cx).await?;
+        let leaf = self.leaves.get(from.0);
+        let own = leaf.whole(from.1, &old[..self.table.columns.len()], cx).await?;
+        let set = leaf.set_by(&self.set_columns());
+        let new = leaf.whole(from.1, &new, cx).await?.into_owned();
+        let row = triggers.before_row(Events::UPDATE, Some(&own), Some(new), Some(&set), cx).await?;
+        let finished = match row {
+            Some(row) if self.leaves.is_inherited() => {
+                self.leaves.finish_own(from.0, row, &self.guards.updated, cx).await
+            }
+            Some(row) => self.leaves.finish(leaf.shared(row), Some(from), &self.guards.updated, cx).await,
+            None => return Ok(None),
+        };
+        finished.map(Some)
+    }
+
+    /// Puts a new row in the place of one that is locked, or where it belongs now; `old` has what was found beside it, too.
+    pub async fn replace(
+        &self,
+        (from, id): (usize, RowId),
+        old: &[Datum],
+        (to, mut new): New,
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        let (old, beside) = old.split_at(self.table.columns.len());
+        let leaf = self.leaves.get(from);
+        let old = leaf.whole(id, old, cx).await?;
+        let mut place = None;
+        if from == to {
+            relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
+            // Triggers alone ask for them.
+            if !self.referential.triggers.is_empty() {
+                changed.keys.set = Some(leaf.set_by(&self.set_columns()));
+            }
+            self.note(from, changed, Some(&old), Some(&new))?;
+        } else {
+            let there = self.leaves.get(to);
+            let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
+            let stays = |row: &[Datum]| self.leaves.stays(to, row);
+            let moved =
+                Box::pin(move_row(&self.referential, gone, come, &stays, cx, &mut changed.keys)).await?;
+            let Some((id, moved)) = moved else { return Ok(()) };
+            new = moved;
+            place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);
+            let triggers = self.referential.triggers.get(&self.table.oid);
+            changed.keys.note_shared(triggers, &self.leaves, Some((from, &old)), Some((to, &new)));
+        }
+        changed.count += 1;
+        if self.returning.is_empty() && self.view_checks.is_empty() {
+            return Ok(());
+        }
+        Box::pin(async {
+            let mut row = self.leaves.get(to).shared(new);
+            check_views(&self.table, &self.view_checks, &row, cx).await?;
+            row.extend_from_slice(beside);
+            if let Some(place) = place {
+                // Beside a partition's row there is first where it was.
+                row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
+            }
+            let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
+            returned_one(returning, row, cx, changed).await
+        })
+        .await
+    }
+
+    /// Deletes a row that is locked; `old` has what was found beside it, too.
+    pub async fn remove(
+        &self,
+        (from, id): (usize, RowId),
+        old: Vec<Datum>,
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        let leaf = self.leaves.get(from);
+        let own = leaf.whole(id, &old[..self.table.columns.len()], cx).await?;
+        leaf.table.store.delete(cx.txn, id).await?;
+        changed.count += 1;
+        self.note(from, changed, Some(&own), None)?;
+        drop(own);
+        returned_one(&self.returning, old, cx, changed).await
+    }
+
+    fn note(
+        &self,
+        leaf: usize,
+        changed: &mut Progress,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+    ) -> SqlResult<()> {
+        let triggers = self.referential.triggers.get(&self.table.oid);
+        changed.keys.note_shared(
+            triggers,
+            &self.leaves,
+            old.map(|row| (leaf, row)),
+            new.map(|row| (leaf, row)),
+        );
+        changed.keys.note(&self.referential, self.leaves.get(leaf).table.oid, old, new)
+    }
+
+    async fn run_insert(&self, node: Node, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
+        let result = self.insert_from(node, cx, changed).await;
+        if loading::is_under_way(cx.txn) { Box::pin(loading::finish(cx.txn, result)).await } else { result }
+    }
+
+    async fn insert_from(&self, mut node: Node, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
+        let one_by_one = self.is_seen_before();
+        while let Some(batch) = node.next_boxed(cx).await? {
+            if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
+                self.insert_rows(batch, cx, changed).await?;
+                continue;
+            }
+            let width = batch.width();
+            for row in batch.into_rows() {
+                turn::give_way_often().await;
+                let mut one = RowBatch::new(width);
+                one.push(row);
+                let one = self.before_insert(one, cx).await?;
+                self.insert_rows(one, cx, changed).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn insert_rows(&self, rows: RowBatch, cx: &mut Cx<'_>, changed: &mut Progress) -> SqlResult<()> {
+        if rows.is_empty() {
+            return Ok(());
+        }
+        for (leaf, rows) in self.leaves.finish_all(rows, &self.guards.inserted, cx).await? {
+            let table = &self.leaves.get(leaf).table;
+            if rows.len() == 1 && !loading::is_under_way(cx.txn) {
+                relation::insert(cx.txn, table, rows.row(0)).await?;
+            } else {
+                let most = cx.ctx.maintenance_memory();
+                Box::pin(loading::insert(cx.txn, table, &rows, None, most)).await?;
+            }
+            self.inserted(leaf, rows, cx, changed).await?;
+        }
+        Ok(())
+    }
+
+    /// Counts rows that were inserted.
+    pub(crate) async fn inserted(
+        &self,
+        leaf: usize,
+        rows: RowBatch,
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        changed.count += rows.len() as u64;
+        for row in rows.rows() {
+            self.note(leaf, changed, None, Some(row))?;
+        }
+        changed.keys.relieve(cx.db, cx.ctx).await?;
+        for row in rows.rows().filter(|_| !self.view_checks.is_empty()) {
+            let row = self.leaves.get(leaf).shared(row.to_vec());
+            check_views(&self.table, &self.view_checks, &row, cx).await?;
+        }
+        if self.returning.is_empty() {
+            return Ok(());
+        }
+        if !self.leaves.is_divided() {
+            return returned(&self.returning, &rows, cx, changed).await;
+        }
+        let mut shared = RowBatch::new(self.table.columns.len());
+        rows.into_rows().for_each(|row| shared.push(self.leaves.get(leaf).shared(row)));
+        returned(&self.returning, &shared, cx, changed).await
+    }
+
+    /// Locks a row, and makes the new one: both, or `None` when it is gone or no longer meant.
+    async fn lock_to_update(
+        &self,
+        target: &Target<'_>,
+        sets: &Sets,
+        bytes: &mut Vec<u8>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<(Vec<Datum>, New)>> {
+        if sets.keys.is_empty() && !self.leaves.is_divided() {
+            let Some(old) = target.lock(RowLock::NoKeyUpdate, bytes, cx).await? else { return Ok(None) };
+            let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
+            return Ok(Some((old, new)));
+        }
+        let new = self.new_row((target.at, target.id), sets, target.seen, cx).await?;
+        let lock = self.lock_for(sets, target.leaf, target.seen, &new);
+        match target.lock_version(lock, bytes, cx).await? {
+            Version::Seen => Ok(Some((target.seen.to_vec(), new))),
+            Version::Newest(old) => Box::pin(self.update_newest(target, sets, (old, lock), bytes, cx)).await,
+            Version::Changed => target.may_skip_changed(cx).map(|()| None),
+            Version::Gone => Ok(None),
+        }
+    }
+
+    /// What a change of a row locks it with: one that moves to another partition is deleted where it was.
+    pub(crate) fn lock_for(&self, sets: &Sets, from: &Leaf, old: &[Datum], (to, new): &New) -> RowLock {
+        let to = self.leaves.get(*to);
+        match () {
+            () if !std::ptr::eq(from, to) => RowLock::Update,
+            () if self.leaves.is_divided() => lock_for(&from.keys, old, &to.shared(new.clone())),
+            () => lock_for(&sets.keys, old, new),
+        }
+    }
+
+    /// Makes the new row of the newest version of one that is locked. Which lock is needed is known when the new row is: as in
+    /// PostgreSQL it is made of the row that was seen, and once more when that is not the newest. A key's column that is set to
+    /// what it is leaves the key alone, so nobody who holds the row FOR KEY SHARE is waited for.
+    async fn update_newest(
+        &self,
+        target: &Target<'_>,
+        sets: &Sets,
+        (old, lock): (Vec<Datum>, RowLock),
+        bytes: &mut Vec<u8>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<(Vec<Datum>, New)>> {
+        let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
+        let stronger = self.lock_for(sets, target.leaf, &old, &new);
+        if stronger != lock && target.lock(stronger, bytes, cx).await?.is_none() {
+            return Ok(None);
+        }
+        Ok(Some((old, new)))
+    }
+
+    /// The new row of the one at `from`.
+    pub(crate) async fn new_row(
+        &self,
+        from: (usize, RowId),
+        sets: &Sets,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<New> {
+        let new = self.set_row(sets, old, cx).await?;
+        self.leaves.finish(new, Some(from), &self.guards.updated, cx).await
+    }
+
+    /// What SET makes of a row.
+    async fn set_row(&self, sets: &Sets, old: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+        let mut new = old[..self.table.columns.len()].to_vec();
+        cx.compute(&mut |eval| {
+            for (column, value) in &sets.values {
+                new[*column] = value.eval(old, eval)?.into_owned();
+            }
+            eval.row_done();
+            Ok(())
+        })
+        .await?;
+        Ok(new)
+    }
+}
+
+async fn returned_one(
+    returning: &[Expr],
+    row: Vec<Datum>,
+    cx: &mut Cx<'_>,
+    changed: &mut Progress,
+) -> SqlResult<()> {
+    if returning.is_empty() {
+        return Ok(());
+    }
+    let mut one = RowBatch::new(row.len());
+    one.push(row);
+    returned(returning, &one, cx, changed).await
+}
+
+async fn returned(
+    returning: &[Expr],
+    rows: &RowBatch,
+    cx: &mut Cx<'_>,
+    changed: &mut Progress,
+) -> SqlResult<()> {
+    let mut done = 0;
+    while done < rows.len() {
+        let returned = project(rows, &mut done, returning, cx).await?;
+        changed.returned.add(returned, cx).await?;
+    }
+    Ok(())
+}
+
+/// RETURNING of an INSERT for rows that were there: their `xmax` is who locked them. Nothing where it does not ask.
+fn replaced(returning: &[Expr]) -> Vec<Expr> {
+    let is_asked = |part: &Expr| matches!(part, Expr::Call(call) if call.function.name == "_xmax_of_new_row");
+    fn replace(expr: &mut Expr) {
+        if let Expr::Call(call) = expr
+            && call.function.name == "_xmax_of_new_row"
+            && let Ok(locker) = functions::find("_xmin_of_new_row", &[])
+        {
+            call.function = locker.function;
+        }
+        expr.each_part_mut(&mut replace);
+    }
+    if !returning.iter().any(|expr| expr.any(&mut |part| is_asked(part))) {
+        return Vec::new();
+    }
+    let mut replaced = returning.to_vec();
+    replaced.iter_mut().for_each(replace);
+    replaced
+}
+
+/// Whether triggers look at whole rows.
+fn sees_all(table: &TableInfo, referential: &Referential) -> bool {
+    let of_rows = referential.triggers.values().any(|triggers| triggers.looks_at_rows());
+    of_rows && (table.partitioning.is_some() || referential.triggers.contains_key(&table.oid))
+}
+
+/// The columns that indexes and foreign keys look at when a row is changed.
+fn of_constraints(table: &TableInfo, referential: &Referential) -> Vec<usize> {
+    let mut columns: Vec<usize> =
+        table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
+    if let Some(linked) = referential.tables.get(&table.oid) {
+        columns.extend(linked.referred.iter().flat_map(|link| &link.key.parent_columns));
+        columns.extend(linked.refers.iter().flat_map(|link| &link.key.columns));
+    }
+    columns
+}

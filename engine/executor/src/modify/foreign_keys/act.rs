@@ -1,0 +1,235 @@
+//! What actions do to the rows that refer to a key which went, or became another.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, ForeignAction, ForeignKeyInfo, TableInfo, relation, stored};
+use sextant_query::bind::{Link, Linked, Referential, same_keys};
+use sextant_query::expr::cast::cast;
+use sextant_tables::table::{LockOutcome, RowId};
+use sextant_tables::txn::{LockWait, RowLock, Snapshot};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, coerce_length, sqlstate};
+
+use super::Changes;
+use super::rows::{as_integer, child_rows, same_key};
+use crate::Cx;
+use crate::modify::constraints::ApplyRules;
+use crate::modify::moving::move_row;
+use crate::modify::target::{decode_newest, lock_for};
+use crate::modify::triggers::FireTriggers;
+
+/// Changes the rows that refer to a key that went or became another.
+pub(super) async fn act(
+    link: &Link,
+    old: &[Datum],
+    new: Option<&[Datum]>,
+    action: ForeignAction,
+    referential: &Referential,
+    made: &mut Changes,
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    let Some(linked) = referential.tables.get(&link.child.oid) else { return Ok(()) };
+    let child = &linked.table;
+    let deletes = action == ForeignAction::Cascade && new.is_none();
+    let following = Following { link, linked, new, action, newest: cx.txn.newest() };
+    for (id, _) in child_rows(link, old, &following.newest, usize::MAX).await? {
+        if deletes {
+            let Some(row) = following.lock(id, RowLock::Update, cx).await? else { continue };
+            let before = referential.triggers.get(&child.oid);
+            if let Some(triggers) = before.filter(|triggers| triggers.come_before(Events::DELETE, None))
+                && triggers.before_row(Events::DELETE, Some(&row), None, None, cx).await?.is_none()
+            {
+                continue;
+            }
+            if same_key(link, &link.parent_key(&row)?, old) {
+                child.store.delete(cx.txn, id).await?;
+                made.note(referential, child.oid, Some(&row), None)?;
+            }
+            continue;
+        }
+        let Some((row, mut changed)) = following.lock_to_change(id, old, cx).await? else { continue };
+        let (set, before) = (&link.key.columns[..], referential.triggers.get(&child.oid));
+        if let Some(triggers) = before.filter(|triggers| triggers.come_before(Events::UPDATE, Some(set))) {
+            let seen = triggers.before_row(Events::UPDATE, Some(&row), Some(changed), Some(set), cx).await?;
+            let Some(seen) = seen else { continue };
+            changed = seen;
+            linked.rules.complete(&mut changed, cx).await?;
+            following.ask(&changed, cx).await?;
+        }
+        if let Some((to, new)) = following.elsewhere(&changed, referential)? {
+            if following.lock(id, RowLock::Update, cx).await?.is_some() {
+                to.rules.ask(&to.table, &new, cx).await?;
+                let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
+                let stays = |row: &[Datum]| to.rules.has_place(row);
+                Box::pin(move_row(referential, gone, come, &stays, cx, made)).await?;
+            }
+            continue;
+        }
+        relation::update(cx.txn, child, id, &row, &changed).await?;
+        made.note(referential, child.oid, Some(&row), Some(&changed))?;
+    }
+    Ok(())
+}
+
+/// Rows of a child that follow a change of their parent's key.
+struct Following<'a> {
+    link: &'a Link,
+    linked: &'a Linked,
+    /// The parent's new key.
+    new: Option<&'a [Datum]>,
+    action: ForeignAction,
+    /// What the rows were found with.
+    newest: Snapshot,
+}
+
+impl Following<'_> {
+    /// Locks a row: its newest version, `None` when it is gone.
+    async fn lock(&self, id: RowId, lock: RowLock, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+        let child = &self.linked.table;
+        let mut bytes = Vec::new();
+        let locked = child.store.lock_row(cx.txn, id, lock, LockWait::Block, &mut bytes).await?;
+        if matches!(locked, LockOutcome::Gone | LockOutcome::SelfModified) {
+            return Ok(None);
+        }
+        decode_newest(child, id, &bytes, cx).await.map(Some)
+    }
+
+    /// Locks a row that still has the parent's old key, and makes the new one: both. As UPDATE does it, which see: the lock is
+    /// that of what becomes of the row's own keys.
+    async fn lock_to_change(
+        &self,
+        id: RowId,
+        old: &[Datum],
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<(Vec<Datum>, Vec<Datum>)>> {
+        let keys = self.keys();
+        let seen = if keys.is_empty() { None } else { self.as_seen(id).await? };
+        let guess = match seen {
+            Some(seen) => Some((self.changed(&seen, cx).await?, seen)),
+            None => None,
+        };
+        let lock = guess.as_ref().map_or(RowLock::NoKeyUpdate, |(new, seen)| lock_for(&keys, seen, new));
+        let Some(row) = self.lock(id, lock, cx).await? else { return Ok(None) };
+        if !same_key(self.link, &self.link.parent_key(&row)?, old) {
+            return Ok(None);
+        }
+        if let Some((new, seen)) = guess
+            && seen == row
+        {
+            return Ok(Some((row, new)));
+        }
+        let new = self.changed(&row, cx).await?;
+        let stronger = lock_for(&keys, &row, &new);
+        if stronger != lock && self.lock(id, stronger, cx).await?.is_none() {
+            return Ok(None);
+        }
+        Ok(Some((row, new)))
+    }
+
+    /// Columns of the child's own keys that may become others.
+    fn keys(&self) -> Vec<usize> {
+        let Linked { table, rules, .. } = self.linked;
+        let of_key = |n: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*n));
+        let generated = rules.generated.iter().map(|(column, _)| column);
+        self.link.key.columns.iter().chain(generated).copied().filter(of_key).collect()
+    }
+
+    async fn as_seen(&self, id: RowId) -> SqlResult<Option<Vec<Datum>>> {
+        let child = &self.linked.table;
+        let mut bytes = Vec::new();
+        if !child.store.get(&self.newest, id, &mut bytes).await? {
+            return Ok(None);
+        }
+        Ok(Some(stored::decode(child, id, &bytes, |_| true).await?))
+    }
+
+    /// What becomes of a row.
+    async fn changed(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+        let rules = &self.linked.rules;
+        let mut changed = row.to_vec();
+        follow(self.link, self.new, self.action, &mut changed, cx).await?;
+        rules.ask_domains(&self.link.key.columns, &changed, cx).await?;
+        rules.complete(&mut changed, cx).await?;
+        self.ask(&changed, cx).await?;
+        Ok(changed)
+    }
+
+    /// Asks the rules of a new row, if it stays where it is.
+    async fn ask(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+        let rules = &self.linked.rules;
+        if self.is_shared() && !rules.has_place(row)? {
+            return Ok(());
+        }
+        rules.ask(&self.linked.table, row, cx).await
+    }
+
+    /// Whether a table above has the same key: rows move among its partitions then.
+    fn is_shared(&self) -> bool {
+        self.linked.rules.top(|table| self.has_key(table)).is_some()
+    }
+
+    fn has_key(&self, table: &TableInfo) -> bool {
+        let child = &self.linked.table;
+        let Some(own) = child.foreign_keys.iter().find(|key| key.oid == self.link.key.oid) else {
+            return false;
+        };
+        let names = |table: &TableInfo, columns: &[usize]| -> Vec<String> {
+            columns.iter().map(|n| table.columns[*n].name.clone()).collect()
+        };
+        let wanted = names(child, &own.columns);
+        let is_same = |key: &Arc<ForeignKeyInfo>| {
+            (key.parent, &key.parent_columns) == (own.parent, &own.parent_columns)
+                && names(table, &key.columns) == wanted
+        };
+        table.foreign_keys.iter().any(is_same)
+    }
+
+    /// The partition that a row belongs to now, where that is another one, and the row as that has it.
+    fn elsewhere<'r>(
+        &self,
+        row: &[Datum],
+        referential: &'r Referential,
+    ) -> SqlResult<Option<(&'r Linked, Vec<Datum>)>> {
+        if self.linked.rules.has_place(row)? {
+            return Ok(None);
+        }
+        let place = self.linked.rules.place(row, |table| self.has_key(table))?;
+        Ok(place.and_then(|(oid, new)| Some((referential.tables.get(&oid)?, new))))
+    }
+}
+
+/// Gives a row the key that an action says.
+async fn follow(
+    link: &Link,
+    new: Option<&[Datum]>,
+    action: ForeignAction,
+    row: &mut [Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    let key: Vec<Datum> = match (action, new) {
+        (ForeignAction::SetDefault, _) => {
+            cx.compute(&mut |eval| {
+                link.defaults.iter().map(|value| Ok(value.eval(&[], eval)?.into_owned())).collect()
+            })
+            .await?
+        }
+        (ForeignAction::Cascade, Some(new)) => new.to_vec(),
+        _ => vec![Datum::Null; link.key.columns.len()],
+    };
+    let set = &link.key.set_on_delete;
+    for (at, (n, value)) in link.key.columns.iter().zip(key).enumerate() {
+        if new.is_none() && !set.is_empty() && !set.contains(n) {
+            continue;
+        }
+        let ty = link.child.columns[*n].ty;
+        let from = link.parent.columns[link.key.parent_columns[at]].ty;
+        if action == ForeignAction::Cascade && !same_keys(from, ty) && !value.is_null() {
+            row[*n] = cast(&value, from, ty, false, &Formatting::default())?;
+            continue;
+        }
+        let fitting = as_integer(&value, ty).ok_or_else(|| {
+            SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, format!("{} out of range", ty.name()))
+        })?;
+        row[*n] = coerce_length(fitting, ty, false)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,277 @@
+//! Foreign keys at the end of a statement: each new key must refer to something, and to each key that went or changed
+//! nothing may refer any more, unless an action sees to that.
+//!
+//! As in PostgreSQL what an action changed is seen to before the change that came next. The work that is left is a stack
+//! of its own, so neither long chains nor cycles of keys need room on the thread's.
+//!
+//! What must hold: whoever enters a key locks the row it refers to (FOR KEY SHARE) to the end of the transaction, and
+//! whoever takes a key away has that row locked in the mode that this excludes. So behind the lock the newest rows say
+//! who refers to a key, whatever the transaction's own snapshot sees.
+//!
+//! | module | idea |
+//! | --- | --- |
+//! | `check` | whether a key is there, and whether one is still referred to |
+//! | `act` | CASCADE, SET NULL, SET DEFAULT |
+//! | `followers` | triggers of whole statements, on the tables that actions change |
+//! | `rows` | the rows at both ends of a key |
+//! | `waiting` | rows that wait for triggers, when there are many |
+
+mod act;
+mod check;
+mod followers;
+mod rows;
+mod waiting;
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use act::act;
+use check::must_be_there;
+pub(crate) use check::must_be_there_if_needed;
+pub use check::{is_there, key_to_ask, must_not_be_needed};
+use followers::Followers;
+use rows::{encoded, same_key, same_text};
+use sextant_catalog::deferred::Deferred;
+use sextant_catalog::{Events, ForeignAction, TableInfo};
+use sextant_query::bind::{Link, Linked, Referential, Triggers};
+use sextant_tables::turn;
+use sextant_values::{Datum, SqlResult};
+use waiting::Waiting;
+
+use super::leaves::Leaves;
+use super::triggers::{ChangedRow, Moved};
+use crate::Cx;
+use crate::modify::deferred::Check;
+use crate::modify::triggers::FireTriggers;
+
+/// Something that is left to see to.
+enum Todo {
+    /// A key of the child's, which must be there.
+    Refers(Arc<Link>, Vec<Datum>),
+    /// A key of the parent's that went, or became another.
+    Gone { link: Arc<Link>, old: Vec<Datum>, new: Option<Vec<Datum>>, action: ForeignAction },
+    /// The same after SET DEFAULT: the default may be the very key that went. Asked at once, as PostgreSQL does, also where
+    /// the constraint is deferred: the rows were not changed, so nobody would ask later.
+    StillNeeded(Arc<Link>, Vec<Datum>),
+    /// Triggers behind a row that changed.
+    Fire(Box<ChangedRow>),
+    /// The same for the next so many rows that were stored.
+    FireStored(u64),
+}
+
+/// What a statement has changed so far, as far as foreign keys want to know.
+#[derive(Default)]
+pub struct Changes {
+    todo: Vec<Todo>,
+    /// Keys that are asked for already, by constraint.
+    asked: BTreeSet<(u32, Vec<u8>)>,
+    /// The columns that were set of the updated rows that are noted next.
+    pub set: Option<Arc<[usize]>>,
+    /// The statement's rows, where triggers want them.
+    pub moved: Option<Arc<Moved>>,
+    /// Its rows lie in several tables: [`Changes::note_shared`] gets them, too.
+    pub is_divided: bool,
+    /// For an action on a partition: the partitioned table whose triggers get the rows as transition tables.
+    owner: Option<Arc<TableInfo>>,
+    /// The statement's table and events, where that has triggers.
+    pub statement: Option<(u32, &'static [Events])>,
+    /// What does not fit into memory.
+    waiting: Waiting,
+}
+
+impl Changes {
+    /// A row was inserted (no `old`), updated or deleted (no `new`).
+    pub fn note(
+        &mut self,
+        referential: &Referential,
+        table: u32,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+    ) -> SqlResult<()> {
+        if let Some(linked) = referential.tables.get(&table) {
+            if let Some(old) = old {
+                self.note_gone(linked, old, new);
+            }
+            if let Some(new) = new {
+                self.note_new(linked, old, new)?;
+            }
+        }
+        self.note_for_owner(referential, old.map(|row| (table, row)), new.map(|row| (table, row)));
+        if let Some(triggers) = referential.triggers.get(&table) {
+            if triggers.want_tables() && !self.is_divided {
+                triggers.note_moved(self.moved.get_or_insert_default(), old, new);
+            }
+            let fired = ChangedRow::of(triggers, old, new, self.set.as_ref());
+            self.waiting.count(fired.as_ref());
+            self.todo.extend(fired.map(|fired| Todo::Fire(Box::new(fired))));
+        }
+        Ok(())
+    }
+
+    /// The same for triggers of the statement's table that want all rows as that table has them.
+    pub fn note_shared(
+        &mut self,
+        triggers: Option<&Arc<Triggers>>,
+        leaves: &Leaves,
+        old: Option<(usize, &[Datum])>,
+        new: Option<(usize, &[Datum])>,
+    ) {
+        let Some(triggers) = triggers.filter(|all| self.is_divided && all.want_tables()) else { return };
+        let shared = |row: Option<(usize, &[Datum])>| row.map(|(n, row)| leaves.get(n).shared(row.to_vec()));
+        let moved = self.moved.get_or_insert_default();
+        triggers.note_moved(moved, shared(old).as_deref(), shared(new).as_deref());
+    }
+
+    /// Adds a partition's row to the transition tables of [`Changes::owner`].
+    fn note_for_owner(
+        &mut self,
+        referential: &Referential,
+        old: Option<(u32, &[Datum])>,
+        new: Option<(u32, &[Datum])>,
+    ) {
+        let Some(owner) = &self.owner else { return };
+        let Some(triggers) = referential.triggers.get(&owner.oid).filter(|all| all.want_tables()) else {
+            return;
+        };
+        let of_owner = |(table, row): (u32, &[Datum])| -> Option<Vec<Datum>> {
+            let partition = &referential.tables.get(&table)?.table;
+            let places = owner.columns.iter().map(|column| partition.column(&column.name));
+            Some(places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect())
+        };
+        let (old, new) = (old.and_then(of_owner), new.and_then(of_owner));
+        triggers.note_moved(self.moved.get_or_insert_default(), old.as_deref(), new.as_deref());
+    }
+
+    /// A row was moved from one partition to another.
+    pub(crate) fn note_moved(
+        &mut self,
+        referential: &Referential,
+        (from, old): (u32, &[Datum]),
+        (to, new): (u32, &[Datum]),
+    ) -> SqlResult<()> {
+        self.note_for_owner(referential, Some((from, old)), Some((to, new)));
+        let there = referential.tables.get(&to);
+        if let Some(linked) = referential.tables.get(&from) {
+            let same = |link: &Link| there?.referred.iter().find(|other| other.key.oid == link.key.oid);
+            self.note_keys_gone(linked, old, &|link| same(link).map(|there| there.key_of(new)));
+        }
+        for (table, old, new) in [(from, Some(old), None), (to, None, Some(new))] {
+            let fired = referential.triggers.get(&table).and_then(|all| ChangedRow::of(all, old, new, None));
+            self.waiting.count(fired.as_ref());
+            self.todo.extend(fired.map(|fired| Todo::Fire(Box::new(fired))));
+        }
+        there.map_or(Ok(()), |linked| self.note_new(linked, None, new))
+    }
+
+    fn note_gone(&mut self, linked: &Linked, old: &[Datum], new: Option<&[Datum]>) {
+        self.note_keys_gone(linked, old, &|link| new.map(|new| link.key_of(new)));
+    }
+
+    fn note_keys_gone(
+        &mut self,
+        linked: &Linked,
+        old: &[Datum],
+        new_key: &dyn Fn(&Link) -> Option<Vec<Datum>>,
+    ) {
+        for link in &linked.referred {
+            let (before, after) = (link.key_of(old), new_key(link));
+            // An action also follows a key that is equal but written differently, such as 1.0 and 1.00.
+            let stays = after.as_ref().is_some_and(|after| {
+                same_key(link, &before, after)
+                    && (link.key.on_update == ForeignAction::NoAction || same_text(link, &before, after))
+            });
+            if stays || before.iter().any(Datum::is_null) {
+                continue;
+            }
+            let action = if after.is_some() { link.key.on_update } else { link.key.on_delete };
+            self.todo.push(Todo::Gone { link: link.clone(), old: before, new: after, action });
+        }
+    }
+
+    fn note_new(&mut self, linked: &Linked, old: Option<&[Datum]>, new: &[Datum]) -> SqlResult<()> {
+        for link in &linked.refers {
+            let Some(key) = key_to_ask(link, new)? else { continue };
+            if let Some(old) = old
+                && same_key(link, &link.parent_key(old)?, &key)
+            {
+                continue;
+            }
+            if self.asked.insert((link.key.oid, encoded(link, &key))) {
+                self.todo.push(Todo::Refers(link.clone(), key));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether there is nothing to see to.
+    pub fn is_empty(&self) -> bool {
+        self.todo.is_empty()
+    }
+
+    /// Sees to all of it.
+    pub async fn settle(self, referential: &Referential, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let (mut stack, moved) = (self.todo, self.moved);
+        let mut stored = self.waiting.read().await?;
+        stack.reverse();
+        // Triggers of rows that other rows took along fire behind those of these.
+        let mut behind = VecDeque::new();
+        let mut followers = Followers::new(self.statement, moved.clone());
+        while let Some(todo) = stack.pop().or_else(|| behind.pop_front()) {
+            turn::give_way().await;
+            // What was changed so far is seen, and can be changed again.
+            cx.txn.begin_statement();
+            match todo {
+                Todo::Refers(link, key) if waits(&link, cx) => {
+                    let timing = link.key.timing;
+                    Deferred::of(cx.txn).ask(Check::Refers(link, key), timing);
+                }
+                Todo::Refers(link, key) => must_be_there(&link, &key, cx).await?,
+                Todo::Gone { link, old, new, action } if action.changes() => {
+                    let deletes = action == ForeignAction::Cascade && new.is_none();
+                    let moved = followers.begin(&link, deletes, referential, cx).await?;
+                    let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
+                    let (set, is_divided) = (Some(link.key.columns[..].into()), owner.is_some());
+                    let mut made = Changes { moved, set, is_divided, owner, ..Changes::default() };
+                    act(&link, &old, new.as_deref(), action, referential, &mut made, cx).await?;
+                    if action == ForeignAction::SetDefault {
+                        made.todo.push(Todo::StillNeeded(link, old));
+                    }
+                    let is_fired = |todo: &Todo| matches!(todo, Todo::Fire(_));
+                    let (fired, made): (Vec<_>, Vec<_>) = made.todo.into_iter().partition(is_fired);
+                    behind.extend(fired);
+                    stack.extend(made.into_iter().rev());
+                }
+                Todo::Fire(row) => {
+                    let moved = followers.moved_with(&row).or(moved.as_deref());
+                    row.fire(moved, cx).await?;
+                }
+                Todo::FireStored(count) => {
+                    if count > 1 {
+                        stack.push(Todo::FireStored(count - 1));
+                    }
+                    let row = stored.next(referential).await?;
+                    row.fire(moved.as_deref(), cx).await?;
+                }
+                Todo::StillNeeded(link, old) => {
+                    must_not_be_needed(&link, &old, ForeignAction::NoAction, cx).await?;
+                }
+                // RESTRICT waits for nothing.
+                Todo::Gone { link, old, action: ForeignAction::NoAction, .. } if waits(&link, cx) => {
+                    let timing = link.key.timing;
+                    Deferred::of(cx.txn).ask(Check::Gone(link, old), timing);
+                }
+                Todo::Gone { link, old, action, .. } => must_not_be_needed(&link, &old, action, cx).await?,
+            }
+        }
+        followers.end(cx).await
+    }
+}
+
+/// Whether a key is asked at COMMIT.
+fn waits(link: &Link, cx: &Cx<'_>) -> bool {
+    let timing = link.key.timing;
+    match cx.txn.attached::<Deferred>() {
+        Some(deferred) => deferred.waits(link.key.oid, timing),
+        None => timing.is_deferred(),
+    }
+}

@@ -1,0 +1,107 @@
+//! Rows that wait for the triggers behind them: in memory as far as `work_mem` goes, then in a file. They are fired for in their order, so
+//! what was stored is read once, from its beginning.
+
+use sextant_catalog::Events;
+use sextant_query::bind::Referential;
+use sextant_query::{OpenDatabase, SessionContext};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
+
+use super::{Changes, Todo};
+use crate::modify::triggers::ChangedRow;
+use crate::spill::{Spool, StoredRows, budget_of, held};
+
+/// Rows of a statement that were or are to be stored.
+#[derive(Default)]
+pub(super) struct Waiting {
+    /// Bytes that those in memory take.
+    held: usize,
+    /// How much of what is left to do has been looked at.
+    seen: usize,
+    spool: Option<Spool>,
+}
+
+impl Waiting {
+    pub(super) fn count(&mut self, row: Option<&ChangedRow>) {
+        let size = |row: &Option<Vec<Datum>>| row.as_deref().map_or(0, held);
+        self.held += row.map_or(0, |row| size_of::<ChangedRow>() + size(&row.old) + size(&row.new));
+    }
+
+    pub(super) async fn read(self) -> SqlResult<Read> {
+        Ok(Read(match self.spool {
+            Some(spool) => Some(spool.finish().await?.read(0, 0)),
+            None => None,
+        }))
+    }
+}
+
+impl Changes {
+    /// Stores the rows that wait, once they take more than a statement may hold. To be called now and then.
+    pub async fn relieve(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
+        // Half of a small `work_mem` is not worth a file.
+        const LEAST: usize = 1 << 20;
+        let limit = ctx.session().memory("work_mem").map_or(4 << 20, |kb| kb << 10).max(LEAST);
+        if self.waiting.held <= limit {
+            return Ok(());
+        }
+        self.waiting.held = 0;
+        let spool = match &mut self.waiting.spool {
+            Some(spool) => spool,
+            None => self.waiting.spool.insert(Spool::new(&budget_of(&db.spill, ctx))?),
+        };
+        for todo in self.todo.split_off(self.waiting.seen) {
+            let Todo::Fire(row) = todo else {
+                self.todo.push(todo);
+                continue;
+            };
+            spool.push(&record(*row)).await?;
+            match self.todo.last_mut() {
+                Some(Todo::FireStored(count)) => *count += 1,
+                _ => self.todo.push(Todo::FireStored(1)),
+            }
+        }
+        self.waiting.seen = self.todo.len();
+        Ok(())
+    }
+}
+
+/// Table, event, how long the old row is, the columns that were set, both rows.
+fn record(row: ChangedRow) -> Vec<Datum> {
+    let old = row.old.as_ref().map_or(-1, |old| old.len() as i32);
+    let set = |set: &[usize]| {
+        Datum::array(Array::of(SqlType::INT4, set.iter().map(|n| Datum::Int4(*n as i32)).collect()))
+    };
+    let set = row.set.as_deref().map_or(Datum::Null, set);
+    let mut all = vec![Datum::Oid(row.triggers.relation.2), Datum::Int2(row.event.0), Datum::Int4(old), set];
+    all.extend(row.old.into_iter().flatten());
+    all.extend(row.new.into_iter().flatten());
+    all
+}
+
+/// What was stored, being read.
+pub(super) struct Read(Option<StoredRows>);
+
+impl Read {
+    pub(super) async fn next(&mut self, referential: &Referential) -> SqlResult<ChangedRow> {
+        let lost = || SqlError::internal("a row that waited for a trigger is gone");
+        let mut row = match &mut self.0 {
+            Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
+            None => return Err(lost()),
+        };
+        let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ref set, ..] = &row[..] else {
+            return Err(lost());
+        };
+        let triggers = referential.triggers.get(&table).cloned().ok_or_else(lost)?;
+        let set =
+            set.as_array().map(|set| set.items.iter().filter_map(|n| Some(n.as_i64()? as usize)).collect());
+        let mut values = row.split_off(4);
+        let new = values.split_off(usize::try_from(old).unwrap_or(0));
+        let event = Events(event);
+        Ok(ChangedRow {
+            triggers,
+            event,
+            old: (old >= 0).then_some(values),
+            new: (event != Events::DELETE).then_some(new),
+            set,
+        })
+    }
+}

@@ -1,0 +1,64 @@
+//! Changes of a view's rows that triggers make in its place.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, Firing, RowBatch};
+use sextant_query::bind::{BoundInstead, Triggers};
+use sextant_query::expr::Expr;
+use sextant_query::plan;
+use sextant_query::plan::Plan;
+use sextant_query::session::debug_switches::Rewrites;
+use sextant_tables::turn;
+use sextant_values::SqlResult;
+
+use super::dml::Changed;
+use super::returned::Returned;
+use super::triggers::FireTriggers;
+use crate::Cx;
+use crate::node::{Node, project};
+
+/// See the module.
+#[derive(Debug)]
+pub struct InsteadOf {
+    triggers: Arc<Triggers>,
+    event: Events,
+    rows: Plan,
+    returning: Vec<Expr>,
+}
+
+impl InsteadOf {
+    pub fn new(bound: BoundInstead, rewrites: Rewrites) -> InsteadOf {
+        let BoundInstead { triggers, event, rel, returning } = bound;
+        InsteadOf { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
+    }
+
+    /// Has it made, all of it.
+    pub async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<Changed> {
+        let (triggers, event) = (&self.triggers, self.event);
+        let (mut count, mut returned) = (0, Returned::new(self.returning.len()));
+        triggers.statement(Firing::Before, event, None, None, cx).await?;
+        let mut node = Node::new(&self.rows);
+        while let Some(batch) = node.next_boxed(cx).await? {
+            for row in batch.rows() {
+                turn::give_way().await;
+                let width = triggers.width;
+                let (old, new, beside) = match event {
+                    Events::INSERT => (None, Some(row), &[][..]),
+                    Events::DELETE => (Some(&row[..width]), None, &row[width..]),
+                    _ => (Some(&row[..width]), Some(&row[width..2 * width]), &row[2 * width..]),
+                };
+                let Some(mut made) = triggers.instead_of_row(event, old, new, cx).await? else { continue };
+                count += 1;
+                if !self.returning.is_empty() {
+                    made.extend_from_slice(beside);
+                    let mut one = RowBatch::new(made.len());
+                    one.push(made);
+                    let rows = project(&one, &mut 0, &self.returning, cx).await?;
+                    returned.add(rows, cx).await?;
+                }
+            }
+        }
+        triggers.statement(Firing::After, event, None, None, cx).await?;
+        Ok(Changed { count, returned: returned.finish().await? })
+    }
+}

@@ -1,0 +1,251 @@
+//! MERGE: each row of the source is put to the first WHEN whose condition it meets.
+//!
+//! A row of the table that somebody changed meanwhile is judged again in its newest version, by the join's condition and by every
+//! WHEN; one that is gone, or does not match any more, counts as not matched, as in PostgreSQL.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, RowBatch, TableInfo, relation};
+use sextant_query::bind::{Found, MergeAction, Triggers, When};
+use sextant_query::expr::Expr;
+use sextant_query::plan::Watch;
+use sextant_query::session::debug_switches::Rewrites;
+use sextant_tables::table::RowId;
+use sextant_tables::txn::RowLock;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::dml::{Change, Progress, Sets};
+use super::policies::{Asked, ask_policies};
+use super::target::{Rows, Target, Version};
+use super::triggers::FireTriggers;
+use crate::Cx;
+
+/// What is to become of a row that MERGE has matched.
+const VERB: &str = "updated or deleted";
+
+/// A planned MERGE.
+#[derive(Debug)]
+pub struct Merge {
+    /// The rows of the source, each behind the table's row that it matches, if there is one.
+    pub rows: Rows,
+    whens: Vec<(bool, Option<Expr>, Action)>,
+}
+
+/// What is done with a row.
+#[derive(Debug)]
+enum Action {
+    Insert(Vec<Expr>),
+    Update(Sets),
+    Delete,
+    Nothing,
+}
+
+impl Merge {
+    pub fn new(table: &Arc<TableInfo>, found: Found, whens: Vec<When>, rewrites: Rewrites) -> Merge {
+        let action = |action| match action {
+            MergeAction::Insert(row) => Action::Insert(row),
+            MergeAction::Update(sets) => Action::Update(Sets::new(table, sets)),
+            MergeAction::Delete => Action::Delete,
+            MergeAction::Nothing => Action::Nothing,
+        };
+        let whens = whens.into_iter().map(|when| (when.matched, when.condition, action(when.action)));
+        Merge { rows: Rows::new(table, found, None, rewrites), whens: whens.collect() }
+    }
+
+    /// What its updates set.
+    pub(crate) fn updates(&self) -> impl Iterator<Item = &Sets> {
+        self.whens
+            .iter()
+            .filter_map(|(.., action)| if let Action::Update(sets) = action { Some(sets) } else { None })
+    }
+
+    /// What it may do, for triggers.
+    pub fn events(&self) -> &'static [Events] {
+        let has = |wanted: fn(&Action) -> bool| self.whens.iter().any(|(.., action)| wanted(action));
+        let inserts = has(|action| matches!(action, Action::Insert(_)));
+        let updates = has(|action| matches!(action, Action::Update(_)));
+        let deletes = has(|action| matches!(action, Action::Delete));
+        match (inserts, updates, deletes) {
+            (true, true, true) => &[Events::INSERT, Events::UPDATE, Events::DELETE],
+            (true, true, false) => &[Events::INSERT, Events::UPDATE],
+            (true, false, true) => &[Events::INSERT, Events::DELETE],
+            (false, true, true) => &[Events::UPDATE, Events::DELETE],
+            (true, false, false) => &[Events::INSERT],
+            (false, true, false) => &[Events::UPDATE],
+            (false, false, true) => &[Events::DELETE],
+            (false, false, false) => &[],
+        }
+    }
+
+    /// What is to be done with a row, and what was found beside it.
+    async fn action(&self, matched: bool, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<&Action> {
+        for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == matched) {
+            let applies = match condition {
+                Some(condition) => cx.compute(&mut |eval| condition.is_true(row, eval)).await?,
+                None => true,
+            };
+            if applies {
+                return Ok(action);
+            }
+        }
+        Ok(&Action::Nothing)
+    }
+}
+
+impl Change {
+    pub(crate) async fn run_merge(
+        &self,
+        merge: &Merge,
+        cx: &mut Cx<'_>,
+        watch: Option<&Watch>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        let mut finder = merge.rows.find(&self.table, watch);
+        let mut ids = Vec::new();
+        while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
+            for (id, seen) in ids.iter().zip(found.rows()) {
+                let is_done = match id {
+                    Some(id) => self.merge_matched(merge, *id, seen, cx, changed).await?,
+                    None => false,
+                };
+                if !is_done && let Action::Insert(values) = merge.action(false, seen, cx).await? {
+                    self.merge_missing(values, seen, cx, changed).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Asks whether policies let the statement do that with a row of the table.
+    async fn ask_target(&self, action: &Action, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
+        let checks = match action {
+            Action::Update(_) => &self.guards.to_update,
+            Action::Delete => &self.guards.to_delete,
+            Action::Insert(_) | Action::Nothing => return Ok(()),
+        };
+        ask_policies(&self.table, checks, (row, Asked::Target), cx).await
+    }
+
+    /// False when the row is gone, or does not match any more.
+    async fn merge_matched(
+        &self,
+        merge: &Merge,
+        at: (usize, RowId),
+        seen: &[Datum],
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<bool> {
+        let mut row = seen.to_vec();
+        let mut held = None;
+        loop {
+            let action = merge.action(true, &row, cx).await?;
+            self.ask_target(action, &row, cx).await?;
+            let event = if matches!(action, Action::Update(_)) { Events::UPDATE } else { Events::DELETE };
+            let triggers = self.before(at.0, event).filter(|_| !matches!(action, Action::Nothing)).cloned();
+            if let Some(triggers) = triggers {
+                return self.merge_triggered(merge, &triggers, at, (&row, action), cx, changed).await;
+            }
+            let (new, lock) = match action {
+                Action::Update(sets) => {
+                    let new = self.new_row(at, sets, &row, cx).await?;
+                    let lock = self.lock_for(sets, self.leaves.get(at.0), &row, &new);
+                    (Some(new), lock)
+                }
+                Action::Delete => (None, RowLock::Update),
+                Action::Insert(_) | Action::Nothing => return Ok(true),
+            };
+            // A row that is held stays as it is.
+            if held != Some(RowLock::Update) && held != Some(lock) {
+                let target = Target {
+                    at: at.0,
+                    leaf: self.leaves.get(at.0),
+                    rows: &merge.rows,
+                    id: at.1,
+                    seen: &row,
+                    verb: VERB,
+                };
+                match target.lock_version(lock, &mut Vec::new(), cx).await? {
+                    Version::Seen => {}
+                    Version::Newest(newest) if held.is_none() => {
+                        (row, held) = (newest, Some(lock));
+                        continue;
+                    }
+                    Version::Newest(_) => {}
+                    Version::Gone => return Ok(false),
+                    Version::Changed => return Err(changed_twice()),
+                }
+            }
+            match new {
+                Some(new) => self.replace(at, &row, new, cx, changed).await?,
+                None => self.remove(at, row, cx, changed).await?,
+            }
+            return Ok(true);
+        }
+    }
+
+    /// The same where triggers see the row first: it is locked before, and judged again if it became another.
+    async fn merge_triggered(
+        &self,
+        merge: &Merge,
+        triggers: &Triggers,
+        at: (usize, RowId),
+        (seen, action): (&[Datum], &Action),
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<bool> {
+        let target =
+            Target { at: at.0, leaf: self.leaves.get(at.0), rows: &merge.rows, id: at.1, seen, verb: VERB };
+        let (row, action) = match target.lock_version(RowLock::Update, &mut Vec::new(), cx).await? {
+            Version::Seen => (seen.to_vec(), action),
+            Version::Newest(newest) => {
+                let action = merge.action(true, &newest, cx).await?;
+                self.ask_target(action, &newest, cx).await?;
+                (newest, action)
+            }
+            Version::Gone => return Ok(false),
+            Version::Changed => return Err(changed_twice()),
+        };
+        match action {
+            Action::Update(sets) => {
+                if let Some(new) = self.triggered_row(triggers, at, sets, &row, cx).await? {
+                    self.replace(at, &row, new, cx, changed).await?;
+                }
+            }
+            Action::Delete => {
+                let own = self.leaves.get(at.0).whole(at.1, &row[..self.table.columns.len()], cx).await?;
+                if triggers.before_row(Events::DELETE, Some(&own), None, None, cx).await?.is_some() {
+                    self.remove(at, row, cx, changed).await?;
+                }
+            }
+            Action::Insert(_) | Action::Nothing => {}
+        }
+        Ok(true)
+    }
+
+    async fn merge_missing(
+        &self,
+        values: &[Expr],
+        beside: &[Datum],
+        cx: &mut Cx<'_>,
+        changed: &mut Progress,
+    ) -> SqlResult<()> {
+        let row: Vec<Datum> = cx
+            .compute(&mut |eval| {
+                values.iter().map(|value| Ok(value.eval(beside, eval)?.into_owned())).collect()
+            })
+            .await?;
+        let mut one = RowBatch::new(row.len());
+        one.push(row);
+        let Some(row) = self.before_insert(one, cx).await?.into_rows().next() else { return Ok(()) };
+        let (leaf, row) = self.leaves.finish(row, None, &self.guards.inserted, cx).await?;
+        relation::insert(cx.txn, &self.leaves.get(leaf).table, &row).await?;
+        let mut one = RowBatch::new(row.len());
+        one.push(row);
+        self.inserted(leaf, one, cx, changed).await
+    }
+}
+
+fn changed_twice() -> SqlError {
+    SqlError::new(sqlstate::CARDINALITY_VIOLATION, "MERGE command cannot affect row a second time")
+        .hint("Ensure that not more than one source row matches any one target row.")
+}

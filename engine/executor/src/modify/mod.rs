@@ -1,0 +1,18 @@
+//! INSERT, UPDATE, DELETE and MERGE, with the constraints, policies and triggers that they run.
+
+pub(crate) mod conflict;
+pub mod constraints;
+pub mod deferred;
+pub(crate) mod dml;
+pub mod foreign_keys;
+pub(crate) mod instead;
+pub mod leaves;
+pub mod loading;
+pub(crate) mod merge;
+pub mod moving;
+pub(crate) mod policies;
+pub(crate) mod refresh;
+pub(crate) mod returned;
+pub mod statement;
+pub(crate) mod target;
+pub(crate) mod triggers;

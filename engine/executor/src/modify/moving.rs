@@ -1,0 +1,54 @@
+//! Rows that an update moves to another partition.
+
+use sextant_catalog::{Events, Firing, TableInfo, relation};
+use sextant_query::bind::{Referential, Rules, Triggers};
+use sextant_tables::table::RowId;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::constraints::{ApplyRules, outside_bound};
+use super::foreign_keys::Changes;
+use super::triggers::FireTriggers;
+use crate::Cx;
+
+/// Moves a row that is locked; its new place, and itself. Triggers see it deleted here and inserted there, as in PostgreSQL. `None` when
+/// one leaves it out. `stays` says whether a new row that a trigger has changed still belongs to its partition.
+pub(crate) async fn move_row(
+    referential: &Referential,
+    (from, id, old): (&TableInfo, RowId, &[Datum]),
+    (to, rules, mut new): (&TableInfo, &Rules, Vec<Datum>),
+    stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
+    cx: &mut Cx<'_>,
+    made: &mut Changes,
+) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
+    let before = |table: &TableInfo, event| {
+        referential.triggers.get(&table.oid).filter(|triggers| triggers.come_before(event, None))
+    };
+    if let Some(triggers) = before(from, Events::DELETE)
+        && triggers.before_row(Events::DELETE, Some(old), None, None, cx).await?.is_none()
+    {
+        return Ok(None);
+    }
+    from.store.move_out(cx.txn, id).await?;
+    if let Some(triggers) = before(to, Events::INSERT) {
+        let seen = triggers.before_row(Events::INSERT, None, Some(new), None, cx).await?;
+        let Some(seen) = seen else { return Ok(None) };
+        new = seen;
+        rules.complete(&mut new, cx).await?;
+        if !stays(&new)? {
+            return Err(moves_away(triggers, to, &new));
+        }
+        rules.ask(to, &new, cx).await?;
+    }
+    let id = relation::insert(cx.txn, to, &new).await?;
+    made.note_moved(referential, (from.oid, old), (to.oid, &new))?;
+    Ok(Some((id, new)))
+}
+
+/// The error for a new row that BEFORE triggers have taken out of its partition: 0A000 if the partition has one of these from its table.
+pub fn moves_away(triggers: &Triggers, table: &TableInfo, row: &[Datum]) -> SqlError {
+    if triggers.firing(Firing::Before, true, Events::INSERT, None).all(|one| one.info.relation == table.oid) {
+        return outside_bound(table, row);
+    }
+    let message = "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported";
+    SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+}

@@ -1,0 +1,107 @@
+//! A table's rows become those that a query gives, and those that it has already stay as they are: REFRESH MATERIALIZED VIEW
+//! CONCURRENTLY. Who reads meanwhile sees the old rows.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation};
+use sextant_query::plan::Plan;
+use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
+
+use super::loading;
+use super::returned::Returned;
+use crate::Cx;
+use crate::node::Node;
+
+/// Ids of rows, a bit for each: neighbours share a block.
+#[derive(Default)]
+struct Ids(BTreeMap<u64, Box<[u64; 64]>>);
+
+impl Ids {
+    fn place(RowId(id): RowId) -> (u64, usize, u64) {
+        (id >> 12, (id >> 6 & 63) as usize, 1 << (id & 63))
+    }
+
+    /// False when it was there.
+    fn insert(&mut self, id: RowId) -> bool {
+        let (block, word, bit) = Ids::place(id);
+        let word = &mut self.0.entry(block).or_insert_with(|| Box::new([0; 64]))[word];
+        let is_new = *word & bit == 0;
+        *word |= bit;
+        is_new
+    }
+
+    fn contains(&self, id: RowId) -> bool {
+        let (block, word, bit) = Ids::place(id);
+        self.0.get(&block).is_some_and(|words| words[word] & bit != 0)
+    }
+}
+
+/// See the module. `key` is a unique index over columns.
+pub async fn become_rows(
+    table: &Arc<TableInfo>,
+    key: &IndexInfo,
+    plan: &Plan,
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    let width = table.columns.len();
+    let (mut stay, mut come) = (Ids::default(), Returned::new(width));
+    let mut node = Node::new(plan);
+    while let Some(batch) = node.next_boxed(cx).await? {
+        let mut new = RowBatch::new(width);
+        for row in batch.into_rows() {
+            match same_row(table, key, &row, cx).await? {
+                Some(id) if stay.insert(id) => {}
+                Some(_) => return Err(twice(table, &row)),
+                None => new.push(row),
+            }
+        }
+        come.add(new, cx).await?;
+    }
+    // What goes may have the keys of what comes.
+    let mut scan = TableScan::new(cx.snapshot.clone());
+    let mut batch = Stored::new();
+    while scan.next_batch(&table.store, &mut batch).await? {
+        let gone: Vec<RowId> = batch.iter().map(|(id, _)| id).filter(|id| !stay.contains(*id)).collect();
+        for id in gone {
+            if relation::lock(cx.txn, table, id).await? {
+                table.store.delete(cx.txn, id).await?;
+            }
+        }
+    }
+    let mut come = come.finish().await?;
+    while let Some(rows) = come.next().await? {
+        loading::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
+    }
+    loading::settle(cx.txn).await
+}
+
+/// The row of the table that is just like this one; none with a NULL in its key is looked for.
+async fn same_row(
+    table: &TableInfo,
+    key: &IndexInfo,
+    row: &[Datum],
+    cx: &Cx<'_>,
+) -> SqlResult<Option<RowId>> {
+    let values: Vec<Datum> = key.columns.iter().map(|part| part.value(row)).collect::<SqlResult<_>>()?;
+    if values.iter().any(Datum::is_null) {
+        return Ok(None);
+    }
+    let found = relation::find(cx.snapshot, table, key, &values).await?;
+    Ok(found.into_iter().find(|(_, there)| there == row).map(|(id, _)| id))
+}
+
+fn twice(table: &TableInfo, row: &[Datum]) -> SqlError {
+    let plain = Formatting::default();
+    let shown = |(value, column): (&Datum, &sextant_catalog::ColumnInfo)| match value {
+        Datum::Null => String::new(),
+        value => text_of(value, column.ty, &plain),
+    };
+    let row: Vec<String> = row.iter().zip(&table.columns).map(shown).collect();
+    let message = format!(
+        "new data for materialized view \"{}\" contains duplicate rows without any null columns",
+        table.name
+    );
+    SqlError::new(sqlstate::CARDINALITY_VIOLATION, message).detail(format!("Row: ({})", row.join(",")))
+}

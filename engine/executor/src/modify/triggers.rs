@@ -1,0 +1,307 @@
+//! Triggers being fired: before and after a row changes, and before and after a statement.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_catalog::deferred::Deferred;
+use sextant_catalog::{Events, Firing, TriggerInfo, must_exclude};
+use sextant_query::bind::{BoundTrigger, Does, GivenTable, Triggers};
+use sextant_values::{Datum, SqlResult};
+
+use super::loading;
+use crate::Cx;
+use crate::modify::deferred::Check;
+use crate::routines::Fired;
+
+/// The columns that a statement sets, if it says them.
+pub(crate) type Set<'a> = Option<&'a [usize]>;
+
+/// Fires the triggers of one relation.
+#[expect(
+    async_fn_in_trait,
+    reason = "callers know the one implementing type, and so that its futures are Send"
+)]
+pub trait FireTriggers {
+    /// Whether there are any for rows before that.
+    fn come_before(&self, event: Events, set: Set<'_>) -> bool;
+
+    /// Fires those before a row changes: what becomes of the row; `None` when nothing does.
+    async fn before_row(
+        &self,
+        event: Events,
+        old: Option<&[Datum]>,
+        new: Option<Vec<Datum>>,
+        set: Set<'_>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>>;
+
+    /// Fires those in the place of a change of a view's row: the row that they gave last; `None` when one did nothing.
+    async fn instead_of_row(
+        &self,
+        event: Events,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>>;
+
+    /// Fires those of a whole statement.
+    async fn statement(
+        &self,
+        time: Firing,
+        event: Events,
+        set: Set<'_>,
+        moved: Option<&Moved>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()>;
+
+    /// Notes a row for those of a statement.
+    fn note_moved(&self, moved: &Moved, old: Option<&[Datum]>, new: Option<&[Datum]>);
+}
+
+impl FireTriggers for Triggers {
+    fn come_before(&self, event: Events, set: Set<'_>) -> bool {
+        self.firing(Firing::Before, true, event, set).next().is_some()
+    }
+
+    async fn before_row(
+        &self,
+        event: Events,
+        old: Option<&[Datum]>,
+        new: Option<Vec<Datum>>,
+        set: Set<'_>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>> {
+        let mut row = new.or_else(|| old.map(<[Datum]>::to_vec)).unwrap_or_default();
+        for one in self.firing(Firing::Before, true, event, set) {
+            let new = (event != Events::DELETE).then_some(&row[..]);
+            if !is_meant(self, one, old, new, cx).await? {
+                continue;
+            }
+            let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
+            if event != Events::DELETE {
+                row = self.whole(given);
+            }
+        }
+        Ok(Some(row))
+    }
+
+    async fn instead_of_row(
+        &self,
+        event: Events,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>> {
+        let mut row = new.or(old).map(<[Datum]>::to_vec).unwrap_or_default();
+        for one in self.firing(Firing::Instead, true, event, None) {
+            let new = (event != Events::DELETE).then_some(&row[..]);
+            let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
+            row = self.whole(given);
+        }
+        Ok(Some(row))
+    }
+
+    async fn statement(
+        &self,
+        time: Firing,
+        event: Events,
+        set: Set<'_>,
+        moved: Option<&Moved>,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
+        for one in self.firing(time, false, event, set) {
+            if is_meant(self, one, None, None, cx).await? {
+                call(self, one, event, (None, None), moved, cx).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn note_moved(&self, moved: &Moved, old: Option<&[Datum]>, new: Option<&[Datum]>) {
+        let shown = |row: Option<&[Datum]>| row.map(|row| self.shown(row));
+        moved.note(event_of(old, new), shown(old), shown(new));
+    }
+}
+
+/// WHEN.
+async fn is_meant(
+    triggers: &Triggers,
+    one: &BoundTrigger,
+    old: Option<&[Datum]>,
+    new: Option<&[Datum]>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<bool> {
+    let Some(condition) = &one.condition else { return Ok(true) };
+    let nulls = vec![Datum::Null; triggers.width];
+    let row = [old.unwrap_or(&nulls), new.unwrap_or(&nulls)].concat();
+    cx.compute(&mut |eval| condition.is_true(&row, eval)).await
+}
+
+async fn call(
+    triggers: &Triggers,
+    one: &BoundTrigger,
+    event: Events,
+    (old, new): (Option<&[Datum]>, Option<&[Datum]>),
+    moved: Option<&Moved>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<Option<Vec<Datum>>> {
+    let routine = match (&one.does, new) {
+        (Does::Call(routine), _) => routine,
+        (Does::Exclude, Some(new)) => {
+            return exclude(triggers, one.info.oid, old, new, cx).await.map(|()| None);
+        }
+        (Does::Exclude, None) => return Ok(None),
+        (Does::Set(column, value), Some(new)) => {
+            let value = cx.compute(&mut |eval| value.eval(new, eval).map(Cow::into_owned)).await?;
+            let mut row = new.to_vec();
+            row[*column] = value;
+            return Ok(Some(triggers.shown(&row)));
+        }
+        (Does::SkipRedundant, Some(new)) if old == Some(new) => return Ok(None),
+        (Does::Set(..) | Does::SkipRedundant, row) => return Ok(row.or(old).map(|row| triggers.shown(row))),
+    };
+    let (old, new) = (old.map(|row| triggers.shown(row)), new.map(|row| triggers.shown(row)));
+    let fired = Fired {
+        trigger: &one.info,
+        routine,
+        event,
+        relation: &triggers.relation,
+        tables: moved.map(|moved| tables(triggers, one, event, moved)).unwrap_or_default(),
+        shape: &triggers.shape,
+        old: old.as_deref(),
+        new: new.as_deref(),
+    };
+    cx.routines.fire(fired, cx).await
+}
+
+/// Asks an EXCLUDE constraint of a new row, if it is still there.
+async fn exclude(
+    triggers: &Triggers,
+    index: u32,
+    old: Option<&[Datum]>,
+    new: &[Datum],
+    cx: &mut Cx<'_>,
+) -> SqlResult<()> {
+    let view = cx.db.catalog.view(Some(cx.txn));
+    let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
+    let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
+    // Its entry may be still to come.
+    loading::settle(cx.txn).await?;
+    match old.is_some_and(|old| index.same_inputs(old, new)) {
+        true => Ok(()),
+        false => Box::pin(must_exclude(cx.txn, table, index, new, false)).await,
+    }
+}
+
+/// What REFERENCING names.
+fn tables(triggers: &Triggers, one: &BoundTrigger, event: Events, moved: &Moved) -> Vec<GivenTable> {
+    let rows = moved.0.lock().get(&event.0).cloned().unwrap_or_default();
+    let names = [&one.info.old_table, &one.info.new_table];
+    let table = |(name, rows): (&Option<String>, GivenRows)| {
+        Some(GivenTable { name: name.clone()?, shape: triggers.shape.clone(), rows })
+    };
+    names.into_iter().zip(rows).filter_map(table).collect()
+}
+
+/// Rows that functions may go on reading.
+type GivenRows = Arc<Vec<Vec<Datum>>>;
+
+/// The old and the new rows of a statement by its event, for triggers that name them as tables.
+#[derive(Debug, Default)]
+pub struct Moved(Mutex<BTreeMap<i16, [GivenRows; 2]>>);
+
+impl Moved {
+    /// Notes a row, as functions see it.
+    fn note(&self, event: Events, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
+        let mut all = self.0.lock();
+        let [before, after] = all.entry(event.0).or_default();
+        // Nobody has them yet: triggers that want them fire behind all rows.
+        Arc::make_mut(before).extend(old);
+        Arc::make_mut(after).extend(new);
+    }
+}
+
+fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> Events {
+    match (old, new) {
+        (None, _) => Events::INSERT,
+        (Some(_), None) => Events::DELETE,
+        (Some(_), Some(_)) => Events::UPDATE,
+    }
+}
+
+/// Whether a constraint trigger fires at COMMIT.
+fn waits(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
+    let timing = one.info.timing();
+    match cx.txn.attached::<Deferred>() {
+        Some(deferred) => deferred.waits(one.info.oid, timing),
+        None => timing.is_deferred(),
+    }
+}
+
+/// A row that changed, for the triggers behind it.
+#[derive(Debug)]
+pub struct ChangedRow {
+    pub triggers: Arc<Triggers>,
+    pub event: Events,
+    pub old: Option<Vec<Datum>>,
+    pub new: Option<Vec<Datum>>,
+    /// The columns that were set, where the statement says them.
+    pub set: Option<Arc<[usize]>>,
+}
+
+impl ChangedRow {
+    /// What there is to fire for a row, if anything.
+    pub fn of(
+        triggers: &Arc<Triggers>,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+        set: Option<&Arc<[usize]>>,
+    ) -> Option<ChangedRow> {
+        let event = event_of(old, new);
+        triggers.firing(Firing::After, true, event, set.map(|set| &**set)).next()?;
+        Some(ChangedRow {
+            triggers: triggers.clone(),
+            event,
+            old: old.map(<[Datum]>::to_vec),
+            new: new.map(<[Datum]>::to_vec),
+            set: set.cloned(),
+        })
+    }
+
+    /// Fires them. Those that wait for COMMIT get the row then; WHEN is asked now, as PostgreSQL does.
+    pub async fn fire(self, moved: Option<&Moved>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
+        for one in self.triggers.firing(Firing::After, true, self.event, self.set.as_deref()) {
+            if !is_meant(&self.triggers, one, rows.0, rows.1, cx).await? {
+                continue;
+            }
+            if waits(one, cx) {
+                let place = self.triggers.all.iter().position(|other| other.info.oid == one.info.oid);
+                later.extend(place.map(|place| (place, one.info.timing())));
+                continue;
+            }
+            call(&self.triggers, one, self.event, rows, moved, cx).await?;
+        }
+        if !later.is_empty() {
+            let row = Arc::new(self);
+            for (place, timing) in later {
+                Deferred::of(cx.txn).ask(Check::Fire(row.clone(), place), timing);
+            }
+        }
+        Ok(())
+    }
+
+    /// Fires one that has waited, if it is still there.
+    pub(crate) async fn fire_deferred(&self, place: usize, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let rows = (self.old.as_deref(), self.new.as_deref());
+        let one = &self.triggers.all[place];
+        let view = cx.db.catalog.view(Some(cx.txn));
+        let is_it = |there: &Arc<TriggerInfo>| there.oid == one.info.oid;
+        if matches!(one.does, Does::Call(_)) && !view.triggers_on(one.info.relation).iter().any(is_it) {
+            return Ok(());
+        }
+        call(&self.triggers, one, self.event, rows, None, cx).await.map(drop)
+    }
+}

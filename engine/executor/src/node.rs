@@ -1,0 +1,608 @@
+//! The tree of running nodes.
+
+use std::borrow::Cow;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use sextant_catalog::{RowBatch, Sifted};
+use sextant_query::bind::SortKey;
+use sextant_query::expr::{EvalCx, Expr};
+use sextant_query::plan::{Plan, Pruning, Watch};
+use sextant_query::system::SystemRelation;
+use sextant_tables::turn;
+use sextant_tables::turn::Pace;
+use sextant_values::key::KeyOrder;
+use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, key, sqlstate};
+use sextant_volume::BoxFuture;
+
+use super::Cx;
+use super::aggregate::AggregateNode;
+use super::apply::ApplyNode;
+use super::common::CommonNode;
+use super::copied::CopiedNode;
+use super::distinct::DistinctNode;
+use super::functions::{FunctionsNode, ProjectSetNode};
+use super::join::JoinNode;
+use super::lock::LockNode;
+use super::recursive::{RecursiveNode, WorkingNode};
+use super::scan::Scanner;
+use super::set::SetNode;
+use super::sort::SortNode;
+use super::ties::TiesNode;
+use super::watched::WatchedNode;
+use super::window::WindowNode;
+use crate::modify::returned::ReturnedRows;
+use crate::vectorized::tree::HeldRows;
+
+/// Rows of a batch that a node makes by itself.
+pub(super) const BATCH: usize = 256;
+/// Such a batch ends behind so many bytes of strings.
+pub(super) const BATCH_BYTES: usize = 1 << 20;
+
+/// A plan being run.
+pub enum Node {
+    One(bool),
+    Scan(Box<Scanner>),
+    Values {
+        rows: Arc<Vec<Vec<Expr>>>,
+        width: usize,
+        at: usize,
+    },
+    Functions(Box<FunctionsNode>),
+    ProjectSet(Box<ProjectSetNode>),
+    System {
+        relation: &'static SystemRelation,
+        rows: Option<std::vec::IntoIter<Vec<Datum>>>,
+    },
+    Filter(Box<Node>, Arc<Expr>),
+    Project(Box<Projection>),
+    Join(Box<JoinNode>),
+    Apply(Box<ApplyNode>),
+    Common(Box<CommonNode>),
+    Recursive(Box<RecursiveNode>),
+    Working(Box<WorkingNode>),
+    /// Rows that were read ahead, and the node that gives those behind them.
+    Ahead(VecDeque<RowBatch>, Option<Box<Node>>),
+    /// The rows of a node, each as a batch of its own; those that are at hand, the next one last.
+    Singly(Box<Node>, Vec<Vec<Datum>>),
+    /// Rows of a join's right side that were read by columns, and are needed by rows.
+    Held(Box<HeldRows>),
+    /// Rows of a change that was made.
+    Returned(Box<ReturnedRows>),
+    Aggregate(Box<AggregateNode>),
+    Window(Box<WindowNode>),
+    Sort(Box<SortNode>),
+    Lock(Box<LockNode>),
+    Copied(Box<CopiedNode>),
+    Limit(Box<Limit>),
+    Ties(Box<TiesNode>),
+    Distinct(Box<DistinctNode>),
+    DistinctOn(Box<Node>, Arc<Vec<(Expr, SqlType)>>, Option<Vec<u8>>),
+    /// The next one last, with what is asked about them first.
+    Append(Vec<Node>, Option<Arc<Pruning>>),
+    Set(Box<SetNode>),
+    Watched(Box<WatchedNode>),
+}
+
+/// Expressions over the rows of a node.
+pub struct Projection {
+    input: Node,
+    exprs: Arc<Vec<Expr>>,
+    /// Where nothing is to be evaluated: which columns these are.
+    columns: Option<Vec<usize>>,
+    /// The rows at hand, and how many of them are done.
+    batch: RowBatch,
+    done: usize,
+}
+
+/// LIMIT and OFFSET being run.
+pub struct Limit {
+    input: Node,
+    limit: Option<Arc<Expr>>,
+    offset: Option<Arc<Expr>>,
+    /// Rows to skip, rows to give; `None` before the start.
+    left: Option<(u64, u64)>,
+}
+
+impl Node {
+    /// A fresh run of a plan.
+    pub fn new(plan: &Plan) -> Node {
+        Node::watched(plan, None)
+    }
+
+    /// The same, with somebody who wants to know what each part of it does.
+    pub(crate) fn watched(plan: &Plan, watch: Option<&Watch>) -> Node {
+        let new = |plan: &Plan| Node::watched(plan, watch);
+        let boxed = |plan: &Plan| Box::new(new(plan));
+        let node = match plan {
+            Plan::One => Node::One(false),
+            Plan::Scan(scan) => Node::Scan(Box::new(Scanner::new(scan.clone()))),
+            Plan::Values(rows, width) => Node::Values { rows: rows.clone(), width: *width, at: 0 },
+            Plan::System(relation) => Node::System { relation, rows: None },
+            Plan::Functions(items, ordinality) => {
+                Node::Functions(Box::new(FunctionsNode::new(items.clone(), *ordinality)))
+            }
+            Plan::ProjectSet(input, sets) => {
+                Node::ProjectSet(Box::new(ProjectSetNode::new(new(input), sets.clone())))
+            }
+            Plan::Filter(input, filter) if filter.sees_earlier_rows() => {
+                Node::Filter(Box::new(Node::Singly(boxed(input), Vec::new())), filter.clone())
+            }
+            Plan::Filter(input, filter) => Node::Filter(boxed(input), filter.clone()),
+            Plan::Project(input, exprs) => {
+                return Node::Project(Box::new(Projection::new(new(input), exprs.clone())));
+            }
+            Plan::Join(left, right, join) => {
+                Node::Join(Box::new(JoinNode::new(new(left), new(right), join.clone(), watch)))
+            }
+            Plan::Apply(left, right, apply) => {
+                Node::Apply(Box::new(ApplyNode::new(new(left), right.clone(), apply.clone(), watch)))
+            }
+            Plan::Common(query, args) => Node::Common(Box::new(CommonNode::new(query.clone(), args.clone()))),
+            Plan::Recursive(base, step, recursion) => {
+                let node = RecursiveNode::new(new(base), step.clone(), recursion.clone(), watch);
+                Node::Recursive(Box::new(node))
+            }
+            Plan::Working(table) => Node::Working(Box::new(WorkingNode::new(table.clone()))),
+            Plan::Aggregate(input, aggregation) => {
+                Node::Aggregate(Box::new(AggregateNode::new(new(input), aggregation.clone())))
+            }
+            Plan::Window(input, windowing) => {
+                Node::Window(Box::new(WindowNode::new(new(input), windowing.clone())))
+            }
+            Plan::Sort(input, keys) => Node::Sort(Box::new(SortNode::new(new(input), keys.clone()))),
+            Plan::Lock(input, marks) => {
+                Node::Lock(Box::new(LockNode::new(new(input), input.clone(), marks.clone())))
+            }
+            Plan::Copied(input, alias) => Node::Copied(Box::new(CopiedNode::new(new(input), alias.clone()))),
+            Plan::Limit(input, limit, offset) => Node::Limit(Box::new(Limit {
+                input: new(input),
+                limit: limit.clone(),
+                offset: offset.clone(),
+                left: None,
+            })),
+            Plan::Ties(input, ties) => Node::Ties(Box::new(TiesNode::new(new(input), ties.clone()))),
+            Plan::Distinct(input, types) => {
+                Node::Distinct(Box::new(DistinctNode::new(new(input), types.clone())))
+            }
+            Plan::DistinctOn(input, keys) => Node::DistinctOn(boxed(input), keys.clone(), None),
+            // Taken from the back.
+            Plan::Append(inputs, pruning) => {
+                Node::Append(inputs.iter().rev().map(new).collect(), pruning.clone())
+            }
+            Plan::SetOp(left, right, operation, all, types) => {
+                Node::Set(Box::new(SetNode::new(new(left), new(right), (*operation, *all), types.clone())))
+            }
+        };
+        match watch {
+            Some(watch) => Node::Watched(Box::new(WatchedNode::new(node, watch.of(plan.place())))),
+            None => node,
+        }
+    }
+
+    /// Whether it is known that there are no more rows.
+    pub fn is_over(&self) -> bool {
+        match self {
+            Node::Scan(scanner) => scanner.is_over(),
+            Node::Project(projection) => {
+                projection.done == projection.batch.len() && projection.input.is_over()
+            }
+            _ => false,
+        }
+    }
+
+    /// The scan at the end of its left side, once that is read by columns.
+    pub(super) fn scanner(&mut self) -> Option<&mut Scanner> {
+        match self {
+            Node::Scan(scanner) => Some(scanner),
+            Node::Project(projection) => projection.input.scanner(),
+            Node::Join(join) => join.sides_mut().and_then(|(left, _)| left.scanner()),
+            _ => None,
+        }
+    }
+
+    /// Tells it that one row is most likely enough.
+    pub(crate) fn want_one(&mut self) {
+        self.want_few(true);
+    }
+
+    /// Tells it that not all of its rows will be taken, or only one. A condition with an effect is then asked of no row behind the last that
+    /// is: a queue's `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock.
+    pub(super) fn want_few(&mut self, is_one: bool) {
+        match self {
+            Node::Scan(scanner) if is_one => scanner.want_one(),
+            Node::Project(projection) => projection.input.want_few(is_one),
+            Node::Filter(input, filter) => {
+                input.want_few(is_one);
+                if filter.has_effect() && !matches!(**input, Node::Singly(..)) {
+                    let rows = std::mem::replace(&mut **input, Node::One(true));
+                    **input = Node::Singly(Box::new(rows), Vec::new());
+                }
+            }
+            Node::Singly(input, _) => input.want_few(is_one),
+            Node::Watched(watched) => watched.want_few(is_one),
+            Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.want_few(is_one)),
+            _ => {}
+        }
+    }
+
+    /// Tells a scan that rows behind `last` in the order of `keys` are of no use. Keys that have to be calculated may fail, and are asked
+    /// of all rows.
+    pub(super) fn want_none_behind(&mut self, last: &[Datum], keys: &[SortKey]) {
+        let column = |key: &SortKey| if let Expr::Column(n) = key.expr { Some(n) } else { None };
+        let Some(columns) = keys.iter().map(column).collect::<Option<Vec<usize>>>() else { return };
+        let (Some(key), Some(first)) = (keys.first(), columns.first()) else { return };
+        let (scanner, column) = match self {
+            Node::Scan(scanner) => (scanner, *first),
+            Node::Project(projection) => match (&mut projection.input, &projection.columns) {
+                (Node::Scan(scanner), Some(columns)) => (scanner, columns[*first]),
+                _ => return,
+            },
+            _ => return,
+        };
+        let value = last[*first].clone();
+        if value.is_null() {
+            return;
+        }
+        let comparison = if key.order.descending { Comparison::Ge } else { Comparison::Le };
+        let pair = Box::new((Expr::Column(column), Expr::Const(value)));
+        let mut wanted = vec![Expr::Compare(comparison, key.ty, pair)];
+        if key.order.nulls_first {
+            wanted.push(Expr::IsNull(false, Box::new(Expr::Column(column))));
+        }
+        scanner.want_only(Expr::Or(wanted));
+    }
+
+    /// Whether all rows that its scan has read were given.
+    pub(super) fn is_between(&self) -> bool {
+        match self {
+            Node::Scan(scanner) => scanner.is_between(),
+            Node::Project(projection) => {
+                projection.done == projection.batch.len() && projection.input.is_between()
+            }
+            _ => true,
+        }
+    }
+
+    /// The next rows, never an empty batch; `None` at the end. The frequent shapes are run without boxing a future.
+    pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        match self {
+            Node::Scan(scanner) => scanner.next(cx).await,
+            Node::Project(projection) => projection.next(cx).await,
+            other => other.next_boxed(cx).await,
+        }
+    }
+
+    /// As [`Node::next`], for any node.
+    pub(crate) fn next_boxed<'a>(
+        &'a mut self,
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
+        Box::pin(async move {
+            turn::give_way().await;
+            match self {
+                Node::One(done) => {
+                    if std::mem::replace(done, true) {
+                        return Ok(None);
+                    }
+                    let mut batch = RowBatch::new(0);
+                    batch.push([]);
+                    Ok(Some(batch))
+                }
+                Node::Values { rows, width, at } => values(rows, *width, at, cx).await,
+                Node::Functions(functions) => functions.next(cx).await,
+                Node::ProjectSet(sets) => sets.next(cx).await,
+                Node::System { relation, rows } => system_rows(relation, rows, cx),
+                Node::Filter(input, filter) => {
+                    while let Some(mut batch) = input.next_boxed(cx).await? {
+                        sift(&mut batch, cx, &mut |row, eval| filter.is_true(row, eval)).await?;
+                        if !batch.is_empty() {
+                            return Ok(Some(batch));
+                        }
+                    }
+                    Ok(None)
+                }
+                Node::Join(join) => join.next(cx).await,
+                Node::Apply(apply) => apply.next(cx).await,
+                Node::Common(common) => common.next(cx).await,
+                Node::Recursive(recursive) => recursive.next(cx).await,
+                Node::Working(working) => working.next(cx).await,
+                Node::Held(rows) => rows.next(cx).await,
+                Node::Returned(rows) => rows.next().await,
+                Node::Ahead(batches, rest) => match (batches.pop_front(), rest) {
+                    (Some(batch), _) => Ok(Some(batch)),
+                    (None, Some(rest)) => rest.next_boxed(cx).await,
+                    (None, None) => Ok(None),
+                },
+                Node::Singly(input, rows) => singly(input, rows, cx).await,
+                Node::Aggregate(aggregate) => aggregate.next(cx).await,
+                Node::Window(window) => window.next(cx).await,
+                Node::Sort(sort) => sort.next(cx, None).await,
+                Node::Lock(lock) => lock.next(cx).await,
+                Node::Copied(copied) => copied.next(cx).await,
+                Node::Limit(limit) => limit.next(cx).await,
+                Node::Ties(ties) => ties.next(cx).await,
+                Node::Distinct(distinct) => distinct.next(cx).await,
+                Node::DistinctOn(input, keys, last) => distinct_on(input, keys, last, cx).await,
+                Node::Append(inputs, pruning) => {
+                    if let Some(pruning) = pruning.take() {
+                        let mut kept = pruning.now(&cx.eval())?.into_iter().rev();
+                        inputs.retain(|_| kept.next().unwrap_or(true));
+                    }
+                    while let Some(input) = inputs.last_mut() {
+                        if let Some(batch) = input.next_boxed(cx).await? {
+                            return Ok(Some(batch));
+                        }
+                        inputs.pop();
+                    }
+                    Ok(None)
+                }
+                Node::Set(set) => set.next(cx).await,
+                Node::Watched(node) => node.next(cx, None).await,
+                Node::Scan(_) | Node::Project(..) => self.next(cx).await,
+            }
+        })
+    }
+}
+
+/// A row's bytes for finding equal rows.
+pub(super) fn row_key(row: &[Datum], types: &[SqlType]) -> Vec<u8> {
+    let mut key = Vec::with_capacity(16);
+    put_row_key(row, types, &mut key);
+    key
+}
+
+/// The same, over what was in `key`.
+pub(super) fn put_row_key(row: &[Datum], types: &[SqlType], key: &mut Vec<u8>) {
+    key.clear();
+    for (datum, ty) in row.iter().zip(types) {
+        key::encode(datum, *ty, KeyOrder::default(), key);
+    }
+}
+
+impl Projection {
+    /// What it is made of, before it has begun.
+    pub(super) fn fresh(&self) -> Option<(&Node, &Arc<Vec<Expr>>)> {
+        self.batch.is_empty().then_some((&self.input, &self.exprs))
+    }
+
+    pub(super) fn input_mut(&mut self) -> &mut Node {
+        &mut self.input
+    }
+
+    fn new(input: Node, exprs: Arc<Vec<Expr>>) -> Projection {
+        let column = |expr: &Expr| match expr {
+            Expr::Column(n) => Some(*n),
+            _ => None,
+        };
+        let columns: Option<Vec<usize>> = exprs.iter().map(column).collect();
+        let columns = columns.filter(|all| (1..all.len()).all(|n| !all[..n].contains(&all[n])));
+        Projection { input, exprs, columns, batch: RowBatch::new(0), done: 0 }
+    }
+
+    async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        if self.done == self.batch.len() {
+            let next = match &mut self.input {
+                Node::Scan(scanner) => scanner.next(cx).await?,
+                other => other.next_boxed(cx).await?,
+            };
+            let Some(batch) = next else { return Ok(None) };
+            if let Some(columns) = &self.columns {
+                return Ok(Some(batch.into_columns(columns)));
+            }
+            (self.batch, self.done) = (batch, 0);
+        }
+        project(&self.batch, &mut self.done, &self.exprs, cx).await.map(Some)
+    }
+}
+
+/// Evaluates expressions for the rows behind the first `done`, as long as their values are not too long for one batch and the
+/// turn lasts.
+pub(super) async fn project(
+    batch: &RowBatch,
+    done: &mut usize,
+    exprs: &[Expr],
+    cx: &mut Cx<'_>,
+) -> SqlResult<RowBatch> {
+    let mut out = RowBatch::new(exprs.len());
+    let mut bytes = 0;
+    let end =
+        if batch.len() > 1 && sees_rows_before(exprs) { batch.len().min(*done + 1) } else { batch.len() };
+    cx.compute(&mut |eval| {
+        let mut pace = Pace::default();
+        // A row whose sequence ran dry is begun again.
+        while *done < end && bytes < BATCH_BYTES && !pace.is_over() {
+            let row = batch.row(*done);
+            out.push_with(|data| made(exprs, row, eval, data, &mut bytes))?;
+            *done += 1;
+            eval.row_done();
+        }
+        Ok(())
+    })
+    .await?;
+    if *done < end {
+        turn::give_way().await;
+    }
+    Ok(out)
+}
+
+/// Whether a row has to be handed on before the next one is made: a volatile routine sees what the statement has inserted so far.
+fn sees_rows_before(exprs: &[Expr]) -> bool {
+    exprs.iter().any(Expr::sees_earlier_rows)
+}
+
+/// Keeps the rows for which `keep` answers true.
+async fn sift(
+    batch: &mut RowBatch,
+    cx: &mut Cx<'_>,
+    keep: &mut (dyn FnMut(&[Datum], &EvalCx<'_>) -> SqlResult<bool> + Send),
+) -> SqlResult<()> {
+    let mut sifted = Sifted::default();
+    // A row that had to wait is begun again.
+    let mut some = |eval: &EvalCx<'_>| {
+        batch.sift(&mut sifted, |row| {
+            let is_kept = keep(row, eval)?;
+            eval.row_done();
+            SqlResult::Ok(is_kept)
+        })
+    };
+    while !cx.compute(&mut some).await? {
+        turn::give_way().await;
+    }
+    Ok(())
+}
+
+/// Appends the values of a row, and counts the bytes of those that are made here.
+fn made(
+    exprs: &[Expr],
+    row: &[Datum],
+    eval: &EvalCx<'_>,
+    data: &mut Vec<Datum>,
+    bytes: &mut usize,
+) -> SqlResult<bool> {
+    for expr in exprs {
+        let value = expr.eval(row, eval)?;
+        if let Cow::Owned(value) = &value {
+            *bytes += value.string_bytes();
+        }
+        data.push(value.into_owned());
+    }
+    Ok(true)
+}
+
+async fn singly(
+    input: &mut Node,
+    rows: &mut Vec<Vec<Datum>>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    while rows.is_empty() {
+        let Some(batch) = input.next_boxed(cx).await? else { break };
+        rows.extend(batch.into_rows());
+        rows.reverse();
+    }
+    Ok(rows.pop().map(|row| {
+        let mut one = RowBatch::new(row.len());
+        one.push(row);
+        one
+    }))
+}
+
+fn system_rows(
+    relation: &SystemRelation,
+    rows: &mut Option<std::vec::IntoIter<Vec<Datum>>>,
+    cx: &Cx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    let rows = match rows {
+        Some(rows) => rows,
+        None => rows.insert(relation.read(&cx.eval())?.into_iter()),
+    };
+    let mut out = RowBatch::new(relation.columns.len());
+    rows.by_ref().take(BATCH).for_each(|row| out.push(row));
+    Ok((!out.is_empty()).then_some(out))
+}
+
+async fn values(
+    rows: &[Vec<Expr>],
+    width: usize,
+    at: &mut usize,
+    cx: &mut Cx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    let part = &rows[*at..];
+    let (mut out, mut bytes) = (RowBatch::new(width), 0);
+    cx.compute(&mut |eval| {
+        let mut pace = Pace::default();
+        while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.is_over() {
+            let exprs = &part[out.len()];
+            if !out.is_empty() && sees_rows_before(exprs) {
+                break;
+            }
+            out.push_with(|data| made(exprs, &[], eval, data, &mut bytes))?;
+            eval.row_done();
+        }
+        Ok(())
+    })
+    .await?;
+    *at += out.len();
+    Ok((!out.is_empty()).then_some(out))
+}
+
+impl Limit {
+    async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        let (mut skip, mut give) = match self.left {
+            Some(left) => left,
+            None => {
+                self.input.want_few(false);
+                let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
+                cx.compute(&mut |eval| {
+                    let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
+                    let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
+                    Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
+                })
+                .await?
+            }
+        };
+        while give > 0 {
+            let keep = usize::try_from(skip.saturating_add(give)).ok();
+            let next = match &mut self.input {
+                Node::Sort(sort) => sort.next(cx, keep).await?,
+                Node::Watched(node) => node.next(cx, keep).await?,
+                other => other.next_boxed(cx).await?,
+            };
+            let Some(mut batch) = next else { break };
+            let skipped = skip.min(batch.len() as u64);
+            batch.skip(skipped as usize);
+            skip -= skipped;
+            batch.truncate(usize::try_from(give).unwrap_or(usize::MAX));
+            give -= batch.len() as u64;
+            self.left = Some((skip, give));
+            if !batch.is_empty() {
+                return Ok(Some(batch));
+            }
+        }
+        self.left = Some((0, 0));
+        Ok(None)
+    }
+}
+
+/// The values of expressions for a row.
+pub(super) fn values_of(exprs: &[Expr], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
+    exprs.iter().map(|expr| expr.eval(row, eval).map(Cow::into_owned)).collect()
+}
+
+/// The rows that LIMIT or OFFSET asks for.
+pub(super) fn count(
+    expr: Option<&Expr>,
+    eval: &EvalCx<'_>,
+    code: &'static str,
+    clause: &str,
+) -> SqlResult<Option<u64>> {
+    let Some(expr) = expr else { return Ok(None) };
+    let value = expr.eval(&[], eval)?.as_i64();
+    value
+        .map(|n| u64::try_from(n).map_err(|_| SqlError::new(code, format!("{clause} must not be negative"))))
+        .transpose()
+}
+
+async fn distinct_on(
+    input: &mut Node,
+    keys: &[(Expr, SqlType)],
+    last: &mut Option<Vec<u8>>,
+    cx: &mut Cx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    while let Some(mut batch) = input.next_boxed(cx).await? {
+        sift(&mut batch, cx, &mut |row, eval| {
+            let mut bytes = Vec::new();
+            for (expr, ty) in keys {
+                key::encode(&*expr.eval(row, eval)?, *ty, KeyOrder::default(), &mut bytes);
+            }
+            let is_first = last.as_ref() != Some(&bytes);
+            *last = Some(bytes);
+            Ok(is_first)
+        })
+        .await?;
+        if !batch.is_empty() {
+            return Ok(Some(batch));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,187 @@
+//! WITH RECURSIVE: the first part of a query gives the first working table; the recursive part is run for one working table after the
+//! other, and what it gives is the next, until there is nothing.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use sextant_catalog::RowBatch;
+use sextant_query::bind::WorkingTable;
+use sextant_query::plan::{Plan, Recursion, Watch};
+use sextant_tables::spill::Budget;
+use sextant_values::{Datum, SqlError, SqlResult};
+
+use super::Cx;
+use super::node::{BATCH, Node, row_key};
+use super::spill::{Spool, Stored, StoredRows, budget, hash_budget, held};
+
+/// Bytes of an entry of a set beside the row's.
+const OVERHEAD: usize = 48;
+
+/// A working table.
+pub(crate) struct WorkingRows {
+    /// Its own, of all that there ever are.
+    pub(super) number: u64,
+    held: Held,
+}
+
+enum Held {
+    Memory(Vec<Vec<Datum>>),
+    Stored(Stored),
+}
+
+/// One being made.
+#[derive(Default)]
+struct Collected {
+    rows: Vec<Vec<Datum>>,
+    count: u64,
+    budget: Option<Budget>,
+    spool: Option<Spool>,
+}
+
+impl Collected {
+    async fn add(&mut self, batch: &RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
+        self.count += batch.len() as u64;
+        let budget = self.budget.get_or_insert_with(|| budget(cx));
+        for row in batch.rows() {
+            if let Some(spool) = &mut self.spool {
+                spool.push(row).await?;
+                continue;
+            }
+            budget.take(held(row));
+            self.rows.push(row.to_vec());
+            if budget.is_full() {
+                let spool = self.spool.insert(Spool::new(budget)?);
+                for row in std::mem::take(&mut self.rows) {
+                    budget.give(held(&row));
+                    spool.push(&row).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn finish(self) -> SqlResult<WorkingRows> {
+        static NUMBERS: AtomicU64 = AtomicU64::new(1);
+        let held = match self.spool {
+            Some(spool) => Held::Stored(spool.finish().await?),
+            None => Held::Memory(self.rows),
+        };
+        Ok(WorkingRows { number: NUMBERS.fetch_add(1, Ordering::Relaxed), held })
+    }
+}
+
+/// A recursive query being run.
+pub struct RecursiveNode {
+    recursion: Arc<Recursion>,
+    step: Arc<Plan>,
+    watch: Option<Watch>,
+    /// What gives rows now: the first part, then a run of the recursive one.
+    running: Option<Node>,
+    working: Option<Arc<WorkingRows>>,
+    next: Collected,
+    /// Of UNION: all rows that came.
+    seen: HashSet<Vec<u8>>,
+    budget: Option<Budget>,
+}
+
+impl RecursiveNode {
+    pub(super) fn new(
+        base: Node,
+        step: Arc<Plan>,
+        recursion: Arc<Recursion>,
+        watch: Option<&Watch>,
+    ) -> RecursiveNode {
+        RecursiveNode {
+            recursion,
+            step,
+            watch: watch.cloned(),
+            running: Some(base),
+            working: None,
+            next: Collected::default(),
+            seen: HashSet::new(),
+            budget: None,
+        }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        while let Some(running) = &mut self.running {
+            if let Some(working) = &self.working {
+                // Another run of the same query may have put its own there.
+                cx.remembered()?.set_working(&self.recursion.working, working.clone());
+            }
+            if let Some(mut batch) = running.next_boxed(cx).await? {
+                self.keep_new(&mut batch, cx)?;
+                if !batch.is_empty() {
+                    self.next.add(&batch, cx).await?;
+                    return Ok(Some(batch));
+                }
+                continue;
+            }
+            let found = std::mem::take(&mut self.next);
+            self.running = None;
+            if found.count > 0 {
+                self.working = Some(Arc::new(found.finish().await?));
+                self.running = Some(Node::watched(&self.step, self.watch.as_ref()));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Of UNION, leaves out rows that came before.
+    fn keep_new(&mut self, batch: &mut RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
+        let Some(types) = &self.recursion.distinct else { return Ok(()) };
+        let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
+        let seen = &mut self.seen;
+        batch.retain(|row| {
+            let key = row_key(row, types);
+            let len = key.len();
+            let is_new = seen.insert(key);
+            if is_new {
+                budget.take(len + OVERHEAD);
+            }
+            SqlResult::Ok(is_new)
+        })
+    }
+}
+
+/// Reads the working table.
+pub struct WorkingNode {
+    table: Arc<WorkingTable>,
+    rows: Option<Arc<WorkingRows>>,
+    at: usize,
+    file: Option<StoredRows>,
+}
+
+impl WorkingNode {
+    pub(super) fn new(table: Arc<WorkingTable>) -> WorkingNode {
+        WorkingNode { table, rows: None, at: 0, file: None }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        let width = self.table.width;
+        let rows = match &self.rows {
+            Some(rows) => rows.clone(),
+            None => {
+                let rows = cx.remembered()?.working(&self.table);
+                let missing = || SqlError::internal("a working table that is not there");
+                self.rows.insert(rows.ok_or_else(missing)?).clone()
+            }
+        };
+        match &rows.held {
+            Held::Memory(rows) => {
+                let mut out = RowBatch::new(width);
+                rows[self.at..].iter().take(BATCH).for_each(|row| out.push(row.iter().cloned()));
+                self.at += out.len();
+                Ok((!out.is_empty()).then_some(out))
+            }
+            Held::Stored(stored) => {
+                let file = match &mut self.file {
+                    Some(file) => file,
+                    None => self.file.insert(stored.read(width, budget(cx).block())),
+                };
+                file.next().await
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! The interface through which the executor calls functions and triggers, which run statements of their own.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, RoutineInfo, TriggerInfo};
+use sextant_query::CursorInfo;
+use sextant_query::bind::GivenTable;
+use sextant_query::expr::Callee;
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, RowShape, SqlResult};
+use sextant_volume::BoxFuture;
+
+use super::{Cx, ReturnedRows};
+
+/// Runs SQL and PL/pgSQL routines inside a statement, like PostgreSQL's SPI. The sql crate implements this trait.
+pub trait Routines: Sync {
+    /// Calls a function that returns one value.
+    fn call<'a>(
+        &self,
+        callee: &'a Arc<Callee>,
+        args: &'a [Datum],
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Datum>>;
+
+    /// Calls a set-returning function. `declared` is the statement's column definition list, if it has one.
+    fn rows<'a>(
+        &self,
+        callee: &'a Arc<Callee>,
+        args: Vec<Datum>,
+        declared: Option<&'a Arc<RowShape>>,
+        cx: &'a mut Cx<'_>,
+    ) -> BoxFuture<'a, SqlResult<ReturnedRows>>;
+
+    /// Finds a cursor that a routine has opened, for WHERE CURRENT OF.
+    fn cursor(&self, txn: &Transaction, name: &str) -> Option<CursorInfo>;
+
+    /// Calls a trigger function and returns its row, or `None` for NULL.
+    fn fire<'a>(&self, fired: Fired<'a>, cx: &'a mut Cx<'_>) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
+}
+
+/// What a trigger fires for.
+pub struct Fired<'a> {
+    pub trigger: &'a TriggerInfo,
+    pub routine: &'a Arc<RoutineInfo>,
+    pub event: Events,
+    /// Schema, name and OID of the relation.
+    pub relation: &'a (String, String, u32),
+    /// The statement's rows, by the names that REFERENCING gives them.
+    pub tables: Vec<GivenTable>,
+    /// What its rows are.
+    pub shape: &'a Arc<RowShape>,
+    pub old: Option<&'a [Datum]>,
+    pub new: Option<&'a [Datum]>,
+}

@@ -1,0 +1,659 @@
+//! Reading a table: all of it, or by an index, or row by row with locks.
+
+pub(crate) mod inverted;
+pub(crate) mod range;
+
+use std::sync::Arc;
+
+use inverted::Finder;
+use range::{KeyRange, ranges};
+use sextant_catalog::{RowBatch, stored};
+use sextant_pages::btree::{Direction, Near};
+use sextant_query::bind::RowLocking;
+use sextant_query::expr::{EvalCx, Expr};
+use sextant_query::plan::{Access, Alternatives, IndexAccess, Scan};
+use sextant_query::session::debug_switches::Switch;
+use sextant_tables::table::{IndexScan, RowId, Table, TableScan};
+use sextant_tables::turn::Pace;
+use sextant_tables::{table, turn};
+use sextant_values::row::has_large;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::lock::lock_row;
+use super::{Cx, StandIn};
+use crate::vectorized::{ROWS, Sieve, selection};
+
+/// Rows of the first batch from an index, and the most of a later one: few are read in vain when few are wanted.
+pub(super) const FIRST_ROWS: usize = 16;
+pub(super) const ROWS_MAX: usize = 256;
+/// A batch ends behind so many bytes that were fetched from outside of rows.
+pub(super) const FETCH_MAX: usize = 1 << 20;
+
+/// Rows that lie apart are announced to the processor's cache so many rows before they are read, and once more.
+const FAR: usize = 6;
+const SOON: usize = 3;
+
+/// A value is looked up in an index in the time that it takes to read so many rows and to ask each.
+pub(super) const ROWS_PER_LOOKUP: u64 = 16;
+/// So many elements of an array are looked up without asking how many rows there are.
+const ALWAYS_FEW: usize = 16;
+
+/// A table being read.
+pub struct Scanner {
+    scan: Arc<Scan>,
+    state: State,
+    /// The ids of the rows of the last batch.
+    pub ids: Vec<RowId>,
+    /// Rows found that are still to be locked, the last first.
+    unlocked: Vec<RowId>,
+    /// See [`Scanner::want_only`].
+    wanted: Option<Expr>,
+    /// Rows of the first batch from an index.
+    first_rows: usize,
+    bytes: Vec<u8>,
+}
+
+#[expect(clippy::large_enum_variant, reason = "whole tables are read in place, too")]
+enum State {
+    Start,
+    Table(Reading),
+    Index(Box<IndexState>),
+    Inverted(Box<Finder>),
+    Done,
+}
+
+/// A table being read from its first row on.
+struct Reading {
+    scan: TableScan,
+    /// The rows of some leaves, and how many of them were taken.
+    batch: table::RowBatch,
+    taken: usize,
+    sieve: Sieving,
+    /// What is read behind this, where that is not all of the table.
+    parts: std::vec::IntoIter<(RowId, RowId)>,
+}
+
+/// What asks many rows together whether they pass the filter.
+enum Sieving {
+    /// Not before a second batch is read: then it is worth making.
+    Later,
+    No,
+    Yes(Box<Sieve>),
+}
+
+struct IndexState {
+    /// What [`are_few`] said.
+    few: bool,
+    ranges: std::vec::IntoIter<KeyRange>,
+    current: Option<IndexScan>,
+    entries: table::RowBatch,
+    /// The entries in the order in which they are followed, where that is not their own.
+    by_row: Vec<u32>,
+    at: usize,
+    /// Where the last row was found.
+    near: Near,
+    rows: usize,
+}
+
+impl Scanner {
+    pub fn new(scan: Arc<Scan>) -> Scanner {
+        let (ids, unlocked, bytes) = (Vec::new(), Vec::new(), Vec::new());
+        Scanner { scan, state: State::Start, ids, unlocked, wanted: None, first_rows: FIRST_ROWS, bytes }
+    }
+
+    /// Rows for which this is not true are of no use to whoever reads. They may come all the same: only a whole table is read so, and
+    /// not where rows are locked.
+    pub(super) fn want_only(&mut self, condition: Expr) {
+        if let State::Table(reading) = &mut self.state
+            && self.scan.locking.is_none()
+        {
+            reading.sieve = Sieving::Later;
+            self.wanted = Some(condition);
+        }
+    }
+
+    /// Most likely nobody reads on behind the first row.
+    pub(super) fn want_one(&mut self) {
+        self.first_rows = 1;
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        matches!(self.state, State::Done) && self.unlocked.is_empty()
+    }
+
+    pub(super) fn scan(&self) -> &Scan {
+        &self.scan
+    }
+
+    /// The scan, if it reads a whole table without locking rows, and has not begun.
+    pub(super) fn foldable(&self, cx: &Cx<'_>) -> Option<Arc<Scan>> {
+        let is_whole = matches!((&self.state, &self.scan.access), (State::Start, Access::Table));
+        (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.instead.is_empty())
+            .then(|| self.scan.clone())
+    }
+
+    /// Makes sure that there are rows which were not taken yet; false at the end.
+    pub(super) async fn fill(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
+        if matches!(self.state, State::Start) {
+            self.state = start(&self.scan, self.first_rows, cx).await?;
+        }
+        while let State::Table(reading) = &mut self.state {
+            if reading.taken < reading.batch.len() {
+                return Ok(true);
+            }
+            reading.taken = 0;
+            reading.select(&self.scan, cx);
+            if !reading.scan.next_rows(&self.scan.table.store, &mut reading.batch, ROWS).await? {
+                self.state = State::Done;
+            }
+        }
+        Ok(false)
+    }
+
+    /// Reads nothing but rows between these ids, from one up to another.
+    pub(super) fn read_parts(&mut self, parts: Vec<(RowId, RowId)>, cx: &Cx<'_>) {
+        let mut parts = parts.into_iter();
+        self.state = match parts.next() {
+            None => State::Done,
+            Some((from, end)) => {
+                let scan = TableScan::part(cx.snapshot.clone(), from, end);
+                State::Table(Reading { parts, ..Reading::new(scan) })
+            }
+        };
+    }
+
+    /// Shows the rows at hand as they are stored, and how many of them were taken.
+    pub(super) fn with_rows<T>(&mut self, f: impl FnOnce(&table::RowBatch, &mut usize) -> T) -> Option<T> {
+        match &mut self.state {
+            State::Table(reading) => Some(f(&reading.batch, &mut reading.taken)),
+            _ => None,
+        }
+    }
+
+    /// Whether all rows that were read were taken.
+    pub(super) fn is_between(&self) -> bool {
+        match &self.state {
+            State::Table(reading) => reading.taken == reading.batch.len(),
+            _ => true,
+        }
+    }
+
+    /// The next rows that pass the filter; their ids are in `ids`.
+    pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        match self.scan.locking {
+            Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
+            None => self.next_unlocked(cx).await,
+        }
+    }
+
+    async fn next_unlocked(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        loop {
+            match &mut self.state {
+                State::Start if !cx.instead.is_empty() => {
+                    self.state = State::Done;
+                    return Box::pin(instead(&self.scan, cx)).await;
+                }
+                State::Start => self.state = start(&self.scan, self.first_rows, cx).await?,
+                State::Table(reading) => {
+                    turn::give_way().await;
+                    if reading.taken == reading.batch.len()
+                        && !reading.next(&self.scan, self.wanted.as_ref(), cx).await?
+                    {
+                        self.state = State::Done;
+                        continue;
+                    }
+                    let rows = take(&self.scan, reading, &mut self.ids, cx).await?;
+                    if !rows.is_empty() {
+                        return Ok(Some(rows));
+                    }
+                }
+                State::Index(index) => {
+                    let mut out = RowBatch::new(self.scan.width());
+                    self.ids.clear();
+                    let more = index.fill(&self.scan, cx, &mut self.bytes, &mut self.ids, &mut out).await?;
+                    if !more {
+                        self.state = State::Done;
+                    }
+                    if !out.is_empty() {
+                        return Ok(Some(out));
+                    }
+                }
+                State::Inverted(finder) => {
+                    let Access::Inverted(access) = &self.scan.access else { return Ok(None) };
+                    let mut out = RowBatch::new(self.scan.width());
+                    self.ids.clear();
+                    let found = (&mut self.ids, &mut out);
+                    if !Box::pin(finder.fill(&self.scan, access, cx, &mut self.bytes, found)).await? {
+                        self.state = State::Done;
+                    }
+                    if !out.is_empty() {
+                        return Ok(Some(out));
+                    }
+                }
+                State::Done => return Ok(None),
+            }
+        }
+    }
+
+    /// One locked row at a time, so that LIMIT locks no more than it returns (unless a sort stands between).
+    async fn next_locked(&mut self, cx: &mut Cx<'_>, locking: RowLocking) -> SqlResult<Option<RowBatch>> {
+        loop {
+            while let Some(id) = self.unlocked.pop() {
+                let mut row = RowBatch::new(self.scan.width());
+                if lock(&self.scan, cx, locking, id, &mut self.bytes, &mut row).await? {
+                    self.ids.clear();
+                    self.ids.push(id);
+                    return Ok(Some(row));
+                }
+            }
+            if self.next_unlocked(cx).await?.is_none() {
+                return Ok(None);
+            }
+            self.unlocked.clear();
+            self.unlocked.extend(self.ids.iter().rev());
+        }
+    }
+}
+
+async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> {
+    if scan.table.materialized.as_ref().is_some_and(|of| !of.populated) {
+        let message = format!("materialized view \"{}\" has not been populated", scan.table.name);
+        return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+            .hint("Use the REFRESH MATERIALIZED VIEW command."));
+    }
+    if let Access::Inverted(access) = &scan.access
+        && let Some(finder) = Box::pin(Finder::start(scan, access, cx)).await?
+    {
+        return Ok(State::Inverted(Box::new(finder)));
+    }
+    let few = are_few(scan, cx).await?;
+    let Some(access) = index(scan, few) else {
+        return Ok(State::Table(Reading::new(TableScan::new(cx.snapshot.clone()))));
+    };
+    let ranges = match ranges(access, &cx.eval()) {
+        Err(_) if is_ruled_out(scan, cx) => return Ok(State::Done),
+        ranges => ranges?,
+    };
+    Ok(State::Index(Box::new(IndexState {
+        few,
+        ranges: ranges.into_iter(),
+        current: None,
+        entries: table::RowBatch::new(),
+        by_row: Vec::new(),
+        at: 0,
+        near: Near::default(),
+        rows: first_rows,
+    })))
+}
+
+/// Whether a condition that looks at no row leaves none. It may guard the value that is looked up: `$1 ~ '^\d+$' AND id = $1::int`.
+#[cold]
+fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
+    let mut conditions = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut conditions));
+    conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval()), Ok(false)))
+}
+
+/// Whether the values that may be looked up in an index are so few that this is the shorter way.
+async fn are_few(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
+    let Access::Few(access, _) = &scan.access else { return Ok(false) };
+    let few = match access.fixed.last() {
+        Some(Alternatives::Subquery(n)) => cx.eval().list(*n)?.few().map(<[Datum]>::len),
+        Some(Alternatives::Values(values)) => Some(values.len()),
+        Some(Alternatives::Elements(array)) => {
+            let count = array.eval(&[], &cx.eval())?.as_array().map_or(0, |array| array.items.len());
+            if count <= ALWAYS_FEW {
+                return Ok(true);
+            }
+            Some(count)
+        }
+        None => None,
+    };
+    let Some(few) = few else { return Ok(false) };
+    let rows = scan.table.store.rows_at_most().await?;
+    Ok((few as u64).saturating_mul(ROWS_PER_LOOKUP) <= rows)
+}
+
+/// Decodes stored rows for a scan and applies its filter.
+pub(crate) trait DecodeRows {
+    /// Decodes a row to the end of `out`, if it passes the filter.
+    async fn decode(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
+
+    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
+
+    /// The same for a row with values outside; of one that does not pass the filter, only those are fetched that the
+    /// filter looks at. The row's length with what was fetched, if it passes.
+    async fn decode_large(
+        &self,
+        id: RowId,
+        bytes: &[u8],
+        cx: &Cx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<Option<usize>>;
+
+    /// Like [`Scan::decode`], for such a version.
+    async fn decode_newest(
+        &self,
+        id: RowId,
+        bytes: &[u8],
+        cx: &Cx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool>;
+}
+
+impl DecodeRows for Scan {
+    async fn decode(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
+        if has_large(bytes) {
+            return Ok(Box::pin(self.decode_large(id, bytes, cx, out)).await?.is_some());
+        }
+        self.decode_whole(id, bytes, cx, out)
+    }
+
+    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
+        let eval = cx.eval();
+        out.push_with(|data| decode_to(self, id, bytes, &eval, data))
+    }
+
+    async fn decode_large(
+        &self,
+        id: RowId,
+        bytes: &[u8],
+        cx: &Cx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<Option<usize>> {
+        let table = &self.table.store;
+        let mut asked = Vec::new();
+        if let Some(filter) = &self.filter {
+            filter.columns(&mut asked);
+        }
+        let row = table.with_values(id, bytes, |n| asked.contains(&n)).await?;
+        if !self.decode_whole(id, &row, cx, out)? {
+            return Ok(None);
+        }
+        out.pop();
+        let fetched = |n: usize| self.fetched.get(n).copied().unwrap_or(false);
+        let row = table.with_values(id, &row, fetched).await?;
+        self.decode_whole(id, &row, cx, out)?;
+        Ok(Some(row.len()))
+    }
+
+    async fn decode_newest(
+        &self,
+        id: RowId,
+        bytes: &[u8],
+        cx: &Cx<'_>,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool> {
+        let Some(table) = cx.db.catalog.with_newest_types(cx.txn, &self.table) else {
+            return self.decode(id, bytes, cx, out).await;
+        };
+        let mut row = stored::decode(&table, id, bytes, |_| true).await?;
+        row.extend(self.with_id.then_some(Datum::Int8(id.0.cast_signed())));
+        if let Some(filter) = &self.filter
+            && !filter.is_true(&row, &cx.eval())?
+        {
+            return Ok(false);
+        }
+        out.push(row);
+        Ok(true)
+    }
+}
+
+/// The index to read, if one is to be read.
+fn index(scan: &Scan, few: bool) -> Option<&IndexAccess> {
+    match &scan.access {
+        Access::Index(access) => Some(access),
+        Access::Few(access, _) if few => Some(access),
+        Access::Few(_, otherwise) => match &**otherwise {
+            Access::Index(access) => Some(access),
+            Access::Table | Access::Few(..) | Access::Inverted(_) => None,
+        },
+        Access::Table | Access::Inverted(_) => None,
+    }
+}
+
+fn decode_to(
+    scan: &Scan,
+    id: RowId,
+    bytes: &[u8],
+    eval: &EvalCx<'_>,
+    data: &mut Vec<Datum>,
+) -> SqlResult<bool> {
+    let start = data.len();
+    decode_any(scan, id, bytes, data)?;
+    match &scan.filter {
+        Some(filter) => filter.is_true(&data[start..], eval),
+        None => Ok(true),
+    }
+}
+
+/// Decodes a row whether or not it passes the filter.
+fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> SqlResult<bool> {
+    scan.table.layout.decode_into(bytes, &scan.wanted, data)?;
+    if scan.with_id {
+        data.push(Datum::Int8(id.0 as i64));
+    }
+    Ok(true)
+}
+
+/// The row that stands for this table while a changed row is judged again.
+async fn instead(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
+    let stands_in = cx.instead.iter().find(|instead| instead.alias == scan.alias);
+    // Of several tables under one name another may have it.
+    let Some(StandIn::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
+        return Ok(None);
+    };
+    if *table != scan.table.oid {
+        return Ok(None);
+    }
+    let mut out = RowBatch::new(scan.width());
+    Ok(scan.decode_newest(*id, bytes, cx, &mut out).await?.then_some(out))
+}
+
+/// Decodes rows at hand that were not taken yet, as long as not too much was fetched and the turn lasts.
+async fn take(scan: &Scan, reading: &mut Reading, ids: &mut Vec<RowId>, cx: &Cx<'_>) -> SqlResult<RowBatch> {
+    let mut out = RowBatch::new(scan.width());
+    ids.clear();
+    if take_sifted(scan, reading, ids, &mut out)? {
+        return Ok(out);
+    }
+    let (batch, taken) = (&reading.batch, &mut reading.taken);
+    let mut fetched = 0;
+    loop {
+        let is_over = take_whole(scan, batch, taken, ids, &mut out, cx)?;
+        if is_over || *taken == batch.len() || fetched >= FETCH_MAX {
+            return Ok(out);
+        }
+        let (id, bytes) = batch.get(*taken);
+        *taken += 1;
+        if let Some(len) = Box::pin(scan.decode_large(id, bytes, cx, &mut out)).await? {
+            ids.push(id);
+            fetched += len;
+        }
+    }
+}
+
+/// Decodes those of the next rows that pass the filter, if they can be asked together: false when not.
+fn take_sifted(
+    scan: &Scan,
+    reading: &mut Reading,
+    ids: &mut Vec<RowId>,
+    out: &mut RowBatch,
+) -> SqlResult<bool> {
+    let Sieving::Yes(sieve) = &reading.sieve else { return Ok(false) };
+    let Some((passing, end)) = sieve.passing(scan, &reading.batch, reading.taken) else {
+        return Ok(false);
+    };
+    // Values outside of rows are waited for elsewhere.
+    if passing.iter().any(|n| has_large(reading.batch.get(*n as usize).1)) {
+        return Ok(false);
+    }
+    for n in passing {
+        let (id, bytes) = reading.batch.get(n as usize);
+        out.push_with(|data| decode_any(scan, id, bytes, data))?;
+        ids.push(id);
+    }
+    reading.taken = end;
+    Ok(true)
+}
+
+/// The rows up to the next one that has values outside. True when the turn was over before.
+fn take_whole(
+    scan: &Scan,
+    batch: &table::RowBatch,
+    taken: &mut usize,
+    ids: &mut Vec<RowId>,
+    out: &mut RowBatch,
+    cx: &Cx<'_>,
+) -> SqlResult<bool> {
+    let (eval, mut pace) = (cx.eval(), Pace::default());
+    while *taken < batch.len() {
+        if pace.is_over() {
+            return Ok(true);
+        }
+        let (id, bytes) = batch.get(*taken);
+        if has_large(bytes) {
+            break;
+        }
+        *taken += 1;
+        if out.push_with(|data| decode_to(scan, id, bytes, &eval, data))? {
+            ids.push(id);
+        }
+    }
+    Ok(false)
+}
+
+/// Locks a row and decodes its newest version, if it still passes the filter.
+async fn lock(
+    scan: &Scan,
+    cx: &mut Cx<'_>,
+    locking: RowLocking,
+    id: RowId,
+    bytes: &mut Vec<u8>,
+    out: &mut RowBatch,
+) -> SqlResult<bool> {
+    match lock_row(cx, &scan.table, locking, id, bytes).await? {
+        Some(true) => Box::pin(scan.decode_newest(id, bytes, cx, out)).await,
+        Some(false) => scan.decode(id, bytes, cx, out).await,
+        None => Ok(false),
+    }
+}
+
+impl Reading {
+    fn new(scan: TableScan) -> Reading {
+        let (batch, parts) = (table::RowBatch::new(), Vec::new().into_iter());
+        Reading { scan, batch, taken: 0, sieve: Sieving::Later, parts }
+    }
+
+    /// Tells the table's scan what storage may leave out.
+    fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
+        let is_forced = cx.ctx.paths().storage_filters == Switch::Force;
+        self.scan.select_with(is_forced, || selection(scan, cx));
+    }
+
+    /// The next rows: those of one leaf first, for a few may be enough.
+    async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &Cx<'_>) -> SqlResult<bool> {
+        self.taken = 0;
+        let is_worth_it = match cx.ctx.paths().vectorized {
+            Switch::Auto => !self.batch.is_empty(),
+            Switch::Force => true,
+            Switch::Off => false,
+        };
+        if is_worth_it && matches!(self.sieve, Sieving::Later) {
+            let sieve = Sieve::new(scan, wanted, &cx.eval());
+            self.sieve = sieve.map_or(Sieving::No, |sieve| Sieving::Yes(Box::new(sieve)));
+        }
+        self.select(scan, cx);
+        let enough = if matches!(self.sieve, Sieving::Yes(_)) { ROWS } else { 1 };
+        while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
+            let Some((from, end)) = self.parts.next() else { return Ok(false) };
+            self.scan = TableScan::part(cx.snapshot.clone(), from, end);
+        }
+        Ok(true)
+    }
+}
+
+impl IndexState {
+    /// Follows entries to rows; false when there are no more.
+    async fn fill(
+        &mut self,
+        scan: &Scan,
+        cx: &Cx<'_>,
+        bytes: &mut Vec<u8>,
+        ids: &mut Vec<RowId>,
+        out: &mut RowBatch,
+    ) -> SqlResult<bool> {
+        let Some(access) = index(scan, self.few) else { return Ok(false) };
+        let (mut row_key, mut fetched) = (Vec::new(), 0);
+        loop {
+            while self.at < self.entries.len() {
+                let place = |at: usize| self.by_row.get(at).map_or(at, |n| *n as usize);
+                let (id, entry_key) = self.entries.get(place(self.at));
+                self.at += 1;
+                if self.near.is_apart() {
+                    let ahead = |rows: usize| self.entries.id(place(self.at + rows));
+                    scan.table.store.prefetch(ahead(FAR), ahead(SOON));
+                }
+                if !scan.table.store.get_near(cx.snapshot, id, &mut self.near, bytes).await? {
+                    continue;
+                }
+                let start = out.len();
+                let passes = match has_large(bytes) {
+                    true => {
+                        let len = Box::pin(scan.decode_large(id, bytes, cx, out)).await?;
+                        fetched += len.unwrap_or(0);
+                        len.is_some()
+                    }
+                    // Its key is compared below.
+                    false if scan.answered => out.push_with(|data| decode_any(scan, id, bytes, data))?,
+                    false => scan.decode_whole(id, bytes, cx, out)?,
+                };
+                if !passes {
+                    continue;
+                }
+                if !has_key(access, out.row(start), entry_key, &mut row_key)? {
+                    out.pop();
+                    continue;
+                }
+                ids.push(id);
+                if out.len() >= self.rows || fetched >= FETCH_MAX {
+                    self.rows = (self.rows * 2).min(ROWS_MAX);
+                    return Ok(true);
+                }
+            }
+            if !self.next_entries(access, &scan.table.store, cx).await? {
+                return Ok(false);
+            }
+            self.by_row.clear();
+            if scan.in_row_order {
+                self.by_row.extend(0..self.entries.len() as u32);
+                self.by_row.sort_by_key(|n| self.entries.id(*n as usize));
+            }
+        }
+    }
+
+    async fn next_entries(&mut self, access: &IndexAccess, table: &Table, cx: &Cx<'_>) -> SqlResult<bool> {
+        loop {
+            self.at = 0;
+            if let Some(scan) = &mut self.current {
+                if scan.next_batch(table, &mut self.entries).await? {
+                    return Ok(true);
+                }
+                self.current = None;
+            }
+            let Some((lower, upper)) = self.ranges.next() else {
+                self.entries.clear();
+                return Ok(false);
+            };
+            let direction = if access.backward { Direction::Backward } else { Direction::Forward };
+            self.current = Some(IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction));
+        }
+    }
+}
+
+/// Whether an entry is the one of this version of its row: others lead to it too while they are not cleaned up.
+fn has_key(access: &IndexAccess, row: &[Datum], entry_key: &[u8], row_key: &mut Vec<u8>) -> SqlResult<bool> {
+    row_key.clear();
+    let is_in = access.index.key(row, row_key)?.is_some();
+    Ok(is_in && row_key == entry_key)
+}

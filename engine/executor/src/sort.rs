@@ -1,0 +1,151 @@
+//! Sorting. With a LIMIT above, only as many rows are kept as it can give.
+
+use std::sync::Arc;
+
+use sextant_catalog::RowBatch;
+use sextant_query::bind::SortKey;
+use sextant_query::session::debug_switches::Switch;
+use sextant_tables::spill::{Sorted, Sorter};
+use sextant_tables::turn;
+use sextant_tables::turn::Pace;
+use sextant_values::{Datum, SqlResult, key};
+
+use super::Cx;
+use super::few::{Entry, Few};
+use super::node::{BATCH, Node};
+use super::spill::{Row, budget};
+
+/// A sort being run.
+pub struct SortNode {
+    input: Node,
+    keys: Arc<Vec<SortKey>>,
+    sorted: Option<InOrder>,
+    width: usize,
+}
+
+enum InOrder {
+    Few(std::vec::IntoIter<Entry>),
+    Many(Sorted<Row>),
+}
+
+/// Takes rows: few of them in one way, more in another.
+enum Taking {
+    Few(Few),
+    Many(Sorter<Row>),
+}
+
+/// After so many rows the input is told again which ones are of no use.
+const TOLD_AFTER: usize = 256;
+
+impl SortNode {
+    pub(super) fn new(input: Node, keys: Arc<Vec<SortKey>>) -> SortNode {
+        SortNode { input, keys, sorted: None, width: 0 }
+    }
+
+    /// The next rows in order. `keep`: how many are wanted at all.
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>, keep: Option<usize>) -> SqlResult<Option<RowBatch>> {
+        let sorted = match &mut self.sorted {
+            Some(sorted) => sorted,
+            None => {
+                let sorted = self.sort(cx, keep.unwrap_or(usize::MAX)).await?;
+                self.sorted.insert(sorted)
+            }
+        };
+        let mut out = RowBatch::new(self.width);
+        match sorted {
+            InOrder::Few(rows) => rows.take(BATCH).for_each(|(_, row)| out.push(row)),
+            InOrder::Many(sorted) => {
+                while out.len() < BATCH
+                    && let Some((_, Row(row))) = sorted.next().await?
+                {
+                    out.push(row);
+                }
+            }
+        }
+        Ok((!out.is_empty()).then_some(out))
+    }
+
+    async fn sort(&mut self, cx: &mut Cx<'_>, keep: usize) -> SqlResult<InOrder> {
+        let mut taking = match cx.ctx.paths().spill {
+            Switch::Force => Taking::Many(Sorter::new(budget(cx), keep)),
+            Switch::Auto | Switch::Off => Taking::Few(Few::new(keep, budget(cx).limit())),
+        };
+        let mut untold = 0;
+        while let Some(batch) = self.input.next_boxed(cx).await? {
+            self.width = batch.width();
+            untold += batch.len();
+            let mut rows = batch.into_rows();
+            loop {
+                match push_some(&mut taking, &mut rows, &self.keys, cx)? {
+                    Pushed::All => break,
+                    Pushed::Full => {
+                        if let Taking::Few(few) = taking {
+                            let mut sorter = Sorter::new(budget(cx), keep);
+                            for (key, row) in few.all() {
+                                if sorter.push(key, Row(row)) {
+                                    sorter.make_room().await?;
+                                }
+                            }
+                            taking = Taking::Many(sorter);
+                        } else if let Taking::Many(sorter) = &mut taking {
+                            sorter.make_room().await?;
+                            if let Some(Row(last)) = sorter.last_kept() {
+                                self.input.want_none_behind(last, &self.keys);
+                            }
+                        }
+                    }
+                    Pushed::Some => turn::give_way().await,
+                }
+            }
+            if let (Taking::Few(few), true) = (&taking, untold > TOLD_AFTER)
+                && let Some(last) = few.last_kept()
+            {
+                self.input.want_none_behind(last, &self.keys);
+                untold = 0;
+            }
+        }
+        match taking {
+            Taking::Few(few) => Ok(InOrder::Few(few.sorted().into_iter())),
+            Taking::Many(sorter) => sorter.finish().await.map(InOrder::Many),
+        }
+    }
+}
+
+/// Why no more rows were taken.
+enum Pushed {
+    /// There are no more.
+    All,
+    /// There is no room for the next.
+    Full,
+    /// The turn is over.
+    Some,
+}
+
+/// Takes rows as long as that is possible.
+fn push_some(
+    taking: &mut Taking,
+    rows: &mut impl Iterator<Item = Vec<Datum>>,
+    keys: &[SortKey],
+    cx: &Cx<'_>,
+) -> SqlResult<Pushed> {
+    let (eval, mut pace) = (cx.eval(), Pace::default());
+    let mut usual = 16;
+    loop {
+        if pace.is_over() {
+            return Ok(Pushed::Some);
+        }
+        let Some(row) = rows.next() else { return Ok(Pushed::All) };
+        let mut bytes = Vec::with_capacity(usual);
+        for sort_key in keys {
+            key::encode(&*sort_key.expr.eval(&row, &eval)?, sort_key.ty, sort_key.order, &mut bytes);
+        }
+        usual = bytes.len();
+        let is_full = match taking {
+            Taking::Few(few) => !few.push(bytes, row),
+            Taking::Many(sorter) => sorter.push(bytes, Row(row)),
+        };
+        if is_full {
+            return Ok(Pushed::Full);
+        }
+    }
+}

@@ -1,0 +1,158 @@
+//! Runs subqueries, and the data-modifying CTEs that precede a statement.
+
+use std::sync::Arc;
+
+use sextant_query::bind::{BoundChange, CommonQuery, Subquery, SubqueryKind};
+use sextant_query::expr::{Answer, ListBuilder};
+use sextant_query::plan::Watch;
+use sextant_query::session::debug_switches::Rewrites;
+use sextant_query::subquery::PlannedSubquery;
+use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
+
+use super::{Change, Cx, Node, Remembered, Unsettled, hash_budget};
+
+/// The class of SQLSTATEs for values that are wrong.
+const DATA_EXCEPTION: &str = "22";
+
+async fn answer(subquery: &PlannedSubquery, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Answer> {
+    let seen = watch.map(|watch| watch.of(subquery.place()));
+    let mut cx = Cx { spill: seen.as_ref().map_or(cx.spill, |seen| seen.spill()), ..cx.part() };
+    let cx = &mut cx;
+    if subquery.kind != SubqueryKind::List {
+        return value(subquery, cx, watch).await.map(Answer::Value);
+    }
+    let mut node = Node::watched(&subquery.plan, watch);
+    let mut list = ListBuilder::new(hash_budget(cx));
+    while let Some(batch) = node.next(cx).await? {
+        for row in batch.rows() {
+            list.add(&row[0], subquery.ty).await?;
+        }
+    }
+    Ok(Answer::List(Box::new(list.finish().await?)))
+}
+
+/// Whether the statement can go on although this has failed so: by its values or their number, and with nothing half done, as a query
+/// of WITH would be that others read, too.
+fn may_fail_unasked(subquery: &PlannedSubquery, error: &SqlError, cx: &Cx<'_>) -> bool {
+    let is_of_values =
+        error.sqlstate == sqlstate::CARDINALITY_VIOLATION || error.sqlstate.starts_with(DATA_EXCEPTION);
+    is_of_values && !subquery.is_volatile && !cx.remembered.is_some_and(Remembered::has_common_rows)
+}
+
+/// What it comes to as one value.
+pub(crate) async fn value(
+    subquery: &PlannedSubquery,
+    cx: &mut Cx<'_>,
+    watch: Option<&Watch>,
+) -> SqlResult<Datum> {
+    let mut node = Node::watched(&subquery.plan, watch);
+    Ok(match subquery.kind {
+        SubqueryKind::Exists => {
+            node.want_one();
+            Datum::Bool(node.next_boxed(cx).await?.is_some())
+        }
+        SubqueryKind::Scalar => scalar(&mut node, cx).await?,
+        SubqueryKind::List | SubqueryKind::Elements | SubqueryKind::Array => {
+            let mut items = Vec::new();
+            while let Some(batch) = node.next_boxed(cx).await? {
+                items.extend(batch.into_rows().filter_map(|row| row.into_iter().next()));
+            }
+            match subquery.ty.element() {
+                Some(element) if subquery.kind == SubqueryKind::Array => {
+                    Datum::array(Array::of_arrays(element, &items)?)
+                }
+                _ => Datum::array(Array::of(subquery.ty, items)),
+            }
+        }
+    })
+}
+
+async fn scalar(node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Datum> {
+    let mut value = None;
+    while let Some(batch) = node.next_boxed(cx).await? {
+        if value.is_some() || batch.len() > 1 {
+            return Err(SqlError::new(
+                sqlstate::CARDINALITY_VIOLATION,
+                "more than one row returned by a subquery used as an expression",
+            ));
+        }
+        value = batch.row(0).first().cloned();
+    }
+    Ok(value.unwrap_or_default())
+}
+
+/// What is run before a statement.
+pub struct Before {
+    /// Sub-queries that look at nothing around them. One may have others in it, which come before it.
+    pub subqueries: Vec<PlannedSubquery>,
+    pub changes: Vec<EarlyChange>,
+}
+
+/// A change of rows in WITH.
+pub struct EarlyChange {
+    /// What reads the rows of its RETURNING.
+    reader: Arc<CommonQuery>,
+    change: Change,
+    /// So many sub-queries come before it.
+    subqueries: usize,
+}
+
+impl EarlyChange {
+    /// Changes all of its rows. The statement does not see what it did, but for the rows of RETURNING.
+    async fn run<'c>(&'c self, made: &mut Unsettled<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
+        let returned = made.make(&self.change, cx).await?;
+        cx.put_rows(&self.reader, returned)
+    }
+}
+
+impl Before {
+    /// Plans what the binder has collected. Each change has its reader and the number of sub-queries that come before it.
+    pub fn new(
+        subqueries: Vec<Subquery>,
+        changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
+        rewrites: Rewrites,
+    ) -> Before {
+        let change = |(reader, bound, subqueries)| EarlyChange {
+            reader,
+            change: Change::of(bound, rewrites),
+            subqueries,
+        };
+        Before {
+            subqueries: subqueries.into_iter().map(|bound| PlannedSubquery::new(bound, rewrites)).collect(),
+            changes: changes.into_iter().map(change).collect(),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.subqueries.is_empty() && self.changes.is_empty()
+    }
+
+    /// Runs all of it, before a statement that changes no rows itself; what the sub-queries came to.
+    pub async fn run(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Vec<Answer>> {
+        let (answers, made) = self.begin(cx, watch).await?;
+        made.settle(cx).await.map(|()| answers)
+    }
+
+    /// The same before one that does.
+    pub async fn begin(
+        &self,
+        cx: &mut Cx<'_>,
+        watch: Option<&Watch>,
+    ) -> SqlResult<(Vec<Answer>, Unsettled<'_>)> {
+        let (mut answers, mut made) = (Vec::with_capacity(self.subqueries.len()), Unsettled::default());
+        let mut changes = self.changes.iter().peekable();
+        loop {
+            let mut cx = Cx { subqueries: &answers, ..cx.part() };
+            if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
+                Box::pin(change.run(&mut made, &mut cx)).await?;
+                continue;
+            }
+            let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok((answers, made)) };
+            let answer = match answer(subquery, &mut cx, watch).await {
+                Err(error) if may_fail_unasked(subquery, &error, &cx) => Answer::Failed(Box::new(error)),
+                answer => answer?,
+            };
+            answers.push(answer);
+        }
+    }
+}

@@ -1,0 +1,243 @@
+//! Expressions become code for vectors, where all of their parts can. What is the same for all rows is computed here, once.
+
+use sextant_query::expr::{Cast, EvalCx, Expr};
+use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
+use sextant_values::{Comparison, Datum, SqlType, oids};
+
+use super::code::{Code, Operator};
+use super::held::Typed;
+use super::load::bare;
+use super::pattern::Pattern;
+use super::semantics::{for_equality, for_order, has_plain_null};
+use super::vector::{Kind, Values, constant};
+
+/// Deeper expressions are left to the way by rows.
+const DEPTH_MAX: usize = 50;
+/// A longer list is looked up in a set, by rows.
+const LIST_MAX: usize = 16;
+
+/// What expressions are made for.
+#[derive(Clone, Copy)]
+pub(super) struct Compiler<'a> {
+    /// The columns: those of the table, and behind them those of rows that were joined.
+    pub(super) columns: &'a [Typed],
+    pub(super) eval: &'a EvalCx<'a>,
+}
+
+/// Code and the type that it gives.
+pub(super) type Compiled = (Code, SqlType);
+
+impl Compiler<'_> {
+    /// The type of a column that is looked at.
+    fn ty(&self, n: usize) -> Option<SqlType> {
+        match self.columns.get(n)? {
+            Typed::Of(ty) => Some(*ty),
+            Typed::Unused => None,
+        }
+    }
+
+    /// Code for an expression over these columns; `None` where there is none.
+    pub(super) fn compile(&self, expr: &Expr) -> Option<Compiled> {
+        (expr.depth() <= DEPTH_MAX).then(|| self.any(expr)).flatten()
+    }
+
+    /// Code for a condition.
+    pub(super) fn condition(&self, expr: &Expr) -> Option<Code> {
+        self.compile(expr).and_then(|(code, ty)| (ty.oid == oids::BOOL).then_some(code))
+    }
+
+    /// Code that tells whether a value is NULL, and nothing else.
+    pub(super) fn presence(&self, expr: &Expr) -> Option<Code> {
+        match expr {
+            Expr::Column(n) if self.ty(*n).is_some() => Some(Code::Column(*n, Kind::Presence)),
+            _ => self.compile(expr).map(|(code, _)| code),
+        }
+    }
+
+    fn any(&self, expr: &Expr) -> Option<Compiled> {
+        match expr {
+            Expr::Column(n) => self.ty(*n).and_then(|ty| Some((Code::Column(*n, Kind::of_column(ty)?), ty))),
+            Expr::Binary(f, pair) if !expr.is_stable() => self.calculation(f, pair),
+            Expr::Compare(op, ty, pair) => self.comparison(*op, *ty, pair),
+            Expr::And(parts) => Some((Code::All(self.conditions(parts)?), SqlType::BOOL)),
+            Expr::Or(parts) => Some((Code::Any(self.conditions(parts)?), SqlType::BOOL)),
+            Expr::Not(of) => Some((Code::Not(self.condition(of)?.into()), SqlType::BOOL)),
+            Expr::IsNull(not, of) => match **of {
+                Expr::Column(n) if !has_plain_null(self.ty(n)?) => None,
+                _ => Some((Code::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
+            },
+            Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
+            Expr::Case(whens, otherwise) => self.case(whens, otherwise),
+            Expr::Cast(cast) if !expr.is_stable() => self.cast(cast),
+            Expr::Call(call) if !expr.is_stable() => match (call.function.name, &call.args[..]) {
+                ("~~", [text, pattern]) if call.types.iter().all(|ty| is_unpadded(*ty)) => {
+                    let (text, ty) = self.any(text)?;
+                    let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
+                    is_unpadded(ty).then(|| (Code::Like(false, text.into(), pattern), SqlType::BOOL))
+                }
+                ("extract", [part, of]) if self.fixed(part)?.as_str() == Some("year") => {
+                    let (of, ty) = self.any(of)?;
+                    (ty.oid == oids::DATE).then(|| (Code::Year(of.into()), SqlType::NUMERIC))
+                }
+                _ => None,
+            },
+            _ => self.constant(expr),
+        }
+    }
+
+    /// What is the same for all rows. What fails, or has to wait, is met by who needs it.
+    fn fixed(&self, expr: &Expr) -> Option<Datum> {
+        if !expr.is_stable() || expr.has_subplan() {
+            return None;
+        }
+        expr.eval(&[], self.eval).ok().map(std::borrow::Cow::into_owned)
+    }
+
+    fn constant(&self, expr: &Expr) -> Option<Compiled> {
+        match self.fixed(expr)? {
+            Datum::Text(text) => Some((Code::Text(text.as_bytes().to_vec()), SqlType::TEXT)),
+            other => constant(&other).map(|(_, ty, vector)| (Code::Constant(vector), ty)),
+        }
+    }
+
+    fn conditions(&self, parts: &[Expr]) -> Option<Vec<Code>> {
+        parts.iter().map(|part| self.condition(part)).collect()
+    }
+
+    fn calculation(&self, f: &'static Binary, pair: &(Expr, Expr)) -> Option<Compiled> {
+        let all = [
+            (&ADD, Operator::Add),
+            (&SUB, Operator::Subtract),
+            (&MUL, Operator::Multiply),
+            (&DIV, Operator::Divide),
+            (&REM, Operator::Remainder),
+        ];
+        let (_, operator) = all.into_iter().find(|(known, _)| std::ptr::eq(*known, f))?;
+        let ((a, ty), (b, other)) = (self.any(&pair.0)?, self.any(&pair.1)?);
+        let is_known = match ty.oid {
+            oids::INT2 | oids::INT4 | oids::INT8 => true,
+            oids::FLOAT8 | oids::NUMERIC => operator != Operator::Remainder,
+            _ => false,
+        };
+        (ty.oid == other.oid && is_known)
+            .then(|| (Code::Calculate(operator, ty.plain(), Box::new((a, b))), ty.plain()))
+    }
+
+    fn comparison(&self, op: Comparison, ty: SqlType, pair: &(Expr, Expr)) -> Option<Compiled> {
+        if is_text(ty) {
+            // Another order than that of bytes is asked elsewhere.
+            let not = match op {
+                Comparison::Eq => false,
+                Comparison::Ne => true,
+                _ => return None,
+            };
+            let pair = (self.text(&pair.0, ty)?, self.text(&pair.1, ty)?);
+            return Some((Code::IsText(not, pair.into()), SqlType::BOOL));
+        }
+        let ((a, left), (b, right)) = (self.any(&pair.0)?, self.any(&pair.1)?);
+        let kind = for_order(ty)?;
+        let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
+        let fits = left.oid == right.oid || (is_int(left) && is_int(right));
+        (fits && Kind::of(left) == Some(kind) && Kind::of(right) == Some(kind))
+            .then(|| (Code::Compare(op, Box::new((a, b))), SqlType::BOOL))
+    }
+
+    /// One side of an equality of values that are compared as a type.
+    pub(super) fn key(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
+        if is_text(ty) {
+            return self.text(expr, ty);
+        }
+        let (code, of) = self.compile(expr)?;
+        are_ints(of, ty).then_some(code)
+    }
+
+    /// A text to be compared as a type.
+    fn text(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
+        for_equality(ty)?;
+        let padded = ty.oid == oids::BPCHAR;
+        if let Some(Datum::Text(text)) = self.fixed(expr) {
+            return Some(Code::Text(bare(&text, padded).to_vec()));
+        }
+        let (code, of) = self.any(expr)?;
+        (is_text(of) && (of.oid == oids::BPCHAR) == padded).then_some(code)
+    }
+
+    fn members(&self, needle: &Expr, list: &[Expr], ty: SqlType, not: bool) -> Option<Compiled> {
+        if list.len() > LIST_MAX {
+            return None;
+        }
+        let items: Vec<Datum> = list.iter().map(|item| self.fixed(item)).collect::<Option<_>>()?;
+        // With NULL among them a value that is not found is neither in nor out.
+        if items.iter().any(Datum::is_null) {
+            return None;
+        }
+        if is_text(ty) {
+            let needle = self.text(needle, ty)?;
+            let bytes = |item: &Datum| Some(bare(item.as_str()?, ty.oid == oids::BPCHAR).to_vec());
+            let items = items.iter().map(bytes).collect::<Option<Vec<_>>>()?;
+            return Some((Code::InTexts(not, needle.into(), items), SqlType::BOOL));
+        }
+        let (code, of) = self.any(needle)?;
+        let int = |item: &Datum| match constant(item)? {
+            (Kind::Int, _, vector) => match vector.values {
+                Values::Ints(values) => values.first().copied(),
+                _ => None,
+            },
+            _ => None,
+        };
+        let items = items.iter().map(int).collect::<Option<Vec<_>>>()?;
+        are_ints(of, ty).then(|| (Code::InInts(not, code.into(), items), SqlType::BOOL))
+    }
+
+    fn case(&self, whens: &[(Expr, Expr)], otherwise: &Expr) -> Option<Compiled> {
+        let is_null = |expr: &Expr| self.fixed(expr).is_some_and(|value| value.is_null());
+        let first = whens.iter().map(|(_, then)| then).chain([otherwise]).find(|expr| !is_null(expr))?;
+        let (_, ty) = self.any(first)?;
+        let branch = |expr: &Expr| {
+            if is_null(expr) {
+                return Kind::of(ty).map(Code::Null);
+            }
+            let (code, of) = self.any(expr)?;
+            // char(n) of several lengths is no longer what is stored.
+            (of.oid == ty.oid && of.oid != oids::BPCHAR).then_some(code)
+        };
+        let whens = whens.iter().map(|(when, then)| Some((self.condition(when)?, branch(then)?)));
+        let whens = whens.collect::<Option<Vec<_>>>()?;
+        Some((Code::Case(whens, branch(otherwise)?.into()), ty.plain()))
+    }
+
+    fn cast(&self, cast: &Cast) -> Option<Compiled> {
+        let (code, from) = self.any(&cast.expr)?;
+        // A text constant does not tell its type, so the code may stand for a type with other rules than text.
+        let is_as_bound = from.oid == cast.from.oid || (is_unpadded(from) && is_unpadded(cast.from));
+        if !is_as_bound || cast.of.is_some() || cast.to.typmod >= 0 {
+            return None;
+        }
+        let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
+        let code = match (from.oid, cast.to.oid) {
+            // char(n) keeps its padding.
+            (a, b) if a == b => return Some((code, from)),
+            (oids::INT2, oids::INT4 | oids::INT8) | (oids::INT4, oids::INT8) => code,
+            (_, oids::NUMERIC) if is_int(from) => Code::ToDecimal(code.into()),
+            (_, oids::FLOAT8) if is_int(from) => Code::ToFloat(code.into()),
+            (oids::DATE, oids::TIMESTAMP) => Code::ToTimestamp(code.into()),
+            // The blanks that pad char(n) go.
+            (oids::TEXT | oids::VARCHAR | oids::BPCHAR, oids::TEXT | oids::VARCHAR) => code,
+            _ => return None,
+        };
+        Some((code, cast.to))
+    }
+}
+
+/// Whether values of type `of`, compared as `ty`, are equal exactly if their integers are.
+fn are_ints(of: SqlType, ty: SqlType) -> bool {
+    Kind::of(of) == Some(Kind::Int) && for_equality(ty) == Some(Kind::Int)
+}
+
+fn is_unpadded(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::TEXT | oids::VARCHAR)
+}
+
+fn is_text(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::TEXT | oids::VARCHAR | oids::BPCHAR)
+}

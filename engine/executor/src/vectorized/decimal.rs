@@ -1,0 +1,316 @@
+//! numeric as integers with a common scale. The scale is what the calculation needs; how many digits a number shows is kept beside it,
+//! for 1.50 is not shown as 1.5.
+
+use sextant_values::Numeric;
+
+use super::vector::{numeric_of, place, zip};
+use super::{Odd, Usual};
+
+/// Powers of ten that fit.
+pub(super) const POWERS: [i128; 39] = {
+    let mut powers = [1; 39];
+    let mut n = 1;
+    while n < 39 {
+        powers[n] = powers[n - 1] * 10;
+        n += 1;
+    }
+    powers
+};
+
+/// Bytes in front of a stored number's digits.
+const HEAD: usize = 8;
+/// What the header says of a number below zero.
+const NEGATIVE: u16 = 0x4000;
+/// Groups of four digits that are read: four more always fit.
+const GROUPS_MAX: usize = 8;
+/// Numbers: `values / 10^scale`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Decimals {
+    pub(super) values: Vec<i128>,
+    pub(super) scale: u32,
+    /// Digits that each shows behind the point; one for all where they are the same.
+    pub(super) shown: Vec<u16>,
+}
+
+/// A stored number: unscaled, its scale, digits shown.
+#[inline]
+fn read(bytes: &[u8]) -> Usual<(i128, u32, u16)> {
+    let Some((head, groups)) = bytes.split_first_chunk::<HEAD>() else { return Err(Odd) };
+    let word = |at: usize| u16::from_be_bytes([head[at], head[at + 1]]);
+    let (count, weight, sign, shown) = (usize::from(word(0)), word(2) as i16, word(4), word(6));
+    // Infinity and NaN have other signs.
+    if count > GROUPS_MAX || groups.len() != 2 * count || sign & !NEGATIVE != 0 {
+        return Err(Odd);
+    }
+    let digits = groups.chunks_exact(2).map(|group| u16::from_be_bytes([group[0], group[1]]));
+    let magnitude = if count <= 4 {
+        i128::from(digits.fold(0u64, |n, group| n * 10_000 + u64::from(group)))
+    } else {
+        digits.fold(0i128, |n, group| n * 10_000 + i128::from(group))
+    };
+    // Digits behind the point, or zeros in front of it that are not stored.
+    let behind = (count as i32 - 1 - i32::from(weight)) * 4;
+    let (magnitude, scale) = match u32::try_from(behind) {
+        Ok(scale) => (magnitude, scale),
+        Err(_) if count == 0 => (0, 0),
+        Err(_) => (scaled(magnitude, behind.unsigned_abs())?, 0),
+    };
+    Ok((if sign == NEGATIVE { -magnitude } else { magnitude }, scale, shown))
+}
+
+/// `n * 10^digits`, if that fits.
+#[inline]
+fn scaled(n: i128, digits: u32) -> Usual<i128> {
+    let power = *POWERS.get(digits as usize).ok_or(Odd)?;
+    product(n, power).ok_or(Odd)
+}
+
+/// Two factors of 64 bits have a product of 128: most have.
+#[inline]
+pub(super) fn product(a: i128, b: i128) -> Option<i128> {
+    match (i64::try_from(a), i64::try_from(b)) {
+        (Ok(a), Ok(b)) => Some(i128::from(a) * i128::from(b)),
+        _ => a.checked_mul(b),
+    }
+}
+
+impl Decimals {
+    /// A single number; `None` for what is none, or has too many digits.
+    pub(super) fn of(n: &Numeric) -> Option<Decimals> {
+        let (unscaled, scale) = n.small_parts().filter(|(_, scale)| (*scale as usize) < POWERS.len())?;
+        Some(Decimals { values: vec![unscaled.into()], scale, shown: vec![scale as u16] })
+    }
+
+    /// Appends a stored number.
+    #[inline]
+    pub(super) fn push(&mut self, bytes: &[u8]) -> Usual<()> {
+        let (value, scale, shown) = read(bytes)?;
+        let value = if scale == self.scale { value } else { self.fit(value, scale)? };
+        self.values.push(value);
+        self.show(shown);
+        Ok(())
+    }
+
+    /// Appends what stands for NULL.
+    pub(super) fn push_null(&mut self) {
+        let shown = self.shown.last().copied().unwrap_or(0);
+        self.values.push(0);
+        self.show(shown);
+    }
+
+    /// Notes the digits of the last value.
+    #[inline]
+    fn show(&mut self, shown: u16) {
+        let before = self.values.len() - 1;
+        match &self.shown[..] {
+            [] => self.shown.push(shown),
+            [all] if *all == shown => {}
+            // So far there was one for all.
+            [all] if before > 1 => {
+                let all = *all;
+                self.shown.resize(before, all);
+                self.shown.push(shown);
+            }
+            _ => self.shown.push(shown),
+        }
+    }
+
+    /// Gives a value the scale of the others, or the others its own.
+    #[cold]
+    fn fit(&mut self, value: i128, scale: u32) -> Usual<i128> {
+        if scale < self.scale {
+            return scaled(value, self.scale - scale);
+        }
+        self.values = self.at_scale(scale)?;
+        self.scale = scale;
+        Ok(value)
+    }
+
+    /// Digits that a row's number shows.
+    #[inline]
+    pub(super) fn shown(&self, n: usize) -> u16 {
+        self.shown.get(place(self.shown.len(), n)).copied().unwrap_or(0)
+    }
+
+    pub(super) fn numeric(&self, n: usize) -> Numeric {
+        numeric_of(self.values[place(self.values.len(), n)], self.scale, self.shown(n).into())
+    }
+
+    /// The same numbers with more digits.
+    pub(super) fn at_scale(&self, scale: u32) -> Usual<Vec<i128>> {
+        match scale - self.scale {
+            0 => Ok(self.values.clone()),
+            more => self.values.iter().map(|n| scaled(*n, more)).collect(),
+        }
+    }
+
+    /// Both with the same scale.
+    pub(super) fn aligned(&self, other: &Decimals) -> Usual<(Vec<i128>, Vec<i128>, u32)> {
+        let scale = self.scale.max(other.scale);
+        Ok((self.at_scale(scale)?, other.at_scale(scale)?, scale))
+    }
+
+    /// Sums, or differences.
+    pub(super) fn sum(&self, other: &Decimals, subtract: bool) -> Usual<Decimals> {
+        let (a, b, scale) = self.aligned(other)?;
+        let values = match subtract {
+            false => zip(&a, &b, i128::checked_add),
+            true => zip(&a, &b, i128::checked_sub),
+        };
+        let values = values.into_iter().collect::<Option<_>>().ok_or(Odd)?;
+        Ok(Decimals { values, scale, shown: zip(&self.shown, &other.shown, u16::max) })
+    }
+
+    /// Products.
+    pub(super) fn times(&self, other: &Decimals) -> Usual<Decimals> {
+        let values =
+            zip(&self.values, &other.values, product).into_iter().collect::<Option<_>>().ok_or(Odd)?;
+        let shown = zip(&self.shown, &other.shown, |a, b| a.saturating_add(b));
+        // Beyond that PostgreSQL rounds.
+        if shown.iter().any(|shown| *shown > 1000) {
+            return Err(Odd);
+        }
+        Ok(Decimals { values, scale: self.scale + other.scale, shown })
+    }
+
+    /// Quotients, each with as many digits as PostgreSQL gives it. Where one of both is NULL the other may be anything.
+    pub(super) fn over(&self, other: &Decimals, is_null: impl Fn(usize) -> bool) -> Usual<Decimals> {
+        let of = |decimals: &Decimals, n| decimals.values[place(decimals.values.len(), n)];
+        let len = match (self.values.len(), other.values.len()) {
+            (1, len) | (len, _) => len,
+        };
+        let mut quotients = Vec::with_capacity(len);
+        for n in 0..len {
+            let (a, b) = (of(self, n), of(other, n));
+            if b == 0 {
+                if !is_null(n) {
+                    return Err(Odd);
+                }
+                quotients.push((0, 0));
+                continue;
+            }
+            let shown = self.shown(n).max(other.shown(n));
+            let scale = quotient_scale((a, self.scale), (b, other.scale), shown.into())?;
+            let (a, b) = match (scale + other.scale).checked_sub(self.scale) {
+                Some(more) => (scaled(a, more)?, b),
+                None => (a, scaled(b, self.scale - scale - other.scale)?),
+            };
+            quotients.push((divided(a, b), scale));
+        }
+        let scale = quotients.iter().map(|(_, scale)| *scale).max().unwrap_or(0);
+        let values =
+            quotients.iter().map(|(n, of)| if *of == scale { Ok(*n) } else { scaled(*n, scale - of) });
+        let mut shown: Vec<u16> = quotients.iter().map(|(_, scale)| *scale as u16).collect();
+        if shown.windows(2).all(|pair| pair[0] == pair[1]) {
+            shown.truncate(1);
+        }
+        Ok(Decimals { values: values.collect::<Usual<_>>()?, scale, shown })
+    }
+}
+
+/// Significant digits of a quotient, at least.
+const SIGNIFICANT: i64 = 16;
+
+/// How many digits a quotient has behind the point: `select_div_scale` of PostgreSQL, which counts in groups of four digits.
+fn quotient_scale(a: (i128, u32), b: (i128, u32), shown: u32) -> Usual<u32> {
+    let ((weight, first), (other, divisor)) = (leading(a)?, leading(b)?);
+    let weight = weight - other - i64::from(first <= divisor);
+    Ok((SIGNIFICANT - 4 * weight).max(shown.into()).clamp(0, 1000) as u32)
+}
+
+/// Weight and value of a number's first group of four digits.
+fn leading((n, scale): (i128, u32)) -> Usual<(i64, u128)> {
+    let n = n.unsigned_abs();
+    if n == 0 {
+        return Ok((0, 0));
+    }
+    let weight = (i64::from(n.ilog10()) - i64::from(scale)).div_euclid(4);
+    let behind = 4 * weight + i64::from(scale);
+    let power = POWERS.get(behind.unsigned_abs() as usize).ok_or(Odd)?.unsigned_abs();
+    Ok((weight, if behind >= 0 { n / power } else { n * power }))
+}
+
+/// The nearest integer, the one further from zero where two are.
+fn divided(a: i128, b: i128) -> i128 {
+    let (quotient, rest) = match (i64::try_from(a), i64::try_from(b)) {
+        // i64::MIN / -1 has no place there.
+        (Ok(a), Ok(b)) if a != i64::MIN => (i128::from(a / b), i128::from(a % b)),
+        _ => (a / b, a % b),
+    };
+    let is_up = rest.unsigned_abs() >= b.unsigned_abs() - rest.unsigned_abs();
+    if is_up { quotient + if (a < 0) == (b < 0) { 1 } else { -1 } } else { quotient }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use bytes::BytesMut;
+    use sextant_values::{Datum, SqlType, encode_binary};
+
+    use super::*;
+
+    fn numeric(text: &str) -> Numeric {
+        Numeric::parse(text).unwrap()
+    }
+
+    #[test]
+    fn numbers_come_back_as_they_are_shown() {
+        let texts = ["1.50", "-0.0001", "0", "0.00", "123456789012.34", "1.5000000000", "100000000", "7"];
+        let mut all = Decimals::default();
+        for text in texts {
+            let one = Decimals::of(&numeric(text)).unwrap();
+            assert_eq!(one.numeric(0).to_string(), text);
+            let mut bytes = BytesMut::new();
+            encode_binary(&Datum::numeric(numeric(text)), SqlType::NUMERIC, &mut bytes);
+            all.push(&bytes).unwrap();
+        }
+        let back: Vec<String> = (0..texts.len()).map(|n| all.numeric(n).to_string()).collect();
+        assert_eq!(back, texts);
+    }
+
+    #[test]
+    fn what_does_not_fit_is_odd() {
+        assert!(Decimals::of(&Numeric::NAN).is_none() && Decimals::of(&Numeric::INFINITY).is_none());
+        assert!(Decimals::of(&numeric(&"9".repeat(40))).is_none());
+        let large = Decimals::of(&numeric(&"9".repeat(30))).unwrap();
+        assert!(large.times(&large).is_err());
+    }
+
+    #[test]
+    fn quotients_have_postgresqls_digits() {
+        let of = |text| Decimals::of(&numeric(text)).unwrap();
+        let cases = [
+            ("1", "3", "0.33333333333333333333"),
+            ("999.99", "100000", "0.00999990000000000000"),
+            ("-2", "3", "-0.66666666666666666667"),
+            ("123456", "0.07", "1763657.142857142857"),
+            ("0", "7", "0.00000000000000000000"),
+            ("1.00000000000000000000001", "1", "1.00000000000000000000001"),
+        ];
+        for (a, b, quotient) in cases {
+            assert_eq!(of(a).over(&of(b), |_| false).unwrap().numeric(0).to_string(), quotient, "{a} / {b}");
+            assert_eq!(numeric(a).div(&numeric(b)).unwrap().to_string(), quotient, "{a} / {b}");
+        }
+        assert!(of("1").over(&of("0"), |_| false).is_err());
+        assert!(of("1").over(&of("0"), |_| true).is_ok());
+    }
+
+    proptest! {
+        #[test]
+        fn it_calculates_as_numeric_does(a: i64, s in 0u32..9, b: i64, t in 0u32..9) {
+            let (x, y) = (Numeric::from_parts(a.into(), s), Numeric::from_parts(b.into(), t));
+            let (p, q) = (Decimals::of(&x).unwrap(), Decimals::of(&y).unwrap());
+            prop_assert_eq!(p.sum(&q, false).unwrap().numeric(0), x.add(&y));
+            prop_assert_eq!(p.sum(&q, true).unwrap().numeric(0), x.sub(&y));
+            if let Ok(product) = p.times(&q) {
+                prop_assert_eq!(product.numeric(0), x.mul(&y).unwrap());
+            }
+            if b != 0 && let Ok(quotient) = p.over(&q, |_| false) {
+                prop_assert_eq!(quotient.numeric(0), x.div(&y).unwrap());
+            }
+            let (m, n, _) = p.aligned(&q).unwrap();
+            prop_assert_eq!(m[0].cmp(&n[0]), x.compare(&y));
+        }
+    }
+}

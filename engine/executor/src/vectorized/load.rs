@@ -1,0 +1,233 @@
+//! Columns out of stored rows. The layout is that of `sextant_values::row`; rows that are not like most (older than a column, longer
+//! than 64 KiB, with values outside) are read by it.
+
+use sextant_layout::row::is_null;
+use sextant_tables::table::RowBatch;
+use sextant_values::row::RowLayout;
+use sextant_values::{Datum, trim_blanks};
+
+use super::decimal::Decimals;
+use super::vector::{Kind, Values, Vector, constant};
+use super::{Odd, Usual};
+
+/// Rows to be read from.
+#[derive(Clone, Copy)]
+pub(crate) struct Rows<'a> {
+    pub(super) batch: &'a RowBatch,
+    pub(super) layout: &'a RowLayout,
+}
+
+/// What a row says of a column.
+enum Found<'a> {
+    Null,
+    Bytes(&'a [u8]),
+    /// The row is not like most.
+    Other(&'a [u8]),
+}
+
+impl<'a> Rows<'a> {
+    /// A column of the rows at these places in the batch.
+    pub(super) fn load(&self, column: usize, kind: Kind, picked: &[u32]) -> Usual<Vector<'a>> {
+        let count = picked.len();
+        let mut nulls = Nulls(Vec::new());
+        let values = match kind {
+            Kind::Int => {
+                let mut values = Vec::with_capacity(count);
+                let ty = self.layout.column_type(column);
+                match ty.len() {
+                    8 => self.each(column, picked, &mut nulls, &mut values, |b| {
+                        Ok(i64::from_le_bytes(first(b)?))
+                    })?,
+                    2 => self.each(column, picked, &mut nulls, &mut values, |b| {
+                        Ok(i16::from_le_bytes(first(b)?).into())
+                    })?,
+                    _ if ty.is_oid() => self.each(column, picked, &mut nulls, &mut values, |b| {
+                        Ok(u32::from_le_bytes(first(b)?).into())
+                    })?,
+                    _ => self.each(column, picked, &mut nulls, &mut values, |b| {
+                        Ok(i32::from_le_bytes(first(b)?).into())
+                    })?,
+                }
+                Values::Ints(values)
+            }
+            Kind::Float => {
+                let mut values = Vec::with_capacity(count);
+                self.each(column, picked, &mut nulls, &mut values, |b| Ok(f64::from_le_bytes(first(b)?)))?;
+                Values::Floats(values)
+            }
+            Kind::Bool => {
+                let mut values = Vec::with_capacity(count);
+                self.each(column, picked, &mut nulls, &mut values, |b| Ok(first::<1>(b)?[0] != 0))?;
+                Values::Bools(values)
+            }
+            Kind::Text => {
+                let mut values = Vec::with_capacity(count);
+                self.each(column, picked, &mut nulls, &mut values, Ok)?;
+                Values::Texts(values)
+            }
+            Kind::Decimal => Values::Decimals(self.decimals(column, picked, &mut nulls)?),
+            Kind::Presence => {
+                self.presence(column, picked, &mut nulls)?;
+                Values::Presence
+            }
+        };
+        Ok(Vector::new(values, nulls.0))
+    }
+
+    /// Appends the column's value of each row.
+    #[inline]
+    fn each<T: Sample<'a>>(
+        &self,
+        column: usize,
+        picked: &[u32],
+        nulls: &mut Nulls,
+        out: &mut Vec<T>,
+        read: impl Fn(&'a [u8]) -> Usual<T>,
+    ) -> Usual<()> {
+        for row in picked {
+            match self.find(*row, column)? {
+                Found::Bytes(bytes) => {
+                    out.push(read(bytes)?);
+                    nulls.not(out.len());
+                }
+                Found::Null => {
+                    out.push(T::default());
+                    nulls.yes(out.len());
+                }
+                Found::Other(bytes) => match self.datum(bytes, column)? {
+                    Datum::Null => {
+                        out.push(T::default());
+                        nulls.yes(out.len());
+                    }
+                    value => {
+                        out.push(T::of(&value).ok_or(Odd)?);
+                        nulls.not(out.len());
+                    }
+                },
+            }
+        }
+        Ok(())
+    }
+
+    fn decimals(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> Usual<Decimals> {
+        let mut out = Decimals::default();
+        out.values.reserve(picked.len());
+        for row in picked {
+            match self.find(*row, column)? {
+                Found::Bytes(bytes) => {
+                    out.push(bytes)?;
+                    nulls.not(out.values.len());
+                }
+                Found::Null => {
+                    out.push_null();
+                    nulls.yes(out.values.len());
+                }
+                // Rare enough to be left to others.
+                Found::Other(_) => return Err(Odd),
+            }
+        }
+        Ok(out)
+    }
+
+    fn presence(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> Usual<()> {
+        for (n, row) in picked.iter().enumerate() {
+            let is_null = match self.find_null(*row, column) {
+                Ok(is_null) => is_null,
+                Err(bytes) => self.any_datum(bytes, column)?.is_null(),
+            };
+            if is_null { nulls.yes(n + 1) } else { nulls.not(n + 1) }
+        }
+        Ok(())
+    }
+
+    /// Whether the column is NULL; the row if it is not like most.
+    #[inline]
+    fn find_null(&self, row: u32, column: usize) -> Result<bool, &'a [u8]> {
+        let (_, bytes) = self.batch.get(row as usize);
+        is_null(bytes, column).filter(|_| self.layout.offsets().is_plain(bytes)).ok_or(bytes)
+    }
+
+    #[inline]
+    fn find(&self, row: u32, column: usize) -> Usual<Found<'a>> {
+        let (_, bytes) = self.batch.get(row as usize);
+        match self.find_null(row, column) {
+            Ok(true) => return Ok(Found::Null),
+            Ok(false) => {}
+            Err(bytes) => return Ok(Found::Other(bytes)),
+        }
+        self.layout.offsets().plain_value(bytes, column).map(Found::Bytes).ok_or(Odd)
+    }
+
+    #[cold]
+    fn datum(&self, bytes: &[u8], column: usize) -> Usual<Datum> {
+        let value = self.any_datum(bytes, column)?;
+        if matches!(value, Datum::Large(_)) { Err(Odd) } else { Ok(value) }
+    }
+
+    /// The same where it may lie outside of its row.
+    fn any_datum(&self, bytes: &[u8], column: usize) -> Usual<Datum> {
+        self.layout.read(bytes).and_then(|row| row.get(column)).map_err(|_| Odd)
+    }
+}
+
+#[inline]
+fn first<const N: usize>(bytes: &[u8]) -> Usual<[u8; N]> {
+    bytes.first_chunk::<N>().copied().ok_or(Odd)
+}
+
+/// Which values are NULL: nothing is kept until one is.
+struct Nulls(Vec<bool>);
+
+impl Nulls {
+    /// The last of so many values is none.
+    #[inline]
+    fn not(&mut self, count: usize) {
+        if !self.0.is_empty() {
+            self.0.resize(count, false);
+        }
+    }
+
+    /// The last of so many values is one.
+    fn yes(&mut self, count: usize) {
+        self.0.resize(count - 1, false);
+        self.0.push(true);
+    }
+}
+
+/// What a value is kept as.
+trait Sample<'a>: Default + Sized {
+    fn of(value: &Datum) -> Option<Self>;
+}
+
+impl Sample<'_> for i64 {
+    fn of(value: &Datum) -> Option<i64> {
+        match constant(value)?.2.values {
+            Values::Ints(values) => values.first().copied(),
+            _ => None,
+        }
+    }
+}
+
+impl Sample<'_> for f64 {
+    fn of(value: &Datum) -> Option<f64> {
+        if let Datum::Float8(f) = value { Some(*f) } else { None }
+    }
+}
+
+impl Sample<'_> for bool {
+    fn of(value: &Datum) -> Option<bool> {
+        if let Datum::Bool(b) = value { Some(*b) } else { None }
+    }
+}
+
+impl<'a> Sample<'a> for &'a [u8] {
+    /// A text that is not in its row lies nowhere.
+    fn of(_: &Datum) -> Option<&'a [u8]> {
+        None
+    }
+}
+
+/// char(n) as it is stored.
+pub(super) fn bare(text: &str, padded: bool) -> &[u8] {
+    if padded { trim_blanks(text).as_bytes() } else { text.as_bytes() }
+}

@@ -1,0 +1,88 @@
+//! What storage may leave out of a table that a scan reads: the columns that nobody looks at, and the rows that fail such of its
+//! conditions as compare a column with constants.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use sextant_query::plan::Scan;
+use sextant_query::session::debug_switches::Switch;
+use sextant_tables::table::excerpt::{Column, Selection, Test};
+use sextant_values::Comparison;
+use sextant_values::row::fixed_len;
+
+use super::code::Code;
+use super::compile::Compiler;
+use super::pattern::Pattern;
+use super::sieve::columns_of;
+use super::vector::{Kind, Values, Vector};
+use crate::Cx;
+
+/// `None` where storage is to send whole pages: nothing can be left out, or rows are looked up again to be locked or changed.
+pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
+    let is_off = cx.ctx.paths().storage_filters == Switch::Off;
+    if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
+        return None;
+    }
+    let types = scan.table.columns.iter().map(|column| column.ty);
+    let column = |(ty, is_wanted): (_, &bool)| {
+        Some(Column { size: fixed_len(ty).try_into().ok()?, is_wanted: *is_wanted })
+    };
+    let mut selection = Selection::new(types.zip(&scan.wanted).map(column).collect::<Option<_>>()?)?;
+    let mut conditions = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut conditions));
+    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval() };
+    for condition in conditions.iter().filter_map(|condition| compiler.condition(condition)) {
+        let Some((column, tests)) = tests_of(condition) else { continue };
+        // Storage knows numbers with a sign alone.
+        if !scan.table.columns[column].ty.is_oid() {
+            tests.into_iter().for_each(|test| _ = selection.require(column, test));
+        }
+    }
+    (!selection.is_all()).then(|| Arc::new(selection))
+}
+
+/// A column, and tests that it passes in all rows for which a condition is true.
+fn tests_of(condition: Code) -> Option<(usize, Vec<Test>)> {
+    let (column, tests) = match condition {
+        Code::Column(_, Kind::Bool) => (condition, vec![Test::Within(vec![1..=1])]),
+        Code::Not(of) if matches!(*of, Code::Column(_, Kind::Bool)) => (*of, vec![Test::Within(vec![0..=0])]),
+        Code::IsNull(not, of) => (*of, vec![if not { Test::NotNull } else { Test::Null }]),
+        Code::Compare(op, pair) => match *pair {
+            (column, Code::Constant(value)) => (column, vec![within(op, &value)?]),
+            (Code::Constant(value), column) => (column, vec![within(op.mirrored(), &value)?]),
+            _ => return None,
+        },
+        Code::InInts(false, of, all) => (*of, vec![Test::Within(all.into_iter().map(|n| n..=n).collect())]),
+        Code::IsText(false, pair) => match *pair {
+            (column, Code::Text(text)) | (Code::Text(text), column) => {
+                (column, vec![Test::Among(vec![text])])
+            }
+            _ => return None,
+        },
+        Code::InTexts(false, of, all) => (*of, vec![Test::Among(all)]),
+        Code::Like(false, of, Pattern::Pieces { start, end: None, .. }) => {
+            (*of, vec![Test::Among(vec![start])])
+        }
+        Code::Like(false, of, Pattern::Pieces { start, between, end }) => {
+            let start = (!start.is_empty()).then_some(Test::StartsWith(start));
+            let end = end.filter(|end| !end.is_empty()).map(Test::EndsWith);
+            (*of, start.into_iter().chain(end).chain(between.into_iter().map(Test::Contains)).collect())
+        }
+        _ => return None,
+    };
+    if let Code::Column(n, _) = column { Some((n, tests)) } else { None }
+}
+
+/// The numbers that compare so with a constant.
+fn within(op: Comparison, constant: &Vector<'_>) -> Option<Test> {
+    let Values::Ints(values) = &constant.values else { return None };
+    let value = *values.first().filter(|_| !constant.is_null(0))?;
+    let sides: [Option<RangeInclusive<i64>>; 3] = [
+        value.checked_sub(1).map(|less| i64::MIN..=less),
+        Some(value..=value),
+        value.checked_add(1).map(|more| more..=i64::MAX),
+    ];
+    Some(Test::Within(
+        sides.into_iter().flatten().filter(|side| op.holds(side.start().cmp(&value))).collect(),
+    ))
+}

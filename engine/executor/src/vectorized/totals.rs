@@ -1,0 +1,245 @@
+//! What aggregates keep of groups, in vectors with a place for each group. In the end a group's part is handed to the state that the
+//! way by rows has for it.
+
+use std::cmp::Ordering;
+
+use sextant_query::aggregates::Part;
+use sextant_query::bind::AggregateCall;
+use sextant_values::{Datum, SqlType, oids};
+
+use super::code::Code;
+use super::compare::order_of;
+use super::compile::Compiler;
+use super::eval::Chunk;
+use super::semantics::for_order;
+use super::sums::DecimalSums;
+use super::vector::{Kind, Seen, Values, int_datum, place};
+use super::{Odd, Usual};
+
+/// Floats of up to this size are summed without looking at each step: no table has rows enough to overflow by them.
+const SUMMED_MAX: f64 = 1e290;
+
+/// An aggregate that is called.
+pub(super) struct Call {
+    filter: Option<Code>,
+    arg: Option<Code>,
+    ty: SqlType,
+}
+
+/// What is kept of a call, by group.
+#[derive(Clone)]
+pub(super) enum Total {
+    /// Rows.
+    Count(Vec<i64>),
+    /// Sum and rows.
+    Ints(Vec<(i128, i64)>),
+    Decimals(DecimalSums),
+    /// The sum in the order in which values come; true for an average.
+    Floats(bool, Vec<(f64, i64)>),
+    /// True for the greatest.
+    BestInt(bool, Vec<Option<i64>>),
+    BestFloat(bool, Vec<Option<f64>>),
+}
+
+/// A call's argument for the rows at hand, and which of them do not count.
+pub(super) struct Given<'v, 'a> {
+    arg: Option<Seen<'v, 'a>>,
+    skipped: Vec<bool>,
+}
+
+impl Call {
+    /// Of an aggregate, with what is kept of it; `None` where the way by rows has to see to it.
+    pub(super) fn new(call: &AggregateCall, compiler: &Compiler<'_>) -> Option<(Call, Total)> {
+        if call.made.is_some() || call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
+            return None;
+        }
+        let filter = match &call.filter {
+            Some(filter) => Some(compiler.condition(filter)?),
+            None => None,
+        };
+        let ty = call.types.first().copied().unwrap_or(SqlType::INT8);
+        let (arg, total) = match (call.aggregate.name, &call.args[..]) {
+            ("count", []) => (None, Total::Count(Vec::new())),
+            ("count", [arg]) => (Some(compiler.presence(arg)?), Total::Count(Vec::new())),
+            (name @ ("sum" | "avg" | "min" | "max"), [arg]) => {
+                let (code, of) = compiler.compile(arg)?;
+                let is_int = matches!(of.oid, oids::INT2 | oids::INT4 | oids::INT8);
+                let total = match (name, for_order(of)?) {
+                    ("sum" | "avg", Kind::Int) if is_int => Total::Ints(Vec::new()),
+                    ("sum" | "avg", Kind::Decimal) => Total::Decimals(DecimalSums::default()),
+                    ("sum" | "avg", Kind::Float) => Total::Floats(name == "avg", Vec::new()),
+                    ("min" | "max", Kind::Int) => Total::BestInt(name == "max", Vec::new()),
+                    ("min" | "max", Kind::Float) => Total::BestFloat(name == "max", Vec::new()),
+                    _ => return None,
+                };
+                (of.oid == ty.oid).then_some((Some(code), total))?
+            }
+            _ => return None,
+        };
+        Some((Call { filter, arg, ty }, total))
+    }
+
+    /// What it looks at.
+    pub(super) fn codes(&self) -> impl Iterator<Item = &Code> {
+        self.filter.iter().chain(&self.arg)
+    }
+
+    /// Evaluates what the call takes of the rows at hand.
+    pub(super) fn given<'v, 'a>(&'a self, chunk: &'v Chunk<'a>) -> Usual<Given<'v, 'a>> {
+        let mut skipped = Vec::new();
+        if let Some(filter) = &self.filter {
+            let filter = filter.eval(chunk)?;
+            let Values::Bools(values) = &filter.values else { return Err(Odd) };
+            skipped.extend((0..chunk.len()).map(|n| filter.is_null(n) || !values[place(values.len(), n)]));
+        }
+        let arg = self.arg.as_ref().map(|arg| arg.eval(chunk)).transpose()?;
+        Ok(Given { arg, skipped })
+    }
+}
+
+impl Given<'_, '_> {
+    /// Whether all rows count.
+    fn has_all(&self) -> bool {
+        self.skipped.is_empty() && self.arg.as_ref().is_none_or(|arg| arg.nulls.is_empty())
+    }
+
+    fn counts(&self, n: usize) -> bool {
+        (self.skipped.is_empty() || !self.skipped[n]) && self.arg.as_ref().is_none_or(|arg| !arg.is_null(n))
+    }
+}
+
+/// Rows of a chunk and the groups that they belong to: the first one where none are named.
+#[derive(Clone, Copy)]
+pub(super) struct Grouped<'g> {
+    pub(super) groups: &'g [u32],
+    /// How many groups there are.
+    pub(super) count: usize,
+    /// How many rows.
+    pub(super) len: usize,
+}
+
+impl Total {
+    /// Whether the order in which rows come makes a difference.
+    pub(super) fn is_ordered(&self) -> bool {
+        matches!(self, Total::Floats(..))
+    }
+
+    /// Bytes that it keeps of a group.
+    pub(super) fn held(&self) -> usize {
+        match self {
+            Total::Decimals(..) => DecimalSums::HELD,
+            _ => size_of::<(i128, i64)>(),
+        }
+    }
+
+    /// Makes sure that values can be added for so many rows. Behind this nothing goes wrong.
+    pub(super) fn prepare(&mut self, given: &mut Given<'_, '_>, rows: usize) -> Usual<()> {
+        let Some(arg) = &mut given.arg else { return Ok(()) };
+        match (self, &arg.values) {
+            (Total::Floats(..), Values::Floats(values)) => {
+                values.iter().all(|f| f.abs() < SUMMED_MAX).then_some(()).ok_or(Odd)
+            }
+            (Total::Decimals(sums), Values::Decimals(values)) => {
+                if let Some(aligned) = sums.make_room(values, rows)?
+                    && let Values::Decimals(values) = &mut arg.to_mut().values
+                {
+                    values.values = aligned;
+                }
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Adds values to the groups of their rows.
+    pub(super) fn add(&mut self, given: &Given<'_, '_>, to: Grouped<'_>) {
+        let (is_one, has_all, len) = (to.groups.is_empty(), given.has_all(), to.len);
+        let rows = || {
+            let counting = (0..len).filter(move |n| has_all || given.counts(*n));
+            counting.map(move |n| (n, if is_one { 0 } else { to.groups[n] as usize }))
+        };
+        match (self, given.arg.as_ref().map(|arg| &arg.values)) {
+            (Total::Count(counts), _) => {
+                counts.resize(to.count, 0);
+                if is_one && has_all {
+                    counts[0] += len as i64;
+                } else {
+                    rows().for_each(|(_, group)| counts[group] += 1);
+                }
+            }
+            (Total::Ints(sums), Some(Values::Ints(values))) => {
+                sums.resize(to.count, (0, 0));
+                if is_one && has_all && values.len() == len {
+                    sums[0].0 += values.iter().map(|n| i128::from(*n)).sum::<i128>();
+                    sums[0].1 += len as i64;
+                } else {
+                    for (n, group) in rows() {
+                        sums[group].0 += i128::from(values[place(values.len(), n)]);
+                        sums[group].1 += 1;
+                    }
+                }
+            }
+            (Total::Decimals(sums), Some(Values::Decimals(values))) => {
+                sums.grow(to.count);
+                if is_one && has_all {
+                    sums.add_all(values, len);
+                } else {
+                    sums.add(values, rows());
+                }
+            }
+            (Total::Floats(_, sums), Some(Values::Floats(values))) => {
+                // What is added to -0 stays what it is.
+                sums.resize(to.count, (-0.0, 0));
+                for (n, group) in rows() {
+                    sums[group].0 += values[place(values.len(), n)];
+                    sums[group].1 += 1;
+                }
+            }
+            (Total::BestInt(greatest, best), Some(Values::Ints(values))) => {
+                best.resize(to.count, None);
+                for (n, group) in rows() {
+                    let value = values[place(values.len(), n)];
+                    let of = best[group].get_or_insert(value);
+                    *of = if *greatest { value.max(*of) } else { value.min(*of) };
+                }
+            }
+            (Total::BestFloat(greatest, best), Some(Values::Floats(values))) => {
+                best.resize(to.count, None);
+                let worse = if *greatest { Ordering::Less } else { Ordering::Greater };
+                for (n, group) in rows() {
+                    let value = values[place(values.len(), n)];
+                    let of = best[group].get_or_insert(value);
+                    // Of equal ones the last counts.
+                    if order_of(value, *of) != worse {
+                        *of = value;
+                    }
+                }
+            }
+            // Arguments have the kind that the total was made for.
+            _ => debug_assert!(false, "an argument of another kind"),
+        }
+    }
+
+    /// What a group's state takes over; `None` where no row counted.
+    pub(super) fn part(&self, call: &Call, group: usize) -> Option<Part> {
+        match self {
+            Total::Count(counts) => counts.get(group).map(|rows| Part::Rows(*rows)),
+            Total::Ints(sums) => {
+                let (sum, rows) = sums.get(group).filter(|(_, rows)| *rows > 0)?;
+                Some(Part::Integers(*sum, *rows))
+            }
+            Total::Decimals(sums) => sums.total(group).map(|(sum, rows)| Part::Numerics(sum, rows)),
+            Total::Floats(average, sums) => {
+                let (sum, rows) = sums.get(group).filter(|(_, rows)| *rows > 0)?;
+                Some(if *average { Part::Floats(*sum, *rows) } else { Part::Value(Datum::Float8(*sum)) })
+            }
+            Total::BestInt(_, best) => {
+                let value = best.get(group).copied().flatten()?;
+                int_datum(value, call.ty).ok().map(Part::Value)
+            }
+            Total::BestFloat(_, best) => {
+                best.get(group).copied().flatten().map(|value| Part::Value(Datum::Float8(value)))
+            }
+        }
+    }
+}

@@ -1,0 +1,246 @@
+//! Trees of nodes as pipelines: the left spine down to a scan, with the right side of each join read into memory. What cannot be read so,
+//! or does not fit, is put back, and the tree is run as any other.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use sextant_catalog::{RowBatch, TableInfo};
+use sextant_query::expr::Expr;
+use sextant_query::plan::Scan;
+use sextant_query::session::debug_switches::Switch;
+use sextant_tables::table;
+use sextant_tables::table::TableScan;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+
+use super::{Held, Pipeline, ROWS, Typed};
+use crate::Cx;
+use crate::node::{BATCH, Node};
+use crate::spill::hash_budget;
+
+/// Tables with fewer rows are read as fast by rows.
+const ROWS_MIN: u64 = if cfg!(test) { 1 } else { 500 };
+
+/// Right rows that were read for a pipeline and have to be read again, and what comes behind them.
+pub struct HeldRows {
+    held: Held,
+    done: usize,
+    /// What was read and could not be held.
+    first: VecDeque<RowBatch>,
+    rest: Option<Box<Node>>,
+}
+
+impl HeldRows {
+    pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        if self.done < self.held.len() {
+            let rows = self.held.rows(self.done, BATCH);
+            let rows = rows.map_err(|_| SqlError::internal("a row that was held is not there"))?;
+            self.done += rows.len();
+            return Ok(Some(rows));
+        }
+        match (self.first.pop_front(), &mut self.rest) {
+            (Some(batch), _) => Ok(Some(batch)),
+            (None, Some(rest)) => rest.next_boxed(cx).await,
+            (None, None) => Ok(None),
+        }
+    }
+}
+
+/// A pipeline for a tree that has not begun, and what the tree gives over the pipeline's columns. No right row is read yet.
+pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
+    match node {
+        Node::Scan(scanner) => {
+            let scan = scanner.foldable(cx)?;
+            let pipeline = Pipeline::new(&scan, &cx.eval())?;
+            Some((pipeline, (0..scan.table.columns.len()).map(Expr::Column).collect()))
+        }
+        Node::Project(projection) => {
+            let (input, exprs) = projection.fresh()?;
+            // A pipeline computes only the columns that are read, which would skip the effects of the others.
+            if exprs.iter().any(Expr::is_volatile) {
+                return None;
+            }
+            let (pipeline, given) = pipeline(input, cx)?;
+            let mut exprs = exprs.as_ref().clone();
+            exprs.iter_mut().for_each(|expr| expr.substitute(&given));
+            Some((pipeline, exprs))
+        }
+        Node::Join(join) => {
+            let (join, left, right) = join.fresh()?;
+            let right = types(right)?;
+            let (mut pipeline, given) = pipeline(left, cx)?;
+            let given = pipeline.join(join, given, &right, &cx.eval())?;
+            Some((pipeline, given))
+        }
+        _ => None,
+    }
+}
+
+/// The columns that a node gives; `None` where that is not known.
+fn types(node: &Node) -> Option<Vec<Typed>> {
+    match node {
+        Node::Scan(scanner) => Some(scan_types(scanner.scan())),
+        Node::Project(projection) => {
+            let (input, exprs) = projection.fresh()?;
+            let below = types(input)?;
+            let typed = |expr: &Expr| match expr {
+                Expr::Column(n) => below.get(*n).copied(),
+                Expr::Const(Datum::Null) => Some(Typed::Unused),
+                _ => None,
+            };
+            exprs.iter().map(typed).collect()
+        }
+        Node::Join(join) => {
+            let (join, left, right) = join.fresh()?;
+            let mut both = types(left)?;
+            if !join.kind.gives_left() {
+                both.extend(types(right)?);
+            }
+            Some(both)
+        }
+        Node::Filter(input, _) => types(input),
+        Node::Aggregate(aggregate) => {
+            let plan = aggregate.plan();
+            let calls = plan.calls.iter().map(|call| call.result);
+            Some(plan.keys.iter().map(|(_, ty)| *ty).chain(calls).map(Typed::Of).collect())
+        }
+        _ => None,
+    }
+}
+
+fn scan_types(scan: &Scan) -> Vec<Typed> {
+    let is_wanted = |n: usize| scan.wanted.get(n).copied().unwrap_or(false);
+    let columns = scan.table.columns.iter().enumerate();
+    let columns = columns.map(|(n, column)| if is_wanted(n) { Typed::Of(column.ty) } else { Typed::Unused });
+    columns.chain(scan.with_id.then_some(Typed::Of(SqlType::INT8))).collect()
+}
+
+/// The table at the end of a tree's left side.
+fn table_of(node: &Node) -> Option<Arc<TableInfo>> {
+    match spine(node).last() {
+        Some(Node::Scan(scanner)) => Some(scanner.scan().table.clone()),
+        _ => None,
+    }
+}
+
+/// Whether a tree's table has so many rows that they are worth it.
+pub(crate) async fn is_large(node: &mut Node) -> SqlResult<bool> {
+    match table_of(node) {
+        Some(table) => Ok(table.store.rows_at_most().await? >= ROWS_MIN),
+        None => Ok(false),
+    }
+}
+
+/// A node and those on its left below it.
+fn spine(node: &Node) -> impl Iterator<Item = &Node> {
+    std::iter::successors(Some(node), |node| below(node))
+}
+
+fn below(node: &Node) -> Option<&Node> {
+    match node {
+        Node::Project(projection) => projection.fresh().map(|(input, _)| input),
+        Node::Join(join) => join.fresh().map(|(_, left, _)| left),
+        _ => None,
+    }
+}
+
+/// Reads the right rows of all joins. False where that is not the way to run them; then the tree is as it was, but for what
+/// was read.
+pub(crate) async fn fill(pipeline: &mut Pipeline, node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    let count = spine(node).filter(|node| matches!(node, Node::Join(_))).count();
+    for n in (0..count).rev() {
+        if !has_many(pipeline, node, n, cx).await? {
+            return Ok(false);
+        }
+        let Some(right) = right_of(node, n) else { return Ok(false) };
+        let mut input = std::mem::replace(right, Node::One(true));
+        let (done, first) = read(pipeline, &mut input, cx).await?;
+        if !done {
+            let held = pipeline.unfilled().map(|joining| joining.take_held()).unwrap_or_default();
+            let rows =
+                HeldRows { held, done: 0, first: first.into_iter().collect(), rest: Some(Box::new(input)) };
+            if let Some(right) = right_of(node, n) {
+                *right = Node::Held(Box::new(rows));
+            }
+            return Ok(false);
+        }
+        pipeline.is_filled();
+    }
+    Ok(true)
+}
+
+/// The right side of the join with so many above it.
+fn right_of(node: &mut Node, above: usize) -> Option<&mut Node> {
+    match node {
+        Node::Project(projection) => right_of(projection.input_mut(), above),
+        Node::Join(join) => {
+            let (left, right) = join.sides_mut()?;
+            if above == 0 { Some(right) } else { right_of(left, above - 1) }
+        }
+        _ => None,
+    }
+}
+
+/// Holds the rows of a right side. False when they do not fit, or are not kept so; then there may be rows that were read and not held.
+async fn read(
+    pipeline: &mut Pipeline,
+    input: &mut Node,
+    cx: &mut Cx<'_>,
+) -> SqlResult<(bool, Option<RowBatch>)> {
+    let limit = hash_budget(cx).limit();
+    while let Some(mut batch) = input.next_boxed(cx).await? {
+        let Some(joining) = pipeline.unfilled() else { return Ok((false, Some(batch))) };
+        let eval = cx.eval();
+        let held = batch.rows().take_while(|row| joining.push(row, &eval).is_ok()).count();
+        if held < batch.len() {
+            batch.skip(held);
+            return Ok((false, Some(batch)));
+        }
+        if joining.bytes() > limit {
+            return Ok((false, None));
+        }
+    }
+    Ok((true, None))
+}
+
+/// Whether a join has so many left rows that each looking up its own would take longer.
+async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
+    let join = spine(node)
+        .filter_map(|node| if let Node::Join(join) = node { join.fresh() } else { None })
+        .nth(above)
+        .map(|(join, _, _)| join.clone());
+    let Some(join) = join else { return Ok(false) };
+    let Some(lookup) = &join.lookup else { return Ok(true) };
+    if lookup.always {
+        return Ok(false);
+    }
+    if cx.ctx.paths().vectorized == Switch::Force {
+        return Ok(true);
+    }
+    let few = crate::join::few(lookup).await?;
+    let Some(table) = table_of(node) else { return Ok(false) };
+    if table.store.rows_at_most().await? <= few as u64 {
+        return Ok(false);
+    }
+    // They are read once more: the few that are needed to know that they are many.
+    let (mut scan, mut batch) = (TableScan::new(cx.snapshot.clone()), table::RowBatch::new());
+    let mut count = 0;
+    while count <= few {
+        if !scan.next_rows(&table.store, &mut batch, ROWS).await? {
+            return Ok(false);
+        }
+        let Some(some) = pipeline.count(&batch) else { return Ok(false) };
+        count += some;
+    }
+    Ok(true)
+}
+
+/// Puts the right rows of joins back where they came from, for who goes on by rows.
+pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
+    let (joins, held) = pipeline.into_held();
+    for (n, held) in held.into_iter().enumerate() {
+        if let Some(right) = right_of(node, joins - 1 - n) {
+            let rows = HeldRows { held, done: 0, first: VecDeque::new(), rest: None };
+            *right = Node::Held(Box::new(rows));
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Values of one column for the rows at hand.
+
+use std::borrow::Cow;
+
+use sextant_values::{Datum, Numeric, SqlType, coerce_length, oids};
+
+use super::decimal::Decimals;
+use super::{Odd, Usual};
+
+/// What a column's values are kept as.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// Integers, dates, times, oids.
+    Int,
+    Float,
+    Decimal,
+    Bool,
+    Text,
+    /// Any type of which only NULL is asked.
+    Presence,
+}
+
+impl Kind {
+    /// How values of a type are kept; `None` for those that only the way by rows knows.
+    pub(super) fn of(ty: SqlType) -> Option<Kind> {
+        Some(match ty.oid {
+            oids::INT2 | oids::INT4 | oids::INT8 | oids::OID => Kind::Int,
+            oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::MONEY => Kind::Int,
+            oids::FLOAT8 => Kind::Float,
+            oids::NUMERIC => Kind::Decimal,
+            oids::BOOL => Kind::Bool,
+            oids::TEXT | oids::VARCHAR | oids::BPCHAR => Kind::Text,
+            _ => return None,
+        })
+    }
+
+    /// The same for a column. Vectors hold `bpchar` without trailing blanks, which only a declared length can restore.
+    pub(super) fn of_column(ty: SqlType) -> Option<Kind> {
+        Kind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_padded())
+    }
+}
+
+/// The values, one a row; or one alone, which all rows have.
+#[derive(Debug, Clone)]
+pub(crate) enum Values<'a> {
+    Ints(Vec<i64>),
+    Floats(Vec<f64>),
+    Decimals(Decimals),
+    Bools(Vec<bool>),
+    /// char(n) without the blanks that pad it.
+    Texts(Vec<&'a [u8]>),
+    Presence,
+}
+
+/// Values, and which of them are NULL. Where one is, the value is any.
+#[derive(Debug, Clone)]
+pub(crate) struct Vector<'a> {
+    pub(super) values: Values<'a>,
+    /// Empty when none is NULL.
+    pub(super) nulls: Vec<bool>,
+}
+
+/// Which values of a vector are read: the one at a row's place, or the only one.
+#[inline]
+pub(super) fn place(len: usize, n: usize) -> usize {
+    if len == 1 { 0 } else { n }
+}
+
+impl<'a> Vector<'a> {
+    pub(super) fn new(values: Values<'a>, nulls: Vec<bool>) -> Vector<'a> {
+        Vector { values, nulls }
+    }
+
+    #[inline]
+    pub(super) fn is_null(&self, n: usize) -> bool {
+        !self.nulls.is_empty() && self.nulls[place(self.nulls.len(), n)]
+    }
+
+    /// Keeps the values at these places, some perhaps more than once; a value that all rows have stays.
+    pub(super) fn pick(&mut self, kept: &[u32]) {
+        fn some<T: Copy>(values: &mut Vec<T>, kept: &[u32]) {
+            if values.len() > 1 {
+                *values = kept.iter().map(|n| values[*n as usize]).collect();
+            }
+        }
+        match &mut self.values {
+            Values::Ints(values) => some(values, kept),
+            Values::Floats(values) => some(values, kept),
+            Values::Decimals(values) => {
+                some(&mut values.values, kept);
+                some(&mut values.shown, kept);
+            }
+            Values::Bools(values) => some(values, kept),
+            Values::Texts(values) => some(values, kept),
+            Values::Presence => {}
+        }
+        some(&mut self.nulls, kept);
+    }
+
+    /// The value of a row.
+    pub(super) fn datum(&self, n: usize, ty: SqlType) -> Usual<Datum> {
+        if self.is_null(n) {
+            return Ok(Datum::Null);
+        }
+        Ok(match &self.values {
+            Values::Ints(values) => int_datum(values[place(values.len(), n)], ty)?,
+            Values::Floats(values) => Datum::Float8(values[place(values.len(), n)]),
+            Values::Decimals(values) => Datum::numeric(values.numeric(n)),
+            Values::Bools(values) => Datum::Bool(values[place(values.len(), n)]),
+            Values::Texts(values) => {
+                let text = std::str::from_utf8(values[place(values.len(), n)]).map_err(|_| Odd)?;
+                let text = Datum::text(text);
+                if ty.oid == oids::BPCHAR { coerce_length(text, ty, true).map_err(|_| Odd)? } else { text }
+            }
+            Values::Presence => return Err(Odd),
+        })
+    }
+}
+
+/// An integer as a value of its type.
+pub(super) fn int_datum(n: i64, ty: SqlType) -> Usual<Datum> {
+    Ok(match ty.oid {
+        oids::INT2 => Datum::Int2(n as i16),
+        oids::INT4 => Datum::Int4(n as i32),
+        oids::INT8 => Datum::Int8(n),
+        oids::OID => Datum::Oid(n as u32),
+        oids::DATE => Datum::Date(n as i32),
+        oids::TIMESTAMP => Datum::Timestamp(n),
+        oids::TIMESTAMPTZ => Datum::TimestampTz(n),
+        oids::TIME => Datum::Time(n),
+        oids::MONEY => Datum::Money(n),
+        _ => return Err(Odd),
+    })
+}
+
+/// A value as all rows have it; of which type it is.
+pub(super) fn constant(datum: &Datum) -> Option<(Kind, SqlType, Vector<'static>)> {
+    let int = |n: i64, ty| Some((Kind::Int, ty, Vector::new(Values::Ints(vec![n]), Vec::new())));
+    match datum {
+        Datum::Int2(n) => int((*n).into(), SqlType::INT2),
+        Datum::Int4(n) => int((*n).into(), SqlType::INT4),
+        Datum::Int8(n) => int(*n, SqlType::INT8),
+        Datum::Oid(n) => int((*n).into(), SqlType::OID),
+        Datum::Date(n) => int((*n).into(), SqlType::DATE),
+        Datum::Timestamp(n) => int(*n, SqlType::TIMESTAMP),
+        Datum::TimestampTz(n) => int(*n, SqlType::TIMESTAMPTZ),
+        Datum::Time(n) => int(*n, SqlType::TIME),
+        Datum::Money(n) => int(*n, SqlType::MONEY),
+        Datum::Float8(f) => {
+            Some((Kind::Float, SqlType::FLOAT8, Vector::new(Values::Floats(vec![*f]), Vec::new())))
+        }
+        Datum::Bool(b) => Some((Kind::Bool, SqlType::BOOL, Vector::new(Values::Bools(vec![*b]), Vec::new()))),
+        Datum::Numeric(n) => {
+            let values = Decimals::of(n)?;
+            Some((Kind::Decimal, SqlType::NUMERIC, Vector::new(Values::Decimals(values), Vec::new())))
+        }
+        _ => None,
+    }
+}
+
+/// Which of two vectors' values are NULL, for what is NULL when either is.
+pub(super) fn either(a: &[bool], b: &[bool]) -> Vec<bool> {
+    match (a, b) {
+        ([] | [false], other) | (other, [] | [false]) => other.to_vec(),
+        ([true], _) | (_, [true]) => vec![true],
+        (a, b) => a.iter().zip(b).map(|(a, b)| a | b).collect(),
+    }
+}
+
+/// Applies a function to values side by side.
+pub(super) fn zip<A: Copy, B: Copy, T>(a: &[A], b: &[B], f: impl Fn(A, B) -> T) -> Vec<T> {
+    match (a, b) {
+        ([a], [b]) => vec![f(*a, *b)],
+        ([a], b) => b.iter().map(|b| f(*a, *b)).collect(),
+        (a, [b]) => a.iter().map(|a| f(*a, *b)).collect(),
+        (a, b) => a.iter().zip(b).map(|(a, b)| f(*a, *b)).collect(),
+    }
+}
+
+/// A value that may be a vector at hand.
+pub(crate) type Seen<'v, 'a> = Cow<'v, Vector<'a>>;
+
+/// A number made of an unscaled one.
+pub(super) fn numeric_of(unscaled: i128, scale: u32, shown: u32) -> Numeric {
+    let exact = Numeric::from_parts(unscaled, scale);
+    if scale == shown { exact } else { exact.round(shown as i32) }
+}

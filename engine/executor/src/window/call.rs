@@ -1,0 +1,284 @@
+//! What is computed for the current row: by an aggregate over its frame, or by a window function.
+//!
+//! An aggregate goes on from the frame of the row before: it takes the rows that came in, and gives back those that fell out where
+//! it can do so exactly. Else it begins anew.
+
+use std::borrow::Cow;
+use std::ops::Range;
+
+use sextant_parser::ast::FrameExclusion;
+use sextant_query::aggregates::{State, WindowFunction};
+use sextant_query::bind::{AggregateCall, Edge, Frame, MadeAggregate, Windowed};
+use sextant_query::expr::Expr;
+use sextant_tables::turn;
+use sextant_values::{Datum, SqlError, SqlResult};
+
+use super::edges::Edges;
+use super::partition::Partition;
+use crate::Cx;
+use crate::aggregate::user_defined::RunAggregate;
+use crate::aggregate::{state_cx, with_args};
+
+/// How far a call has come in the partition.
+#[derive(Default)]
+pub(crate) struct Progress {
+    running: Option<Running>,
+    /// ntile's argument, which counts once a partition.
+    buckets: Option<i64>,
+}
+
+/// An aggregate over some rows, and its result.
+struct Running {
+    state: Box<dyn State>,
+    rows: Range<usize>,
+    result: Option<Datum>,
+}
+
+impl Running {
+    fn new(call: &AggregateCall, start: usize) -> Running {
+        Running { state: (call.aggregate.run.start)(), rows: start..start, result: None }
+    }
+
+    /// Takes rows, or gives them back: false when that is not possible.
+    async fn take(
+        &mut self,
+        call: &AggregateCall,
+        taken: Range<usize>,
+        is_back: bool,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<bool> {
+        if let Some(made) = &call.made {
+            return Box::pin(self.take_made(call, made, taken, is_back, rows, cx)).await;
+        }
+        for n in taken {
+            turn::give_way_often().await;
+            let row = rows.row(n).await?;
+            let eval = cx.eval();
+            let done = with_args(call, row, &eval, |args| match is_back {
+                true => self.state.remove(args, &state_cx(call, &eval)),
+                false => self.state.add(args, &state_cx(call, &eval)).map(|_| true),
+            })?;
+            if done == Some(false) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// The same for an aggregate that a user made, whose functions are waited for.
+    async fn take_made(
+        &mut self,
+        call: &AggregateCall,
+        made: &MadeAggregate,
+        taken: Range<usize>,
+        is_back: bool,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<bool> {
+        let Some(folded) = self.state.folded() else { return Ok(false) };
+        for n in taken {
+            let args = with_args(call, rows.row(n).await?, &cx.eval(), |args| Ok(args.to_vec()))?;
+            let Some(args) = args else { continue };
+            if !is_back {
+                folded.take(made.steps(), &args, cx).await?;
+            } else if !folded.give_back(made.steps(), &args, cx).await? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    async fn result(&mut self, call: &AggregateCall, cx: &mut Cx<'_>) -> SqlResult<Datum> {
+        if let (Some(made), Some(folded)) = (&call.made, self.state.folded()) {
+            return Box::pin(folded.outcome(made.steps(), (&[], call.types.len()), cx)).await;
+        }
+        self.state.result(&state_cx(call, &cx.eval()))
+    }
+}
+
+impl Progress {
+    /// The first row that the call may still look at.
+    pub(super) fn oldest_wanted(&self, call: &Windowed, frame: &Frame, edges: &Edges, at: usize) -> usize {
+        match call {
+            Windowed::Aggregate(_) => {
+                let only_grows = frame.start == Edge::Unbounded && frame.exclude == FrameExclusion::NoOthers;
+                match &self.running {
+                    Some(running) if only_grows => running.rows.end,
+                    _ => edges.start,
+                }
+            }
+            Windowed::Function(WindowFunction::Lag, args) => match args.get(1) {
+                None => at.saturating_sub(1),
+                Some(Expr::Const(offset)) => {
+                    let offset = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(0);
+                    at.saturating_sub(offset)
+                }
+                Some(_) => 0,
+            },
+            // With an offset below zero it looks back.
+            Windowed::Function(WindowFunction::Lead, args) if args.len() > 1 => match &args[1] {
+                Expr::Const(offset) if offset.as_i64().is_some_and(|n| n >= 0) => at,
+                _ => 0,
+            },
+            Windowed::Function(function, _) if function.is_of_frame() => edges.start,
+            Windowed::Function(..) => at,
+        }
+    }
+
+    pub(super) async fn value(
+        &mut self,
+        call: &Windowed,
+        edges: &Edges,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Datum> {
+        match call {
+            Windowed::Aggregate(call) => self.aggregate(call, edges, rows, cx).await,
+            Windowed::Function(function, args) => self.function(*function, args, edges, rows, cx).await,
+        }
+    }
+
+    async fn aggregate(
+        &mut self,
+        call: &AggregateCall,
+        edges: &Edges,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Datum> {
+        if edges.excluded[0].0 != usize::MAX {
+            let mut anew = Running::new(call, 0);
+            for (start, end) in edges.parts() {
+                anew.take(call, start..end, false, rows, cx).await?;
+            }
+            return anew.result(call, cx).await;
+        }
+        let mut running = match self.running.take() {
+            Some(running) if running.rows.end > edges.start => running,
+            _ => Running::new(call, edges.start),
+        };
+        if running.rows.start < edges.start {
+            running.result = None;
+            let gone = running.rows.start..edges.start;
+            match running.take(call, gone, true, rows, cx).await? {
+                true => running.rows.start = edges.start,
+                false => running = Running::new(call, edges.start),
+            }
+        }
+        if running.rows.end < edges.end {
+            running.result = None;
+            let new = running.rows.end..edges.end;
+            running.take(call, new, false, rows, cx).await?;
+            running.rows.end = edges.end;
+        }
+        let result = match running.result.take() {
+            Some(result) => result,
+            None => running.result(call, cx).await?,
+        };
+        running.result = Some(result.clone());
+        self.running = Some(running);
+        Ok(result)
+    }
+
+    async fn function(
+        &mut self,
+        function: WindowFunction,
+        args: &[Expr],
+        edges: &Edges,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<Datum> {
+        use WindowFunction as W;
+        let at = rows.at;
+        Ok(match function {
+            W::RowNumber => Datum::Int8(at as i64 + 1),
+            W::Rank => Datum::Int8(rows.group_start as i64 + 1),
+            W::DenseRank => Datum::Int8(rows.group as i64 + 1),
+            W::PercentRank => match rows.count(cx).await? {
+                0 | 1 => Datum::Float8(0.0),
+                count => Datum::Float8(rows.group_start as f64 / (count - 1) as f64),
+            },
+            W::CumeDist => {
+                let end = rows.group_end(cx).await?;
+                Datum::Float8(end as f64 / rows.count(cx).await? as f64)
+            }
+            W::Ntile => self.bucket(args, rows, cx).await?,
+            W::Lag | W::Lead => {
+                let offset = match args.get(1) {
+                    None => 1,
+                    Some(offset) => match value(offset, at, rows, cx).await?.as_i64() {
+                        Some(offset) => offset,
+                        None => return Ok(Datum::Null),
+                    },
+                };
+                let target = if function == W::Lag { at as i64 - offset } else { at as i64 + offset };
+                match (usize::try_from(target), args) {
+                    (Ok(target), [arg, ..]) if rows.reaches(target, cx).await? => {
+                        value(arg, target, rows, cx).await?
+                    }
+                    (_, [_, _, otherwise]) => value(otherwise, at, rows, cx).await?,
+                    _ => Datum::Null,
+                }
+            }
+            W::FirstValue | W::LastValue | W::NthValue => {
+                let count = match args.get(1) {
+                    None => 1,
+                    Some(n) => match value(n, at, rows, cx).await?.as_i64() {
+                        Some(n) if n > 0 => n as usize,
+                        Some(_) => return Err(not_positive("nth_value", "22016")),
+                        None => return Ok(Datum::Null),
+                    },
+                };
+                let chosen = if function == W::LastValue { last(edges) } else { nth(edges, count) };
+                match (chosen, args) {
+                    (Some(n), [arg, ..]) => value(arg, n, rows, cx).await?,
+                    _ => Datum::Null,
+                }
+            }
+        })
+    }
+
+    /// Which of so many buckets of about the same size the row is in; the first ones are larger.
+    async fn bucket(&mut self, args: &[Expr], rows: &mut Partition, cx: &mut Cx<'_>) -> SqlResult<Datum> {
+        if let (None, Some(arg)) = (self.buckets, args.first()) {
+            self.buckets = value(arg, rows.at, rows, cx).await?.as_i64();
+        }
+        let buckets = match self.buckets {
+            Some(n) if n > 0 => n as usize,
+            Some(_) => return Err(not_positive("ntile", "22014")),
+            None => return Ok(Datum::Null),
+        };
+        let (count, at) = (rows.count(cx).await?, rows.at);
+        let (size, larger) = (count / buckets, count % buckets);
+        let in_larger = larger * (size + 1);
+        let bucket = if at < in_larger { at / (size + 1) } else { larger + (at - in_larger) / size.max(1) };
+        Ok(Datum::Int4(bucket as i32 + 1))
+    }
+}
+
+fn not_positive(function: &str, code: &'static str) -> SqlError {
+    SqlError::new(code, format!("argument of {function} must be greater than zero"))
+}
+
+/// An expression's value for a row of the partition.
+async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &Cx<'_>) -> SqlResult<Datum> {
+    let row = rows.row(row).await?;
+    expr.eval(row, &cx.eval()).map(Cow::into_owned)
+}
+
+/// The n-th row of a frame, from 1.
+fn nth(edges: &Edges, n: usize) -> Option<usize> {
+    let mut left = n;
+    for (start, end) in edges.parts() {
+        let count = end.saturating_sub(start);
+        if left <= count {
+            return Some(start + left - 1);
+        }
+        left -= count;
+    }
+    None
+}
+
+fn last(edges: &Edges) -> Option<usize> {
+    edges.parts().into_iter().rev().find(|(start, end)| start < end).map(|(_, end)| end - 1)
+}

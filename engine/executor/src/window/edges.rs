@@ -1,0 +1,238 @@
+//! Where a frame begins and ends. Both ends only move forward as the current row does, so each goes on from where it was.
+
+use std::borrow::Cow;
+
+use sextant_parser::ast::{FrameExclusion, FrameUnits};
+use sextant_query::bind::{Distance, Edge, Frame, Offset};
+use sextant_query::expr::EvalCx;
+use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
+
+use super::partition::Partition;
+use crate::Cx;
+
+/// The offsets of a frame's start and end.
+pub(super) struct Offsets([Datum; 2]);
+
+impl Offsets {
+    pub(super) fn of(frame: &Frame, eval: &EvalCx<'_>) -> SqlResult<Offsets> {
+        let offset = |edge: &Edge, which: &str| {
+            let Edge::Offset(offset) = edge else { return Ok(Datum::Null) };
+            let value = offset.by.eval(&[], eval)?.into_owned();
+            if value.is_null() {
+                let message = format!("frame {which} offset must not be null");
+                return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
+            }
+            let is_negative = match &offset.distance {
+                Some(distance) => {
+                    distance.negative.is_true(std::slice::from_ref(&value), eval)? || is_nan(&value)
+                }
+                None => value.as_i64().is_some_and(|n| n < 0),
+            };
+            if is_negative {
+                let message = match offset.distance {
+                    Some(_) => "invalid preceding or following size in window function".to_owned(),
+                    None => format!("frame {which} offset must not be negative"),
+                };
+                return Err(SqlError::new("22013", message));
+            }
+            Ok(value)
+        };
+        Ok(Offsets([offset(&frame.start, "starting")?, offset(&frame.end, "ending")?]))
+    }
+}
+
+fn is_nan(value: &Datum) -> bool {
+    match value {
+        Datum::Float4(f) => f.is_nan(),
+        Datum::Float8(f) => f.is_nan(),
+        Datum::Numeric(n) => n.is_nan(),
+        _ => false,
+    }
+}
+
+/// Where a frame lies.
+#[derive(Default)]
+pub(super) struct Edges {
+    /// Its first row, and the one behind its last.
+    pub(super) start: usize,
+    pub(super) end: usize,
+    /// Rows in between that do not count: EXCLUDE.
+    pub(super) excluded: [(usize, usize); 2],
+    cursors: [Cursor; 2],
+}
+
+/// How far a search for an end has come: a row, and the number of the group that it begins.
+#[derive(Default, Clone, Copy)]
+struct Cursor {
+    row: usize,
+    group: usize,
+}
+
+impl Edges {
+    /// The first row that a search for the frame may still look at.
+    pub(super) fn oldest_wanted(&self, frame: &Frame) -> usize {
+        let ends = [&frame.start, &frame.end].into_iter().zip(&self.cursors);
+        let searched =
+            ends.filter(|(edge, _)| matches!(edge, Edge::Offset(_)) && frame.units != FrameUnits::Rows);
+        searched.map(|(_, cursor)| cursor.row).min().unwrap_or(usize::MAX)
+    }
+
+    /// The parts of the frame that count, in order.
+    pub(super) fn parts(&self) -> [(usize, usize); 3] {
+        let [first, second] = self.excluded;
+        let within = |from: usize, to: usize| (from.max(self.start), to.min(self.end));
+        [within(0, first.0), within(first.1, second.0), within(second.1, usize::MAX)]
+    }
+
+    /// Finds the frame of the current row.
+    pub(super) async fn find(
+        &mut self,
+        frame: &Frame,
+        offsets: &Offsets,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<()> {
+        self.start = self.edge(frame, false, &offsets.0[0], rows, cx).await?;
+        self.end = self.edge(frame, true, &offsets.0[1], rows, cx).await?.max(self.start);
+        let at = rows.at;
+        self.excluded = match frame.exclude {
+            FrameExclusion::NoOthers => [(usize::MAX, usize::MAX); 2],
+            FrameExclusion::CurrentRow => [(at, at + 1), (usize::MAX, usize::MAX)],
+            FrameExclusion::Group => {
+                [(rows.group_start, rows.group_end(cx).await?), (usize::MAX, usize::MAX)]
+            }
+            FrameExclusion::Ties => [(rows.group_start, at), (at + 1, rows.group_end(cx).await?)],
+        };
+        Ok(())
+    }
+
+    async fn edge(
+        &mut self,
+        frame: &Frame,
+        is_end: bool,
+        offset: &Datum,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<usize> {
+        let edge = if is_end { &frame.end } else { &frame.start };
+        let (behind, by_rows) = (usize::from(is_end), frame.units == FrameUnits::Rows);
+        let of = match edge {
+            Edge::Unbounded if is_end => return rows.count(cx).await,
+            Edge::Unbounded => return Ok(0),
+            Edge::CurrentRow if by_rows => return Ok(rows.at + behind),
+            Edge::CurrentRow if is_end => return rows.group_end(cx).await,
+            Edge::CurrentRow => return Ok(rows.group_start),
+            Edge::Offset(of) => of,
+        };
+        if let Some(distance) = &of.distance {
+            return self.by_distance((of, distance), is_end, offset, rows, cx).await;
+        }
+        let count = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(usize::MAX);
+        let moved = |from: usize| match of.preceding {
+            // One behind the end is counted from before the start.
+            true => (from + behind).saturating_sub(count),
+            false => from.saturating_add(count).saturating_add(behind),
+        };
+        if by_rows {
+            let row = moved(rows.at);
+            return match row.checked_sub(1) {
+                Some(last) if !rows.reaches(last, cx).await? => rows.count(cx).await,
+                _ => Ok(row),
+            };
+        }
+        let wanted = moved(rows.group);
+        let mut cursor = self.cursors[behind];
+        while cursor.group < wanted && rows.reaches(cursor.row, cx).await? {
+            cursor = Cursor { row: rows.next_group(cursor.row, cx).await?, group: cursor.group + 1 };
+        }
+        self.cursors[behind] = cursor;
+        Ok(cursor.row)
+    }
+
+    /// The first row that is near enough, or the first behind those.
+    async fn by_distance(
+        &mut self,
+        (of, distance): (&Offset, &Distance),
+        is_end: bool,
+        offset: &Datum,
+        rows: &mut Partition,
+        cx: &mut Cx<'_>,
+    ) -> SqlResult<usize> {
+        let Some((column, order)) = rows.distance_column() else { return Ok(0) };
+        // NaN is greater than all others, so it is beyond any distance from them.
+        let is_nan_within = is_end == order.descending;
+        let value = rows.current().await?[column].clone();
+        let limit = {
+            let pair = [value, offset.clone()];
+            let limit = match distance.limit.eval(&pair, &cx.eval()).map(Cow::into_owned) {
+                Ok(limit) => Limit::At(limit),
+                // Beyond all values of the type.
+                Err(error)
+                    if matches!(
+                        error.sqlstate,
+                        sqlstate::NUMERIC_OUT_OF_RANGE | sqlstate::DATETIME_OVERFLOW
+                    ) =>
+                {
+                    Limit::Beyond(is_end != of.preceding)
+                }
+                Err(error) => return Err(error),
+            };
+            match limit {
+                _ if pair[0].is_null() => Limit::Null,
+                // There is no day before or behind this one.
+                Limit::At(_) if leaves_day(&pair, of.preceding != order.descending) => {
+                    Limit::Beyond(is_end != of.preceding)
+                }
+                // Infinities that cancel each other out.
+                Limit::At(limit) if is_nan(&limit) && !is_nan(&pair[0]) => Limit::Beyond(true),
+                other => other,
+            }
+        };
+        let mut row = self.cursors[usize::from(is_end)].row;
+        while rows.reaches(row, cx).await? {
+            let value = rows.row(row).await?[column].clone();
+            let (is_null, current_is_null) = (value.is_null(), matches!(limit, Limit::Null));
+            let is_within = match &limit {
+                // NULLs are near each other alone: the order says on which side of all others they are.
+                _ if is_null || current_is_null => match (is_end, order.nulls_first) {
+                    (false, true) => !is_null || current_is_null,
+                    (false, false) => is_null || !current_is_null,
+                    (true, true) => is_null || !current_is_null,
+                    (true, false) => !is_null || current_is_null,
+                },
+                Limit::At(limit) => distance.within.is_true(&[value, limit.clone()], &cx.eval())?,
+                Limit::Beyond(_) if is_nan(&value) => is_nan_within,
+                Limit::Beyond(within) => *within,
+                Limit::Null => false,
+            };
+            // The start is the first row within, the end the first one that is not.
+            if is_within != is_end {
+                break;
+            }
+            row += 1;
+        }
+        self.cursors[usize::from(is_end)].row = row;
+        Ok(row)
+    }
+}
+
+/// Whether a time of day with an interval added, or subtracted, is none any more.
+fn leaves_day([time, offset]: &[Datum; 2], subtracted: bool) -> bool {
+    let time = match time {
+        Datum::Time(time) => *time,
+        Datum::TimeTz(time) => time.time,
+        _ => return false,
+    };
+    let Datum::Interval(offset) = offset else { return false };
+    let moved = if subtracted { time - offset.micros } else { time.saturating_add(offset.micros) };
+    !(0..=USECS_PER_DAY).contains(&moved)
+}
+
+/// The farthest value that is near enough to the current one.
+enum Limit {
+    At(Datum),
+    /// There is none: whether all values are on the near side.
+    Beyond(bool),
+    /// The current one is NULL.
+    Null,
+}

@@ -1,0 +1,111 @@
+//! Window functions. The input comes sorted: partition by partition, each in the windows' order. Rows are read as far as a function
+//! looks ahead and forgotten when none looks back to them, so that a running number costs no memory.
+//!
+//! | file | idea |
+//! | --- | --- |
+//! | `rows` | the rows of a partition by their number |
+//! | `partition` | reading them, and which of them are equal in the order |
+//! | `edges` | where frames begin and end |
+//! | `call` | what is computed over them |
+
+mod call;
+mod edges;
+mod partition;
+mod rows;
+
+use std::sync::Arc;
+
+use sextant_catalog::RowBatch;
+use sextant_query::bind::Windowing;
+use sextant_tables::turn;
+use sextant_values::{Datum, SqlResult};
+
+use self::call::Progress;
+use self::edges::{Edges, Offsets};
+use self::partition::Partition;
+use super::Cx;
+use super::node::{BATCH, Node};
+
+/// A batch ends behind so many bytes of strings.
+const BATCH_BYTES: usize = 1 << 20;
+/// Rows after which it is looked how many can be forgotten.
+const FORGET_EVERY: usize = 64;
+
+/// See the module.
+pub struct WindowNode {
+    plan: Arc<Windowing>,
+    rows: Partition,
+    /// The offsets of each frame, once they are known.
+    offsets: Option<Vec<Offsets>>,
+    /// Where each frame lies around the current row.
+    edges: Vec<Edges>,
+    /// How far each call has come.
+    progress: Vec<Progress>,
+}
+
+impl WindowNode {
+    pub(super) fn new(input: Node, plan: Arc<Windowing>) -> WindowNode {
+        let rows = Partition::new(input, plan.clone());
+        WindowNode { plan, rows, offsets: None, edges: Vec::new(), progress: Vec::new() }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
+        if self.offsets.is_none() {
+            let eval = cx.eval();
+            let offsets = self.plan.frames.iter().map(|frame| Offsets::of(frame, &eval));
+            self.offsets = Some(offsets.collect::<SqlResult<_>>()?);
+        }
+        let (mut out, mut bytes) = (None, 0);
+        while bytes < BATCH_BYTES && out.as_ref().is_none_or(|out: &RowBatch| out.len() < BATCH) {
+            turn::give_way_often().await;
+            if !self.step(cx).await? {
+                break;
+            }
+            let results = self.results(cx).await?;
+            let row = self.rows.current().await?;
+            bytes += results.iter().map(Datum::string_bytes).sum::<usize>();
+            let out = out.get_or_insert_with(|| RowBatch::new(row.len() + results.len()));
+            out.push(row.iter().cloned().chain(results));
+        }
+        Ok(out)
+    }
+
+    /// Goes on to the next row; false when there is none.
+    async fn step(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
+        if self.rows.step(cx).await? {
+            if self.rows.at.is_multiple_of(FORGET_EVERY) {
+                let of_calls = self.plan.calls.iter().zip(&self.progress);
+                let wanted = of_calls.map(|((call, frame), progress)| {
+                    progress.oldest_wanted(call, &self.plan.frames[*frame], &self.edges[*frame], self.rows.at)
+                });
+                let searches = self.edges.iter().zip(&self.plan.frames);
+                let wanted = wanted.chain(searches.map(|(edges, frame)| edges.oldest_wanted(frame)));
+                self.rows.forget_before(wanted.min().unwrap_or(usize::MAX));
+            }
+            return Ok(true);
+        }
+        if !self.rows.begin(cx).await? {
+            return Ok(false);
+        }
+        self.edges = self.plan.frames.iter().map(|_| Edges::default()).collect();
+        self.progress = self.plan.calls.iter().map(|_| Progress::default()).collect();
+        Ok(true)
+    }
+
+    /// What the calls come to for the current row.
+    async fn results(&mut self, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
+        let plan = self.plan.clone();
+        for (n, frame) in plan.frames.iter().enumerate() {
+            if plan.calls.iter().any(|(call, of)| *of == n && call.is_of_frame())
+                && let Some(offsets) = &self.offsets
+            {
+                self.edges[n].find(frame, &offsets[n], &mut self.rows, cx).await?;
+            }
+        }
+        let mut results = Vec::with_capacity(plan.calls.len());
+        for ((call, frame), progress) in plan.calls.iter().zip(&mut self.progress) {
+            results.push(progress.value(call, &self.edges[*frame], &mut self.rows, cx).await?);
+        }
+        Ok(results)
+    }
+}

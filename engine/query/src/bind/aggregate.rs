@@ -1,0 +1,325 @@
+//! Calls of aggregates: they are collected while the select list is bound over the input's columns; `grouping` then rewrites every
+//! expression over the aggregation's output.
+
+use std::sync::Arc;
+
+use sextant_parser::ast::{Argument, FunctionCall};
+use sextant_values::functions::resolve::Resolved;
+use sextant_values::key::KeyOrder;
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+
+use super::rel::SortKey;
+use super::routine::MadeCall;
+use super::select::key_order;
+use super::{Binder, MadeAggregate, Scope, Typed};
+use crate::aggregates;
+use crate::aggregates::{Aggregate, Takes};
+use crate::expr::Expr;
+use crate::expr::cast::Context;
+
+/// A call of an aggregate.
+#[derive(Debug, Clone)]
+pub struct AggregateCall {
+    pub aggregate: &'static Aggregate,
+    /// How it works where a user made it.
+    pub made: Option<Arc<MadeAggregate>>,
+    /// What it takes of each row.
+    pub args: Vec<Expr>,
+    /// Its arguments that are the same for a whole group: over the group's keys, once it is grouped.
+    pub direct: Vec<Expr>,
+    /// The types of all arguments, the direct ones first.
+    pub types: Vec<SqlType>,
+    pub distinct: bool,
+    /// The order in which it takes rows, where that makes a difference.
+    pub order: Vec<SortKey>,
+    pub filter: Option<Expr>,
+    pub result: SqlType,
+}
+
+impl PartialEq for AggregateCall {
+    fn eq(&self, other: &AggregateCall) -> bool {
+        std::ptr::eq(self.aggregate, other.aggregate)
+            && self.made == other.made
+            && (&self.args, &self.direct, &self.types) == (&other.args, &other.direct, &other.types)
+            && (self.distinct, &self.order, &self.filter) == (other.distinct, &other.order, &other.filter)
+    }
+}
+
+impl AggregateCall {
+    /// Whether it takes its rows sorted by WITHIN GROUP.
+    pub fn is_over_sorted(&self) -> bool {
+        matches!(self.aggregate.run.takes, Takes::Sorted(_) | Takes::Hypothetical)
+    }
+
+    /// The expressions over its input.
+    pub fn exprs(&self) -> impl Iterator<Item = &Expr> {
+        self.args.iter().chain(&self.filter).chain(self.order.iter().map(|by| &by.expr))
+    }
+
+    /// The same, to change them.
+    pub(crate) fn exprs_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
+        self.args.iter_mut().chain(&mut self.filter).chain(self.order.iter_mut().map(|by| &mut by.expr))
+    }
+
+    /// All that it looks at, the direct arguments too.
+    pub(super) fn looks_at(&mut self) -> Vec<&mut Expr> {
+        let own = self.args.iter_mut().chain(&mut self.filter).chain(&mut self.direct);
+        own.chain(self.order.iter_mut().map(|by| &mut by.expr)).collect()
+    }
+}
+
+/// A call WITHIN GROUP: its own arguments, those of ORDER BY, FILTER.
+type Within = (Vec<Typed>, Vec<(Typed, KeyOrder)>, Option<Expr>);
+
+fn needs_star(name: &str) -> SqlError {
+    let message = format!("{name}(*) must be used to call a parameterless aggregate function");
+    SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+}
+
+impl Binder<'_> {
+    /// An aggregate over the rows of a group.
+    pub(super) fn aggregate(&mut self, function: &FunctionCall, scope: &Scope) -> SqlResult<Typed> {
+        // None inside another aggregate, too.
+        let calls = self.aggregates.take();
+        let before = self.arguments_around();
+        let outer = std::mem::replace(&mut self.no_aggregate, "aggregate function calls cannot be nested");
+        let no_sets = "aggregate function calls cannot contain set-returning function calls";
+        let no_windows = "aggregate function calls cannot contain window function calls";
+        let call = self.without_sets(no_sets, |binder| {
+            binder.without_windows(no_windows, |binder| binder.aggregate_call(function, scope))
+        });
+        self.no_aggregate = outer;
+        self.aggregates = calls;
+        let call = call?;
+        let result = call.result;
+        let call = match self.aggregate_around(call, &before)? {
+            Ok(passed) => return Ok(Typed::new(passed, result)),
+            Err(own) => own,
+        };
+        let Some(calls) = &mut self.aggregates else {
+            return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
+        };
+        // Of what is another each time, each call has values of its own.
+        let is_shared = !call.exprs().any(Expr::is_volatile);
+        let n = calls.iter().position(|known| is_shared && *known == call).unwrap_or_else(|| {
+            calls.push(call);
+            calls.len() - 1
+        });
+        Ok(Typed::new(Expr::Aggregate(n), result))
+    }
+
+    /// The call alone; the caller says which other aggregates may stand in it.
+    pub(super) fn aggregate_call(
+        &mut self,
+        function: &FunctionCall,
+        scope: &Scope,
+    ) -> SqlResult<AggregateCall> {
+        let name = function.name.name();
+        let filter = match &function.filter {
+            None => None,
+            Some(filter) => {
+                let why = "aggregate functions are not allowed in FILTER";
+                let (calls, outer) = (self.aggregates.take(), std::mem::replace(&mut self.no_aggregate, why));
+                let typed = self.expr(filter, scope);
+                (self.aggregates, self.no_aggregate) = (calls, outer);
+                Some(self.condition(typed?, "FILTER")?)
+            }
+        };
+        let mut args = Vec::with_capacity(function.args.len());
+        for arg in &function.args {
+            args.push(self.expr(&arg.value, scope)?);
+        }
+        let mut order = Vec::new();
+        for item in function.order_by.iter().chain(&function.within_group) {
+            let typed = self.expr(&item.value, scope)?;
+            order.push((typed, key_order(item)?));
+        }
+        if !function.within_group.is_empty() {
+            return match self.made_within(function, args, order, filter)? {
+                Ok(call) => Ok(call),
+                Err((args, order, filter)) => self.over_sorted(name, args, order, filter),
+            };
+        }
+        let written: Vec<Expr> = args.iter().map(|arg| arg.expr.clone()).collect();
+        let args = match self.made_called(function, args)? {
+            Ok(MadeCall { made, args, types, result }) => {
+                if types.is_empty() && !function.star {
+                    return Err(needs_star(name));
+                }
+                if made.direct.is_some() {
+                    let message = format!("WITHIN GROUP is required for ordered-set aggregate {name}");
+                    return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+                }
+                let order = self.order_within(function, order, (&written, &args, &types))?;
+                let (aggregate, made) = (&aggregates::MADE, Some(Arc::new(made)));
+                let (direct, distinct) = (Vec::new(), function.distinct);
+                return Ok(AggregateCall {
+                    aggregate,
+                    made,
+                    args,
+                    direct,
+                    types,
+                    distinct,
+                    order,
+                    filter,
+                    result,
+                });
+            }
+            Err(args) => args,
+        };
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let has_plain_star = aggregates::named(name).iter().any(|of| of.args.is_empty());
+        if given.is_empty() && !function.star && has_plain_star {
+            return Err(needs_star(name));
+        }
+        let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
+        let Resolved { function: aggregate, mut types, mut result } = call;
+        let collation = self.together(&args)?.collation;
+        let compares = function.distinct || aggregates::is_greatest(aggregate).is_some();
+        for ty in &mut types {
+            let own = ty.with_collation(collation);
+            let collated = if function.distinct { self.arranged(own) } else { self.ordered(own) };
+            *ty = collated.or_else(|error| if compares { Err(error) } else { Ok(*ty) })?;
+        }
+        result = result.with_collation(collation);
+        let args = self.coerce_all(args, &types)?;
+        let order = self.order_within(function, order, (&written, &args, &types))?;
+        let (direct, distinct, made) = (Vec::new(), function.distinct, None);
+        let mut call =
+            AggregateCall { aggregate, made, args, direct, types, distinct, order, filter, result };
+        if call.is_over_sorted() {
+            let message = format!("WITHIN GROUP is required for ordered-set aggregate {name}");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        if aggregate.run.takes == Takes::AnyOrder {
+            call.order.clear();
+        }
+        Ok(call)
+    }
+
+    /// The same of one that a user made; or what was given. It gets the rows in any order, as PostgreSQL has it.
+    fn made_within(
+        &mut self,
+        function: &FunctionCall,
+        direct: Vec<Typed>,
+        order: Vec<(Typed, KeyOrder)>,
+        filter: Option<Expr>,
+    ) -> SqlResult<Result<AggregateCall, Within>> {
+        if self.made_meant(function).iter().all(|one| one.aggregate().is_none_or(|of| of.direct.is_none())) {
+            return Ok(Err((direct, order, filter)));
+        }
+        let mut plain = function.clone();
+        let sorted = plain.within_group.drain(..).map(|by| by.value);
+        plain.args.extend(sorted.map(|value| Argument { name: None, at: value.at, value }));
+        let all = direct.iter().chain(order.iter().map(|(typed, _)| typed)).cloned().collect();
+        let Ok(MadeCall { made, mut args, types, result }) = self.made_called(&plain, all)? else {
+            return Ok(Err((direct, order, filter)));
+        };
+        let Some(count) = made.direct else {
+            let name = function.name.name();
+            let message = format!("{name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        };
+        let sorted = args.split_off(count);
+        Ok(Ok(AggregateCall {
+            aggregate: &aggregates::MADE,
+            made: Some(Arc::new(made)),
+            args: sorted,
+            direct: args,
+            types,
+            distinct: false,
+            order: Vec::new(),
+            filter,
+            result,
+        }))
+    }
+
+    /// ORDER BY of a call. What is an argument, as it was written, is ordered as the aggregate takes it.
+    fn order_within(
+        &mut self,
+        function: &FunctionCall,
+        order: Vec<(Typed, KeyOrder)>,
+        (written, args, types): (&[Expr], &[Expr], &[SqlType]),
+    ) -> SqlResult<Vec<SortKey>> {
+        let mut by = Vec::with_capacity(order.len());
+        for (typed, order) in order {
+            let at = typed.at;
+            let Typed { expr, ty, .. } = self.known(typed)?;
+            let ty = self.arranged(ty)?;
+            let place = written.iter().position(|arg| *arg == expr).filter(|n| *n < args.len());
+            by.push(match place {
+                Some(n) => {
+                    SortKey { expr: args[n].clone(), ty: types[n].with_collation(ty.collation), order }
+                }
+                None if function.distinct => {
+                    let message =
+                        "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list";
+                    return Err(self.placed(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), at));
+                }
+                None => SortKey { expr, ty, order },
+            });
+        }
+        Ok(by)
+    }
+
+    /// `name(direct) WITHIN GROUP (ORDER BY ...)`.
+    fn over_sorted(
+        &mut self,
+        name: &str,
+        mut direct: Vec<Typed>,
+        order: Vec<(Typed, KeyOrder)>,
+        filter: Option<Expr>,
+    ) -> SqlResult<AggregateCall> {
+        let (mut keys, orders): (Vec<Typed>, Vec<KeyOrder>) = order.into_iter().unzip();
+        let types = |direct: &[Typed], keys: &[Typed]| -> Vec<SqlType> {
+            direct.iter().chain(keys).map(|arg| arg.ty).collect()
+        };
+        let is_hypothetical = aggregates::named(name).iter().any(|of| of.run.takes == Takes::Hypothetical);
+        if is_hypothetical {
+            if direct.len() != keys.len() {
+                let hint = format!(
+                    "To use the hypothetical-set aggregate {name}, the number of hypothetical direct arguments (here {}) must match the number of ordering columns (here {}).",
+                    direct.len(),
+                    keys.len()
+                );
+                return Err(self.undefined_function(name, &types(&direct, &keys)).hint(hint));
+            }
+            // The row that might be there has the types of those that are.
+            for (arg, key) in direct.iter_mut().zip(&mut keys) {
+                let (exprs, ty) = self.unify(vec![key.clone(), arg.clone()], "WITHIN GROUP")?;
+                for (typed, expr) in [key, arg].into_iter().zip(exprs) {
+                    (typed.expr, typed.ty) = (expr, ty);
+                }
+            }
+        }
+        let (given, count) = (types(&direct, &keys), direct.len());
+        let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
+        let Resolved { function: aggregate, mut types, result } = call;
+        let collation = self.together(direct.iter().chain(&keys))?.collation;
+        for ty in &mut types {
+            *ty = self.ordered(ty.with_collation(collation))?;
+        }
+        let result = result.with_collation(collation);
+        let fits = match aggregate.run.takes {
+            Takes::Sorted(wanted) => wanted == count,
+            Takes::Hypothetical => true,
+            Takes::AnyOrder | Takes::Order => false,
+        };
+        if !fits {
+            let message = format!("{name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        direct.append(&mut keys);
+        let mut direct = self.coerce_all(direct, &types)?;
+        let args = direct.split_off(count);
+        let by = args.iter().zip(&types[count..]).zip(orders);
+        let order = by.map(|((expr, ty), order)| SortKey { expr: expr.clone(), ty: *ty, order }).collect();
+        let (made, distinct) = (None, false);
+        Ok(AggregateCall { aggregate, made, args, direct, types, distinct, order, filter, result })
+    }
+
+    pub(super) fn coerce_all(&mut self, args: Vec<Typed>, types: &[SqlType]) -> SqlResult<Vec<Expr>> {
+        let args = args.into_iter().zip(types);
+        args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr)).collect()
+    }
+}

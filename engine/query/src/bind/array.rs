@@ -1,0 +1,299 @@
+//! Arrays and rows: how they are made, and what is in them.
+
+use std::sync::Arc;
+
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, Subscript};
+use sextant_values::functions::resolve::Resolved;
+use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::operator::call_with;
+use super::routine::Called;
+use super::{Binder, Scope, Typed};
+use crate::expr::Expr;
+use crate::expr::cast::Context;
+use crate::functions;
+
+impl Binder<'_> {
+    /// `ARRAY[a, b]`.
+    pub(super) fn array(&mut self, items: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
+        if items.is_empty() {
+            let message = "cannot determine type of empty array";
+            return Err(SqlError::new(sqlstate::INDETERMINATE_DATATYPE, message)
+                .hint("Explicitly cast to the desired type, for example ARRAY[]::integer[]."));
+        }
+        let items = self.exprs(items, scope)?;
+        self.array_of(items, None)
+    }
+
+    /// `ARRAY[a, b]::t[]`: each element becomes a `t`, and there may be none.
+    pub(super) fn array_as(
+        &mut self,
+        items: &[ast::Expr],
+        element: SqlType,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let mut values = Vec::with_capacity(items.len());
+        let mut wanted = element;
+        for item in items {
+            values.push(match &item.kind {
+                ExprKind::Array(inner) => {
+                    let inner = self.array_as(inner, element, scope)?;
+                    wanted = inner.ty;
+                    inner
+                }
+                _ => self.expr(item, scope)?,
+            });
+        }
+        self.array_of(values, Some(wanted))
+    }
+
+    /// An array of these values, of this type if one is wanted.
+    pub(super) fn array_of(&mut self, items: Vec<Typed>, wanted: Option<SqlType>) -> SqlResult<Typed> {
+        let count = items.len();
+        let (args, element) = match wanted {
+            Some(element) => {
+                let convert =
+                    |item: Typed| self.coerce(item, element, Context::Explicit).map(|typed| typed.expr);
+                (items.into_iter().map(convert).collect::<SqlResult<Vec<_>>>()?, element)
+            }
+            None => self.unify(items, "ARRAY")?,
+        };
+        let result = if element.is_array() { Some(element) } else { element.array() };
+        let result = result.ok_or_else(|| {
+            let message = format!("could not find array type for data type {}", self.shown(element));
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+        })?;
+        let types = vec![element; count];
+        let call = crate::expr::Call { function: &functions::ARRAY, args, types, result, spread: false };
+        Ok(self.fold(Typed::new(Expr::Call(Box::new(call)), result)))
+    }
+
+    /// `name[0]`: the first letter. Tools ask this of the system's tables.
+    fn letter(&mut self, name: Typed, index: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+        let index = self.expr(index, scope)?;
+        let index = self.coerce(index, SqlType::INT4, Context::Assignment)?;
+        let one = || Typed::new(Expr::Const(Datum::Int4(1)), SqlType::INT4);
+        let place = self.binary("+", index, one())?;
+        let text = self.coerce(name, SqlType::TEXT, Context::Explicit)?;
+        let letter = self.call("substr", vec![text, place, one()])?;
+        self.coerce(letter, SqlType::of(oids::CHAR), Context::Explicit)
+    }
+
+    /// `a[1][2]`, `a[1:2]`.
+    pub(super) fn subscript(
+        &mut self,
+        arg: &ast::Expr,
+        subscripts: &[Subscript],
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let array = self.expr(arg, scope)?;
+        if array.ty.oid == oids::JSONB {
+            return self.json_subscript(array, subscripts, scope);
+        }
+        if array.ty.oid == oids::HSTORE {
+            let name = self.hstore_step(&subscripts.iter().collect::<Vec<_>>(), scope)?;
+            return self.call("->", vec![array, name]);
+        }
+        if let (oids::NAME, [Subscript::Index(index)]) = (array.ty.oid, subscripts) {
+            return self.letter(array, index, scope);
+        }
+        if let (oids::POINT, [Subscript::Index(index)]) = (array.ty.oid, subscripts) {
+            let index = self.expr(index, scope)?;
+            return self.call("_coordinate", vec![array, index]);
+        }
+        let Some(element) = array.ty.element() else {
+            let message = format!(
+                "cannot subscript type {} because it does not support subscripting",
+                self.shown(array.ty)
+            );
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        };
+        let is_slice = subscripts.iter().any(|subscript| matches!(subscript, Subscript::Slice(..)));
+        let ty = array.ty;
+        let (mut args, mut types) = (vec![array], vec![ty]);
+        let mut put = |binder: &mut Self, bound: Option<&ast::Expr>| {
+            let (bound, ty) = match bound {
+                Some(bound) => {
+                    let typed = binder.expr(bound, scope)?;
+                    (binder.coerce(typed, SqlType::INT4, Context::Assignment)?, SqlType::INT4)
+                }
+                None => (Typed::new(Expr::Const(Datum::Null), SqlType::VOID), SqlType::VOID),
+            };
+            args.push(bound);
+            types.push(ty);
+            SqlResult::Ok(())
+        };
+        for subscript in subscripts {
+            match subscript {
+                Subscript::Index(index) if is_slice => {
+                    // Beside a slice one subscript is the end of another one.
+                    let one = ast::Expr { kind: ExprKind::Literal(ast::Literal::Integer(1)), at: index.at };
+                    put(self, Some(&one))?;
+                    put(self, Some(index))?;
+                }
+                Subscript::Index(index) => put(self, Some(index))?,
+                Subscript::Slice(low, high) => {
+                    put(self, low.as_ref())?;
+                    put(self, high.as_ref())?;
+                }
+            }
+        }
+        let (function, result) =
+            if is_slice { (&*functions::SLICE, ty) } else { (&*functions::SUBSCRIPT, element) };
+        self.called(Resolved { function, types, result }, args, false)
+    }
+
+    /// `j['a'][0]`: what is at the end of a path.
+    fn json_subscript(&mut self, json: Typed, subscripts: &[Subscript], scope: &Scope) -> SqlResult<Typed> {
+        let mut args = vec![json];
+        for subscript in subscripts {
+            let step = self.json_step(subscript, scope)?;
+            args.push(self.coerce(step, SqlType::TEXT, Context::Assignment)?);
+        }
+        self.call("jsonb_extract_path", args)
+    }
+
+    /// A subscript of jsonb, of whichever type it is.
+    pub(super) fn json_step(&mut self, subscript: &Subscript, scope: &Scope) -> SqlResult<Typed> {
+        let Subscript::Index(step) = subscript else {
+            let message = "jsonb subscript does not support slices";
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        };
+        let step = self.expr(step, scope)?;
+        if !matches!(step.ty.oid, oids::INT2 | oids::INT4 | oids::INT8 | oids::UNKNOWN)
+            && !step.ty.is_string()
+        {
+            let message = format!("subscript type {} is not supported", self.shown(step.ty));
+            let hint = "jsonb subscript must be coercible to either integer or text.";
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).hint(hint));
+        }
+        Ok(step)
+    }
+
+    /// The name in `h['a']`.
+    pub(super) fn hstore_step(&mut self, subscripts: &[&Subscript], scope: &Scope) -> SqlResult<Typed> {
+        let [Subscript::Index(name)] = subscripts else {
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "hstore allows only one subscript"));
+        };
+        let name = self.expr(name, scope)?;
+        self.coerce(name, SqlType::TEXT, Context::Assignment)
+    }
+
+    /// `ROW(a, b)`.
+    pub(super) fn row(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
+        let mut values = Vec::with_capacity(fields.len());
+        for field in self.fields(fields, scope)? {
+            values.push(self.known(field)?);
+        }
+        let types: Vec<SqlType> =
+            values.iter().map(|of| self.with_default_collation(of.ty).unwrap_or(of.ty)).collect();
+        let shape = Arc::new(RowShape::anonymous(&types));
+        Ok(Typed::new(
+            Expr::Row(shape, values.into_iter().map(|value| value.expr).collect()),
+            SqlType::RECORD,
+        ))
+    }
+
+    /// The fields of a row: `t.*` is all of a table's.
+    pub(super) fn fields(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
+        let mut values = Vec::with_capacity(fields.len());
+        for field in fields {
+            match self.starred(field, scope)? {
+                Some(all) => values.extend(all),
+                None => values.push(self.expr(field, scope)?),
+            }
+        }
+        Ok(values)
+    }
+
+    /// The values that `t.*` or `(row).*` stands for in a list; `None`, and nothing is bound, for anything else.
+    pub(super) fn starred(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+        if !matches!(expr.kind, ExprKind::Star(_) | ExprKind::AllFields(_)) {
+            return Ok(None);
+        }
+        let row = self.expr(expr, scope)?;
+        Ok(Some(self.all_fields(&row)?.into_iter().map(|(_, field)| field).collect()))
+    }
+
+    /// All fields of a row, with their names.
+    pub(super) fn all_fields(&self, row: &Typed) -> SqlResult<Vec<(String, Typed)>> {
+        let shape = self.shape_of(row).ok_or_else(|| {
+            let message = match row.ty.oid {
+                oids::RECORD => "record type has not been registered".to_owned(),
+                _ => format!("type {} is not composite", self.shown(row.ty)),
+            };
+            SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+        })?;
+        let known = self.known_fields(row.ty, &shape);
+        self.note_fields(known.iter().flatten());
+        let field = |(n, field): (usize, &RowField)| {
+            let name = match &known {
+                Some(known) => known[n].name.clone()?,
+                None => field.name.clone(),
+            };
+            Some((name, part(&row.expr, n, field.ty)))
+        };
+        Ok(shape.fields.iter().enumerate().filter_map(field).collect())
+    }
+
+    /// `(row).field`.
+    pub(super) fn field(&mut self, arg: &ast::Expr, field: &str, scope: &Scope) -> SqlResult<Typed> {
+        let row = self.expr(arg, scope)?;
+        if let Some(typed) = self.field_called(field, std::slice::from_ref(&row)) {
+            return Ok(typed);
+        }
+        if let Some(typed) = self.called_on(&row, field)? {
+            return Ok(typed);
+        }
+        let message = match row.ty.oid {
+            oids::RECORD => format!("could not identify column \"{field}\" in record data type"),
+            _ if row.ty.is_row() => {
+                format!("column \"{field}\" not found in data type {}", self.shown(row.ty))
+            }
+            _ => {
+                let ty = self.shown(row.ty);
+                format!("column notation .{field} applied to type {ty}, which is not a composite type")
+            }
+        };
+        Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message))
+    }
+
+    /// `row.f` for `f(row)`, where there is such a function.
+    pub(super) fn called_on(&mut self, row: &Typed, name: &str) -> SqlResult<Option<Typed>> {
+        let call = call_with(ast::ObjectName { parts: vec![name.to_owned()], at: ast::At(0) }, 1);
+        let mut routines = self.routines_called(&call.name);
+        routines.retain(|routine| routine.aggregate().is_none());
+        if !row.ty.is_row() {
+            return Ok(None);
+        }
+        match self.routine_for(&call, &routines, vec![row.clone()], false)? {
+            Called::Routine(callee, args) => self.routine_called(callee, args).map(Some),
+            Called::Other(args) => match functions::find(name, &[row.ty]) {
+                Ok(found) => self.called(found, args, false).map(Some),
+                Err(_) => Ok(None),
+            },
+        }
+    }
+
+    /// `f(row)` for `row.f`.
+    pub(super) fn field_called(&self, name: &str, args: &[Typed]) -> Option<Typed> {
+        let [row] = args else { return None };
+        let shape = self.shape_of(row)?;
+        let known = self.known_fields(row.ty, &shape);
+        let n = match &known {
+            Some(known) => known.iter().position(|field| field.name.as_deref() == Some(name)),
+            None => shape.fields.iter().position(|field| field.name == name),
+        }?;
+        self.note_fields(known.iter().flat_map(|known| known.get(n)));
+        Some(part(&row.expr, n, shape.fields[n].ty))
+    }
+}
+
+/// A field of a row; of one that is made here, what it is made of.
+fn part(row: &Expr, n: usize, ty: SqlType) -> Typed {
+    match row {
+        Expr::Row(_, fields) => Typed::new(fields[n].clone(), ty),
+        row => Typed::new(Expr::Field(Box::new(row.clone()), n), ty),
+    }
+}

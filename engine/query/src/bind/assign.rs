@@ -1,0 +1,376 @@
+//! What SET gives columns: whole ones, elements of arrays and fields of rows.
+
+use sextant_catalog::{ColumnInfo, Rights, TableInfo};
+use sextant_parser::ast;
+use sextant_parser::ast::{Assignment, ColumnTarget, ExprKind, PathStep, Subscript};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::dml::{Given, refuse, undefined_in};
+use super::view::Target;
+use super::{Binder, Scope, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Call, Expr};
+use crate::functions;
+
+/// Columns by their places in the table, each with its new value.
+pub(crate) type NewValues = Vec<(usize, Expr)>;
+
+/// What the expressions of a change look at: the row that is changed, and columns of others behind it.
+pub(super) struct Sight {
+    pub(super) scope: Scope,
+    /// The others' columns in the row that there is when it runs.
+    pub(super) behind: Vec<Expr>,
+}
+
+/// What subscripts look at; a variable of a routine has nothing around it.
+pub(super) type Seen<'a> = Option<(&'a Target, &'a Sight)>;
+
+/// What a column is given.
+enum Value<'a> {
+    Written(&'a ast::Expr),
+    /// A column of a sub-query, or a field of a row.
+    Made(Typed),
+}
+
+impl Sight {
+    /// The row alone.
+    pub(super) fn of(target: &Target) -> Sight {
+        Sight { scope: target.scope.clone(), behind: Vec::new() }
+    }
+
+    /// An expression over `scope` as one over the row that there is when it runs.
+    pub(super) fn place(&self, target: &Target, expr: Expr) -> Expr {
+        target.over_row(expr, &self.behind)
+    }
+}
+
+impl Binder<'_> {
+    /// The columns that SET names, by their places in the table, each with its new value.
+    pub(super) fn assignments(
+        &mut self,
+        assignments: &[Assignment],
+        target: &Target,
+        sight: &Sight,
+    ) -> SqlResult<Vec<(usize, Expr)>> {
+        let mut sets: Vec<(usize, Expr)> = Vec::new();
+        // Columns of which only parts are set.
+        let mut parts: Vec<usize> = Vec::new();
+        for (column, value) in self.assigned(assignments, &sight.scope)? {
+            let set = (|| {
+                let place = target.find(&column.name);
+                let place = place.ok_or_else(|| undefined_in(&column.name, &target.name))?;
+                let n = target.column(place)?;
+                self.use_written(&target.way, place, Rights::UPDATE);
+                let before = sets.iter().position(|(other, _)| *other == n);
+                if before.is_some() && (column.path.is_empty() || !parts.contains(&n)) {
+                    let message = format!("multiple assignments to same column \"{}\"", column.name);
+                    return Err(SqlError::syntax(message));
+                }
+                let base = before.map_or(Expr::Column(n), |at| sets[at].1.clone());
+                Ok((n, before, self.set(column, value, (n, base), target, sight)?))
+            })();
+            let (n, before, value) = set.map_err(|error| self.placed(error, column.at))?;
+            if !column.path.is_empty() && !parts.contains(&n) {
+                parts.push(n);
+            }
+            match before {
+                Some(at) => sets[at].1 = value,
+                None => sets.push((n, value)),
+            }
+        }
+        Ok(sets)
+    }
+
+    /// Each column of SET with its value: `(a, b) = (1, 2)` is two.
+    fn assigned<'a>(
+        &mut self,
+        assignments: &'a [Assignment],
+        scope: &Scope,
+    ) -> SqlResult<Vec<(&'a ColumnTarget, Value<'a>)>> {
+        let mut all = Vec::with_capacity(assignments.len());
+        for assignment in assignments {
+            let (columns, value) = match assignment {
+                Assignment::Column(column, value) => {
+                    all.push((column, Value::Written(value)));
+                    continue;
+                }
+                Assignment::Columns(columns, value) => (columns, value),
+            };
+            let values: Vec<Value<'_>> = match &value.kind {
+                ExprKind::Row { fields, .. } => {
+                    let mut values = Vec::with_capacity(columns.len());
+                    for field in fields {
+                        match self.starred(field, scope)? {
+                            Some(all) => values.extend(all.into_iter().map(Value::Made)),
+                            None => values.push(Value::Written(field)),
+                        }
+                    }
+                    values
+                }
+                ExprKind::Subquery(query) => {
+                    self.row_subquery(query, scope)?.into_iter().map(Value::Made).collect()
+                }
+                _ => {
+                    let message =
+                        "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression";
+                    let error = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
+                    return Err(self.placed(error, value.leftmost()));
+                }
+            };
+            if values.len() != columns.len() {
+                let error = SqlError::syntax("number of columns does not match number of values");
+                return Err(self.placed(error, value.at));
+            }
+            all.extend(columns.iter().zip(values));
+        }
+        Ok(all)
+    }
+
+    fn set(
+        &mut self,
+        column: &ColumnTarget,
+        value: Value<'_>,
+        (n, base): (usize, Expr),
+        target: &Target,
+        sight: &Sight,
+    ) -> SqlResult<Expr> {
+        let table = &target.table;
+        let info = &table.columns[n];
+        let placed = |typed: Typed| Typed { expr: sight.place(target, typed.expr.clone()), ..typed };
+        let typed = match value {
+            Value::Made(typed) => placed(typed),
+            Value::Written(tree) => match self.given(tree, &sight.scope)? {
+                Given::Value(typed) => placed(typed),
+                Given::Default => return self.default_for(column, info, target),
+            },
+        };
+        refuse(info, |name| format!("column \"{name}\" can only be updated to DEFAULT"))?;
+        if column.path.is_empty() {
+            return self.set_to(typed, info, table);
+        }
+        let base = Typed::new(base, info.ty);
+        let whole = self.with_part(base, &column.path, typed, &column.name, Some((target, sight)))?;
+        Ok(self.value_of_declared(Typed::new(whole, info.ty), info.declared.as_deref())?.expr)
+    }
+
+    fn default_for(&mut self, column: &ColumnTarget, info: &ColumnInfo, target: &Target) -> SqlResult<Expr> {
+        match column.path.first() {
+            // A view's column has no default of its own.
+            None if target.is_view() => Ok(Expr::Const(Datum::Null)),
+            None => self.default_of(info),
+            Some(step) => Err(default_of_part(step)),
+        }
+    }
+
+    /// A new value of a column. What is in a column of the same domain has met its conditions, or need not.
+    fn set_to(&mut self, typed: Typed, column: &ColumnInfo, table: &TableInfo) -> SqlResult<Expr> {
+        let typed = self.assign_base(typed, column)?;
+        let declared = |column: &ColumnInfo| column.declared.as_ref().map(|declared| declared.oid);
+        match typed.expr {
+            Expr::Column(n) if table.columns.get(n).map(declared) == Some(declared(column)) => Ok(typed.expr),
+            _ => Ok(self.value_of_declared(typed, column.declared.as_deref())?.expr),
+        }
+    }
+
+    /// An array or a row with a new value in a part of it. `base` is over the row that there is when it runs.
+    pub(super) fn with_part(
+        &mut self,
+        base: Typed,
+        path: &[PathStep],
+        value: Typed,
+        name: &str,
+        seen: Seen<'_>,
+    ) -> SqlResult<Expr> {
+        let subscripts: Vec<&Subscript> = path
+            .iter()
+            .map_while(|step| match step {
+                PathStep::Subscript(subscript) => Some(subscript),
+                _ => None,
+            })
+            .collect();
+        if !subscripts.is_empty() {
+            return self.with_element(base, (&subscripts, &path[subscripts.len()..]), value, name, seen);
+        }
+        match path.first() {
+            None => self.part_value(value, base.ty, name, seen),
+            Some(PathStep::Field(field)) => self.with_field(base, (field, &path[1..]), value, name, seen),
+            Some(_) => Err(SqlError::syntax("row expansion via \"*\" is not supported here")),
+        }
+    }
+
+    fn with_element(
+        &mut self,
+        base: Typed,
+        (subscripts, rest): (&[&Subscript], &[PathStep]),
+        value: Typed,
+        name: &str,
+        seen: Seen<'_>,
+    ) -> SqlResult<Expr> {
+        let array = base.ty;
+        if array.oid == oids::JSONB && rest.is_empty() {
+            return self.with_member(base, subscripts, value, name, seen);
+        }
+        if array.oid == oids::HSTORE && rest.is_empty() {
+            let key = match seen {
+                Some((target, sight)) => {
+                    let key = self.hstore_step(subscripts, &sight.scope)?;
+                    Typed::new(sight.place(target, key.expr), key.ty)
+                }
+                None => self.hstore_step(subscripts, &Scope::default())?,
+            };
+            let value = Typed::new(self.part_value(value, SqlType::TEXT, name, seen)?, SqlType::TEXT);
+            return Ok(self.call("_hstore_assign", vec![base, key, value])?.expr);
+        }
+        let Some(element) = array.element() else {
+            let message = format!(
+                "cannot subscript type {} because it does not support subscripting",
+                self.shown(array)
+            );
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        };
+        let is_slice = subscripts.iter().any(|subscript| matches!(subscript, Subscript::Slice(..)));
+        let (mut at, mut types) = (Vec::new(), Vec::new());
+        let mut put = |binder: &mut Self, bound: Option<&ast::Expr>| {
+            let (expr, ty) = match bound {
+                Some(bound) => {
+                    let typed = match seen {
+                        Some((_, sight)) => binder.expr(bound, &sight.scope)?,
+                        None => binder.expr(bound, &Scope::default())?,
+                    };
+                    let index = binder.coerce(typed, SqlType::INT4, Context::Assignment)?.expr;
+                    let index = match seen {
+                        Some((target, sight)) => sight.place(target, index),
+                        None => index,
+                    };
+                    (index, SqlType::INT4)
+                }
+                None => (Expr::Const(Datum::Null), SqlType::VOID),
+            };
+            at.push(expr);
+            types.push(ty);
+            SqlResult::Ok(())
+        };
+        let one = ast::Expr { kind: ExprKind::Literal(ast::Literal::Integer(1)), at: ast::At(0) };
+        for subscript in subscripts {
+            match subscript {
+                Subscript::Index(index) => {
+                    if is_slice {
+                        put(self, Some(&one))?;
+                    }
+                    put(self, Some(index))?;
+                }
+                Subscript::Slice(low, high) => {
+                    put(self, low.as_ref())?;
+                    put(self, high.as_ref())?;
+                }
+            }
+        }
+        let wanted = if is_slice { array } else { element };
+        let value = match rest {
+            [] => self.part_value(value, wanted, name, seen)?,
+            _ => {
+                let args = [vec![base.expr.clone()], at.clone()].concat();
+                let of = [vec![array], types.clone()].concat();
+                let inner = call(&functions::SUBSCRIPT, args, of, element);
+                self.with_part(Typed::new(inner, element), rest, value, name, seen)?
+            }
+        };
+        let function = if is_slice { &functions::ASSIGN_SLICE } else { &functions::ASSIGN_ELEMENT };
+        let args = [vec![base.expr, value], at].concat();
+        Ok(call(function, args, [vec![array, wanted], types].concat(), array))
+    }
+
+    /// `j['a'][0] = value`.
+    fn with_member(
+        &mut self,
+        base: Typed,
+        subscripts: &[&Subscript],
+        value: Typed,
+        name: &str,
+        seen: Seen<'_>,
+    ) -> SqlResult<Expr> {
+        let value = self.part_value(value, base.ty, name, seen)?;
+        let (mut args, mut types) = (vec![base.expr, value], vec![base.ty, base.ty]);
+        for subscript in subscripts {
+            let step = match seen {
+                Some((_, sight)) => self.json_step(subscript, &sight.scope)?,
+                None => self.json_step(subscript, &Scope::default())?,
+            };
+            let is_number = matches!(step.ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
+            let ty = if is_number { SqlType::INT4 } else { SqlType::TEXT };
+            let step = self.coerce(step, ty, Context::Assignment)?.expr;
+            args.push(match seen {
+                Some((target, sight)) => sight.place(target, step),
+                None => step,
+            });
+            types.push(ty);
+        }
+        Ok(call(&functions::ASSIGN_MEMBER, args, types, base.ty))
+    }
+
+    fn with_field(
+        &mut self,
+        base: Typed,
+        (field, rest): (&str, &[PathStep]),
+        value: Typed,
+        name: &str,
+        seen: Seen<'_>,
+    ) -> SqlResult<Expr> {
+        let Some(shape) = self.shape_of(&base) else {
+            let message = format!(
+                "cannot assign to field \"{field}\" of column \"{name}\" because its type {} is not a composite type",
+                self.shown(base.ty)
+            );
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        };
+        let Some(at) = shape.fields.iter().position(|known| known.name == field) else {
+            let message = format!(
+                "cannot assign to field \"{field}\" of column \"{name}\" because there is no such column in data type {}",
+                self.shown(base.ty)
+            );
+            return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
+        };
+        let part = |n: usize| Expr::Field(Box::new(base.expr.clone()), n);
+        let ty = shape.fields[at].ty;
+        let new = self.with_part(Typed::new(part(at), ty), rest, value, field, seen)?;
+        let mut fields: Vec<Expr> = (0..shape.fields.len()).map(part).collect();
+        fields[at] = new;
+        Ok(Expr::Row(shape, fields))
+    }
+
+    /// A value as an element or a field. Those of a variable take what variables take.
+    fn part_value(&mut self, value: Typed, ty: SqlType, name: &str, seen: Seen<'_>) -> SqlResult<Expr> {
+        if seen.is_none() {
+            return self.as_variable(value, ty);
+        }
+        let (given, at) = (value.ty, value.at);
+        match self.coerce(value, ty, Context::Assignment) {
+            Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && given.oid != oids::UNKNOWN => {
+                let message = format!(
+                    "subscripted assignment to \"{name}\" requires type {} but expression is of type {}",
+                    self.shown(ty),
+                    self.shown(given)
+                );
+                let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+                    .hint("You will need to rewrite or cast the expression.");
+                Err(self.placed(error, at))
+            }
+            other => other.map(|typed| typed.expr),
+        }
+    }
+}
+
+fn call(
+    function: &'static functions::Function,
+    args: Vec<Expr>,
+    types: Vec<SqlType>,
+    result: SqlType,
+) -> Expr {
+    Expr::Call(Box::new(Call { function, args, types, result, spread: false }))
+}
+
+/// `0A000` for DEFAULT as a part of a column.
+pub(super) fn default_of_part(step: &PathStep) -> SqlError {
+    let what = if matches!(step, PathStep::Subscript(_)) { "an array element" } else { "a subfield" };
+    SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("cannot set {what} to DEFAULT"))
+}

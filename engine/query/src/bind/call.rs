@@ -1,0 +1,316 @@
+//! Function calls.
+
+use sextant_catalog::Relation;
+use sextant_parser::ast::{FunctionCall, Spelling};
+use sextant_tables::txn::TableLock;
+use sextant_values::functions::is_of_extension;
+use sextant_values::functions::resolve::{Resolved, Unresolved};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
+
+use super::coerce::convert;
+use super::operator::is_integer;
+use super::routine::Called;
+use super::rows::{SPREAD, spread};
+use super::{Binder, Scope, Typed};
+use crate::aggregates::WindowFunction;
+use crate::expr::cast::Context;
+use crate::expr::{Arm, Call, Expr, Switch, cast};
+use crate::functions::Run;
+use crate::{aggregates, functions};
+
+impl Binder<'_> {
+    pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Typed> {
+        let routines = self.routines_meant(call)?;
+        if !routines.is_empty() && self.means_made(call, &routines, scope)? {
+            refuse_names(call)?;
+            return match &call.over {
+                Some(over) => self.windowed(call, over, scope),
+                None => self.aggregate(call, scope),
+            };
+        }
+        if !call.within_group.is_empty() && !self.made_meant(call).is_empty() {
+            refuse_names(call)?;
+            return self.aggregate(call, scope);
+        }
+        let routines: Vec<_> = routines.into_iter().filter(|one| one.aggregate().is_none()).collect();
+        let args = match routines.is_empty() {
+            true => None,
+            false => match self.routine_or_args(call, &routines, scope, false)? {
+                Called::Routine(callee, args) => return self.routine_called(callee, args),
+                Called::Other(args) => Some(args),
+            },
+        };
+        let (schema, name) = (call.name.schema(), call.name.name());
+        let is_there = |schema: &&str| match name {
+            _ if functions::is_of_standard(name) => *schema == "information_schema",
+            _ if *schema == "pg_catalog" => true,
+            // Those of extensions are wherever these were made, as dumps have it.
+            _ => is_of_extension(name) && self.view.namespace(self.ctx.schema(schema)).is_some(),
+        };
+        if let Some(schema) = schema.filter(|schema| !is_there(schema)) {
+            if self.view.namespace(self.ctx.schema(schema)).is_none() {
+                let message = format!("schema \"{schema}\" does not exist");
+                return Err(SqlError::new(sqlstate::INVALID_SCHEMA, message));
+            }
+            let args = match args {
+                Some(args) => args,
+                None => self.given_arguments(call, scope)?,
+            };
+            let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+            return Err(self.undefined_function(&format!("{schema}.{name}"), &types));
+        }
+        if let Some(over) = &call.over {
+            refuse_names(call)?;
+            return self.windowed(call, over, scope);
+        }
+        let is_aggregate = !aggregates::named(name).is_empty();
+        let is_bare = call.args.is_empty() && call.within_group.is_empty();
+        if WindowFunction::exists(name) && (is_bare || !is_aggregate) {
+            let message = format!("window function {name} requires an OVER clause");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        if is_aggregate {
+            refuse_names(call)?;
+            return self.aggregate(call, scope);
+        }
+        if let Err(error) = refuse_clauses_of_aggregates(call, name) {
+            let is_known = functions::exists(name) || functions::gives_rows(name) || args.is_some();
+            if is_known || SqlType::from_name(name).is_some() {
+                return Err(error);
+            }
+            let types: Vec<SqlType> = self.given_arguments(call, scope)?.iter().map(|arg| arg.ty).collect();
+            return Err(self.undefined_function(name, &types));
+        }
+        if SPREAD.contains(&name) && self.sets.is_some() {
+            let array = self.call(name, Vec::new())?;
+            return self.set_call(&spread(call, call.name.at), vec![array]);
+        }
+        let args = match args {
+            Some(args) => self.whole_arguments(call, args)?,
+            None => self.arguments(call, scope)?,
+        };
+        if functions::gives_rows(name) {
+            return self.set_call(call, args);
+        }
+        match (name, call.spelled) {
+            (_, Some(spelling)) if !functions::exists(name) => Err(SqlError::unsupported(words(spelling))),
+            ("nextval", _) => self.next_value(args),
+            ("setval", _) => self.set_value(args),
+            ("pg_typeof", _) => self.pg_typeof(args),
+            ("pg_collation_for", _) => self.collation_for(args),
+            ("enum_first" | "enum_last", _) => self.enum_end(name, args),
+            ("enum_range", _) => self.enum_range(args),
+            _ if call.variadic => self.call_variadic(name, args),
+            _ => self.call(name, args),
+        }
+    }
+
+    /// Calls an ordinary function.
+    pub(super) fn call(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+        let types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
+        // A type's name before a literal makes it one of the type, as in a cast; a function would get another type's value.
+        if types[..] == [SqlType::UNKNOWN]
+            && let Some(ty) = SqlType::from_name(name).filter(|ty| ty.class() != TypeClass::Pseudo)
+            && let Ok([arg]) = <[Typed; 1]>::try_from(args.clone())
+        {
+            return self.coerce(arg, ty, Context::Explicit);
+        }
+        match functions::find(name, &types) {
+            Ok(call) => self.called(call, args, false),
+            Err(why) => {
+                if let Some(typed) = self.operator_function(name, &args)? {
+                    return Ok(typed);
+                }
+                if let Some(field) = self.field_called(name, &args) {
+                    return Ok(field);
+                }
+                match (SqlType::from_name(name), <[Typed; 1]>::try_from(args)) {
+                    // A type's name called as a function is a cast, if there is one.
+                    (Some(ty), Ok([arg])) if cast::context(arg.ty, ty).is_some() => {
+                        self.coerce(arg, ty, Context::Explicit)
+                    }
+                    _ => Err(self.unresolved(name, &types, why)),
+                }
+            }
+        }
+    }
+
+    /// Calls a function whose last argument is an array of arguments.
+    fn call_variadic(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+        let mut types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
+        let Some(last) = types.last_mut() else { return self.call(name, args) };
+        let Some(element) = last.element() else {
+            let message = "VARIADIC argument must be an array";
+            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        };
+        *last = element;
+        let mut call = functions::find(name, &types).map_err(|why| self.unresolved(name, &types, why))?;
+        if !call.function.variadic {
+            return Err(self.undefined_function(name, &types));
+        }
+        let array = call.types.last().and_then(|ty| ty.array());
+        call.types.pop();
+        call.types.extend(array);
+        self.called(call, args, true)
+    }
+
+    /// A call of a function that was chosen.
+    pub(super) fn called(
+        &mut self,
+        call: Resolved<'static, Run>,
+        args: Vec<Typed>,
+        spread: bool,
+    ) -> SqlResult<Typed> {
+        let Resolved { function, mut types, result } = call;
+        let collated = self.together(&args)?;
+        let collation = self.collation_of_call(function.name, collated)?;
+        types.iter_mut().for_each(|ty| *ty = ty.with_collation(collation));
+        let args = args.into_iter().zip(&types);
+        let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
+        let args = args.collect::<SqlResult<_>>()?;
+        let call = Expr::Call(Box::new(Call { function, args, types, result, spread }));
+        Ok(Typed::new(call, result).collated(collated))
+    }
+
+    /// Why no function is called.
+    pub(super) fn unresolved(&self, name: &str, given: &[SqlType], why: Unresolved) -> SqlError {
+        let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
+        match why {
+            Unresolved::None => self.undefined_function(name, given),
+            Unresolved::Undetermined => undetermined(),
+            Unresolved::Ambiguous => {
+                let message = format!("function {name}({}) is not unique", types.join(", "));
+                SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message).hint(
+                    "Could not choose a best candidate function. You might need to add explicit type casts.",
+                )
+            }
+        }
+    }
+
+    pub(super) fn undefined_function(&self, name: &str, given: &[SqlType]) -> SqlError {
+        let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
+        functions::undefined(name, &types.join(", "))
+    }
+
+    pub(super) fn coalesce(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let collated = self.together(&args)?;
+        let (args, ty) = self.unify(args, "COALESCE")?;
+        Ok(Typed::new(Expr::Coalesce(args), ty).collated(collated))
+    }
+
+    pub(super) fn extreme(&mut self, greatest: bool, args: Vec<Typed>) -> SqlResult<Typed> {
+        let collated = self.together(&args)?;
+        let (args, ty) = self.unify(args, if greatest { "GREATEST" } else { "LEAST" })?;
+        let compared = self.ordered(ty)?;
+        Ok(Typed::new(Expr::Extreme(greatest, compared, args), ty).collated(collated))
+    }
+
+    pub(super) fn nullif(&mut self, a: Typed, b: Typed) -> SqlResult<Typed> {
+        let is_moment = |ty: SqlType| matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ);
+        // The result has the left type of the `=` that PostgreSQL uses: the first argument's if there is one for mixed types.
+        let keeps_type = is_integer(a.ty) && is_integer(b.ty)
+            || is_moment(a.ty) && is_moment(b.ty)
+            || a.ty.oid == oids::FLOAT4;
+        let collated = self.together([&a, &b])?;
+        let given = a.clone();
+        let (compared, b, ty) = self.comparable("=", a, b)?;
+        let value = if keeps_type { given } else { Typed::new(compared.clone(), ty) };
+        let null = Expr::Const(Datum::Null);
+        let expr = if compared.is_volatile() {
+            let converted = convert(Typed::new(Expr::Column(0), value.ty), ty, false).expr;
+            let arms = vec![Arm { converted, ty, when: b, then: null }];
+            Expr::Switch(Box::new(Switch { operand: value.expr, arms, otherwise: None }))
+        } else {
+            let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((compared, b)));
+            Expr::Case(vec![(equal, null)], Box::new(value.expr))
+        };
+        Ok(Typed::new(expr, value.ty).collated(collated))
+    }
+
+    fn pg_typeof(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let Some(arg) = args.first() else { return Err(self.undefined_function("pg_typeof", &[])) };
+        Ok(Typed::new(Expr::Const(Datum::Oid(arg.ty.oid)), SqlType::REGTYPE))
+    }
+
+    /// setval() of a sequence that is named by a literal waits for ALTER SEQUENCE, which would otherwise undo it.
+    fn set_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let typed = self.call("setval", args)?;
+        if let Expr::Call(call) = &typed.expr
+            && let Some(Expr::Const(Datum::Oid(oid))) = call.args.first()
+            && matches!(self.view.relation(*oid), Some(Relation::Sequence(_)))
+        {
+            self.tables.push((*oid, TableLock::AccessShare));
+        }
+        Ok(typed)
+    }
+
+    /// nextval() of a sequence that is named by a literal knows it; of others it is a function like any.
+    fn next_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let Ok([arg]) = <[Typed; 1]>::try_from(args) else {
+            return Err(self.undefined_function("nextval", &[]));
+        };
+        let typed = self.coerce(arg, SqlType::REGCLASS, Context::Explicit)?;
+        let Expr::Const(Datum::Oid(oid)) = typed.expr else { return self.call("nextval", vec![typed]) };
+        match self.view.relation(oid) {
+            Some(Relation::Sequence(sequence)) => {
+                self.use_sequence(oid);
+                // ALTER SEQUENCE copies the position: a value drawn before it commits would be drawn again.
+                self.tables.push((oid, TableLock::AccessShare));
+                Ok(Typed::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
+            }
+            other => {
+                let name = other.map_or_else(|| oid.to_string(), |r| r.name().1.to_owned());
+                Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, format!("\"{name}\" is not a sequence")))
+            }
+        }
+    }
+}
+
+/// No aggregate and no window function has names for its arguments.
+fn refuse_names(call: &FunctionCall) -> SqlResult<()> {
+    match call.args.iter().any(|arg| arg.name.is_some()) {
+        true => Err(SqlError::unsupported("a named argument of an aggregate or window function")),
+        false => Ok(()),
+    }
+}
+
+pub(super) fn refuse_clauses_of_aggregates(call: &FunctionCall, name: &str) -> SqlResult<()> {
+    let clauses = [
+        (call.star, format!("{name}(*)")),
+        (call.distinct, "DISTINCT".to_owned()),
+        (!call.within_group.is_empty(), "WITHIN GROUP".to_owned()),
+        (!call.order_by.is_empty(), "ORDER BY".to_owned()),
+        (call.filter.is_some(), "FILTER".to_owned()),
+    ];
+    match clauses.iter().find(|(there, _)| *there) {
+        Some((_, what)) => {
+            let message = format!("{what} specified, but {name} is not an aggregate function");
+            Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Nothing says what `anyelement` or its kin stands for.
+pub(super) fn undetermined() -> SqlError {
+    let message = "could not determine polymorphic type because input has type unknown";
+    SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+}
+
+/// The words of a call that has a syntax of its own.
+fn words(spelling: Spelling) -> &'static str {
+    match spelling {
+        Spelling::AtTimeZone => "AT TIME ZONE",
+        Spelling::CollationFor => "COLLATION FOR",
+        Spelling::Extract => "EXTRACT",
+        Spelling::IsDocument | Spelling::IsNotDocument => "IS DOCUMENT",
+        Spelling::IsNormalized | Spelling::IsNotNormalized => "IS NORMALIZED",
+        Spelling::Normalize => "NORMALIZE",
+        Spelling::Overlaps => "OVERLAPS",
+        Spelling::Overlay => "OVERLAY",
+        Spelling::Position => "POSITION",
+        Spelling::Substring => "SUBSTRING",
+        Spelling::TrimBoth | Spelling::TrimLeading | Spelling::TrimTrailing => "TRIM",
+        Spelling::XmlExists => "XMLEXISTS",
+    }
+}

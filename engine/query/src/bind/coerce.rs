@@ -1,0 +1,303 @@
+//! Conversions: of literals and parameters when their type becomes known, and of values to what a place wants.
+
+use sextant_catalog::{Names, identifiers, row_shape};
+use sextant_values::types::ROW_OF;
+use sextant_values::{
+    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
+    sqlstate,
+};
+
+use super::{Binder, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Cast, Expr, cast};
+use crate::functions::common_type;
+
+impl Binder<'_> {
+    /// Converts to a type, if that happens by itself in this context.
+    pub(super) fn coerce(&mut self, typed: Typed, to: SqlType, context: Context) -> SqlResult<Typed> {
+        if typed.ty.oid == oids::UNKNOWN {
+            let at = typed.at;
+            let settled = self.settle(typed, to, context == Context::Explicit);
+            let settled = settled.map_err(|error| self.placed(error, at))?;
+            self.note_literal(at, &settled);
+            return Ok(settled);
+        }
+        if let Some(row) = self.as_ancestor(&typed, to) {
+            return Ok(row);
+        }
+        if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
+            return self.row_as(&shape.clone(), fields.clone(), to, context);
+        }
+        if typed.ty.oid != to.oid
+            && let Some(made) = self.made_cast(&typed, to, context)?
+        {
+            return Ok(made);
+        }
+        match cast::context(typed.ty, to) {
+            Some(needed) if needed <= context => self.converted(typed, to, context == Context::Explicit),
+            _ => Err(SqlError::new(
+                sqlstate::CANNOT_COERCE,
+                format!("cannot cast type {} to {}", self.shown(typed.ty), self.shown(to)),
+            )),
+        }
+    }
+
+    /// The row of a table as one of a table that it inherits, or is a partition of.
+    fn as_ancestor(&self, row: &Typed, to: SqlType) -> Option<Typed> {
+        let table = |ty: SqlType| self.view.table(ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?);
+        let (own, wanted) = (table(row.ty)?, table(to)?);
+        let mut above = self.view.parents_of(own);
+        loop {
+            match above.pop()? {
+                parent if parent.oid == wanted.oid => break,
+                parent => above.extend(self.view.parents_of(&parent)),
+            }
+        }
+        let (from, shape) = (row_shape(own), row_shape(wanted));
+        let field = |wanted: &RowField| {
+            let n = from.fields.iter().position(|field| field.name == wanted.name)?;
+            Some(Expr::Field(Box::new(row.expr.clone()), n))
+        };
+        let fields = shape.fields.iter().map(field).collect::<Option<_>>()?;
+        let null = || Expr::Const(Datum::Null);
+        let is_there = Expr::Distinct(false, row.ty, Box::new((row.expr.clone(), null())));
+        Some(Typed::new(Expr::Case(vec![(is_there, Expr::Row(shape.into(), fields))], Box::new(null())), to))
+    }
+
+    /// `ROW(a, b)` as a row of a type that has a name.
+    fn row_as(
+        &mut self,
+        given: &RowShape,
+        values: Vec<Expr>,
+        to: SqlType,
+        context: Context,
+    ) -> SqlResult<Typed> {
+        let refused = |binder: &Self| {
+            let message = format!("cannot cast type record to {}", binder.shown(to));
+            SqlError::new(sqlstate::CANNOT_COERCE, message)
+        };
+        let shape = Names::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
+        if shape.fields.len() != values.len() {
+            let which = if values.len() < shape.fields.len() { "few" } else { "many" };
+            return Err(refused(self).detail(format!("Input has too {which} columns.")));
+        }
+        let mut fields = Vec::with_capacity(values.len());
+        for ((value, from), wanted) in values.into_iter().zip(&given.fields).zip(&shape.fields) {
+            // A literal is read as what the field is.
+            let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
+            let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
+            fields.push(self.coerce(Typed::new(value, from), wanted.ty, context)?.expr);
+        }
+        Ok(Typed::new(Expr::Row(shape, fields), to))
+    }
+
+    /// Gives a literal or parameter of unknown type its type. A literal is read now, so bad input is found at once.
+    fn settle(&mut self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
+        let to_kind = SqlType { typmod: -1, ..to };
+        let settled = match typed.expr {
+            Expr::Param(n) => {
+                if self.params[n].is_none() && to.oid != oids::UNKNOWN {
+                    self.params[n] = Some(to_kind);
+                }
+                // Another place may have given it another type: converted from that.
+                let known = self.params[n].unwrap_or(to_kind);
+                let param = Typed::new(Expr::Param(n), known);
+                return self.converted(param, to, explicit);
+            }
+            Expr::Const(Datum::Null) => Expr::Const(Datum::Null),
+            Expr::Const(Datum::Text(text)) => {
+                if to.oid == oids::REGCLASS {
+                    return self.regclass(&text);
+                }
+                if to.oid == oids::REGTYPE {
+                    return self.regtype(&text);
+                }
+                // What the last number of an interval counts depends on its fields.
+                let read_as = if to.oid == oids::INTERVAL { to } else { to_kind };
+                let value = self.literal(&text, read_as)?;
+                if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
+                    spellings.note(at, &text, &value, read_as);
+                }
+                Expr::Const(value)
+            }
+            other => other,
+        };
+        let typed = Typed::new(settled, to_kind);
+        let typed = if to.typmod >= 0 { convert(typed, to, explicit) } else { typed };
+        Ok(self.fold(typed))
+    }
+
+    /// A conversion, with what it takes to make values of an enum type.
+    pub(super) fn converted(&self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
+        let ty = typed.ty.with_collation(self.implicit_collation(typed.ty));
+        let mut typed = convert(Typed { ty, ..typed }, to, explicit);
+        if let Expr::Cast(cast) = &mut typed.expr
+            && cast.to.is_enum()
+            && cast.of.is_none()
+        {
+            cast.of = Some(self.enum_type(cast.to)?);
+        }
+        Ok(typed)
+    }
+
+    fn literal(&self, text: &str, ty: SqlType) -> SqlResult<Datum> {
+        let of = ty.element().unwrap_or(ty);
+        if of.is_enum() {
+            self.note_value_type(of.oid);
+        }
+        decode_text(text, ty, &self.eval_cx().formatting())
+    }
+
+    /// `'mood'::regtype`: the type's OID.
+    fn regtype(&self, text: &str) -> SqlResult<Typed> {
+        let oid = match text.parse::<u32>() {
+            Ok(oid) => oid,
+            Err(_) => {
+                let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
+                let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
+                let [ty] = &named[..] else { return Err(invalid()) };
+                let declared = self.declared_type(ty)?;
+                match declared.user {
+                    Some(user) if !user.is_element_of(declared.ty) => user.oid,
+                    _ => self.view.type_oid(declared.ty),
+                }
+            }
+        };
+        Ok(Typed::new(Expr::Const(Datum::Oid(oid)), SqlType::REGTYPE))
+    }
+
+    /// `'t'::regclass`: the relation's OID.
+    fn regclass(&self, text: &str) -> SqlResult<Typed> {
+        let oid = match text.parse::<u32>() {
+            Ok(oid) => oid,
+            Err(_) => {
+                // Looked for as a name in a query is: a view needs what it names, whatever that is called by then.
+                let parts = identifiers::split(text).unwrap_or_default();
+                let found = match &parts[..] {
+                    [name] => self.find_parts(None, name)?,
+                    [schema, name] => self.find_parts(Some(schema), name)?,
+                    _ => None,
+                };
+                let path = &self.ctx.session().search_path;
+                match found {
+                    Some(found) => found.oid(),
+                    None => Names::new(Some(&self.view), path).object_named(SqlType::REGCLASS, text)?,
+                }
+            }
+        };
+        Ok(Typed::new(Expr::Const(Datum::Oid(oid)), SqlType::REGCLASS))
+    }
+
+    /// Evaluates a conversion of a constant now; what fails is left to fail when it is run.
+    pub(super) fn fold(&self, typed: Typed) -> Typed {
+        let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)))
+            || matches!(&typed.expr, Expr::Unary(_, a) if matches!(**a, Expr::Const(_)));
+        if !constant {
+            return typed;
+        }
+        let cx = self.eval_cx();
+        let value = typed.expr.eval(&[], &cx).map(std::borrow::Cow::into_owned);
+        match value {
+            Ok(value) => Typed { expr: Expr::Const(value), ..typed },
+            Err(_) => typed,
+        }
+    }
+
+    /// A condition: boolean, or of unknown type and taken for one.
+    pub(super) fn condition(&mut self, typed: Typed, clause: &str) -> SqlResult<Expr> {
+        match typed.ty.oid {
+            oids::BOOL => Ok(typed.expr),
+            oids::UNKNOWN => Ok(self.coerce(typed, SqlType::BOOL, Context::Implicit)?.expr),
+            _ => {
+                let ty = self.shown(typed.ty);
+                let message = format!("argument of {clause} must be type boolean, not type {ty}");
+                Err(self.placed(SqlError::new(sqlstate::DATATYPE_MISMATCH, message), typed.at))
+            }
+        }
+    }
+
+    /// Brings alternatives (CASE, VALUES, UNION ...) to one type.
+    pub(super) fn unify(&mut self, all: Vec<Typed>, what: &str) -> SqlResult<(Vec<Expr>, SqlType)> {
+        let types: Vec<SqlType> = all.iter().map(|t| t.ty).collect();
+        let Some(ty) = common_type(&types) else { return Err(self.unmatched(&all, &types, what)) };
+        let ty = ty.with_collation(self.together(&all)?.collation);
+        let exprs = all
+            .into_iter()
+            .map(|t| self.coerce(t, ty, Context::Implicit).map(|t| t.expr))
+            .collect::<SqlResult<_>>()?;
+        Ok((exprs, ty))
+    }
+
+    /// The first alternative that does not fit those before it.
+    fn unmatched(&self, all: &[Typed], types: &[SqlType], what: &str) -> SqlError {
+        let places: Vec<usize> = (1..types.len()).collect();
+        let n = 1 + places.partition_point(|n| common_type(&types[..=*n]).is_some());
+        let shown = |ty: Option<SqlType>| self.shown(ty.unwrap_or(SqlType::UNKNOWN));
+        let (before, other) = (common_type(&types[..n]), types.get(n).copied());
+        let message = format!("{what} types {} and {} cannot be matched", shown(before), shown(other));
+        let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message);
+        self.placed(error, all.get(n).and_then(|typed| typed.at))
+    }
+
+    /// What stays unknown at the end is text.
+    pub(super) fn known(&mut self, typed: Typed) -> SqlResult<Typed> {
+        if typed.ty.oid == oids::UNKNOWN {
+            self.coerce(typed, SqlType::TEXT, Context::Implicit)
+        } else {
+            Ok(typed)
+        }
+    }
+
+    /// A value for a column: 42804 when there is no conversion by assignment.
+    pub(super) fn assign(&mut self, typed: Typed, column: &sextant_catalog::ColumnInfo) -> SqlResult<Expr> {
+        let typed = self.assign_base(typed, column)?;
+        Ok(self.value_of_declared(typed, column.declared.as_deref())?.expr)
+    }
+
+    /// The same before it has gone through the conditions of a domain.
+    pub(super) fn assign_base(
+        &mut self,
+        typed: Typed,
+        column: &sextant_catalog::ColumnInfo,
+    ) -> SqlResult<Typed> {
+        let Typed { ty, at, .. } = typed;
+        match self.coerce(typed, column.ty, Context::Assignment) {
+            Ok(typed) => Ok(typed),
+            Err(e) if e.sqlstate == sqlstate::CANNOT_COERCE => {
+                let message = format!(
+                    "column \"{}\" is of type {} but expression is of type {}",
+                    column.name,
+                    self.column_shown(column),
+                    self.shown(ty)
+                );
+                let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+                    .hint("You will need to rewrite or cast the expression.");
+                Err(self.placed(error, at))
+            }
+            Err(e) => Err(e),
+        }
+    }
+}
+
+/// Wraps in a conversion where one is needed.
+pub(super) fn convert(typed: Typed, to: SqlType, explicit: bool) -> Typed {
+    let from = typed.ty;
+    // Text keeps its collation whatever it becomes.
+    let to = if from.is_collatable() { to.with_collation(from.collation) } else { to };
+    let same_kind = from.oid == to.oid || is_same_string(from, to);
+    // A modifier is applied unless the value is known to have it.
+    let needs_modifier = to.typmod >= 0 && from.typmod != to.typmod;
+    if same_kind && !needs_modifier {
+        let ty = if from.oid == to.oid && to.typmod < 0 { from } else { to };
+        return Typed { ty, ..typed };
+    }
+    let (plain_from, plain_to) = (from.with_collation(Collation::NONE), to.with_collation(Collation::NONE));
+    let cast = Cast { expr: typed.expr, from: plain_from, to: plain_to, explicit, of: None };
+    Typed { expr: Expr::Cast(Box::new(cast)), ty: to, ..typed }
+}
+
+/// text, varchar and name hold the same values.
+fn is_same_string(from: SqlType, to: SqlType) -> bool {
+    matches!(from.oid, oids::TEXT | oids::VARCHAR | oids::NAME | oids::CHAR)
+        && matches!(to.oid, oids::TEXT | oids::VARCHAR)
+}

@@ -1,0 +1,292 @@
+//! Collations of expressions: what COLLATE says, what follows where nothing is said, and where several do not agree.
+//!
+//! A value's type has its collation. Of what is made of several values the collation is the one that a COLLATE clause gives; else one that is
+//! not the default; where several are left there is none, which is an error where text is compared by it.
+
+use sextant_catalog::stored_expr::collation_of_name;
+use sextant_catalog::{CatalogView, FIRST_USER_OID, Names, PG_CATALOG, is_name, undefined_collation};
+use sextant_parser::ast;
+use sextant_parser::ast::At;
+use sextant_values::collation::{DEFAULT_COLLATION, known};
+use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
+
+use super::expr::constant;
+use super::{Binder, Scope, Typed};
+use crate::SessionContext;
+
+/// `42P21`: two COLLATE clauses that do not agree.
+const MISMATCH: &str = "42P21";
+/// `42P22`: there is no collation to compare by.
+const INDETERMINATE: &str = "42P22";
+
+/// The collation of several values together.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Collated {
+    pub(super) collation: Collation,
+    /// Where COLLATE says it.
+    explicit: Option<At>,
+}
+
+/// A collation by its name: in its schema, else along the search path.
+pub fn find_collation(
+    view: &CatalogView,
+    ctx: &SessionContext,
+    name: &ast::ObjectName,
+) -> SqlResult<Collation> {
+    if let Some(oid) = collation_of_name(name) {
+        return view.collation(oid);
+    }
+    let (schema, bare) = (name.schema(), name.name());
+    let undefined = || undefined_collation(&sextant_catalog::identifiers::shown(name));
+    let known = |oid: u32| match oid {
+        DEFAULT_COLLATION => Ok(Collation { oid: DEFAULT_COLLATION, order: view.default_collation().order }),
+        oid => view.collation(oid),
+    };
+    let namespaces: Vec<u32> = match schema {
+        Some(schema) => {
+            let found = ctx.schema_named(view, schema)?;
+            vec![found.ok_or_else(|| {
+                SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
+            })?]
+        }
+        None => std::iter::once(PG_CATALOG).chain(ctx.path(view)).collect(),
+    };
+    for namespace in namespaces {
+        if namespace == PG_CATALOG
+            && let Some(found) = known::named(bare)
+        {
+            return known(found.oid);
+        }
+        if let Some(made) = view.find_collation(namespace, bare) {
+            return made.collation();
+        }
+    }
+    Err(undefined())
+}
+
+fn indeterminate(what: &str) -> SqlError {
+    let message = format!("could not determine which collation to use for {what}");
+    SqlError::new(INDETERMINATE, message).hint("Use the COLLATE clause to set the collation explicitly.")
+}
+
+/// What looks for a part of a text, which has no bytes of its own where others may be equal.
+const SEARCHING: [&str; 6] =
+    ["strpos", "position", "replace", "split_part", "string_to_array", "starts_with"];
+
+impl Binder<'_> {
+    /// `arg COLLATE name`, at the place of that word.
+    pub(super) fn collate(
+        &mut self,
+        (arg, at): (&ast::Expr, At),
+        name: &ast::ObjectName,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let typed = self.expr(arg, scope)?;
+        let typed = self.known(typed)?;
+        if !typed.ty.is_collatable() {
+            return Err(self.placed(self.not_collatable(typed.ty), at));
+        }
+        let collation = self.collation_named(name).map_err(|error| self.placed(error, at))?;
+        Ok(Typed { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
+    }
+
+    /// What a name means, in a view what it meant when that was made.
+    fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
+        if let Some(meant) = self.meant_collation(name) {
+            return self.view.collation(meant);
+        }
+        let found = find_collation(&self.view, self.ctx, name)?;
+        if found.oid >= FIRST_USER_OID {
+            self.note_type(name.schema(), name.name(), found.oid);
+        }
+        Ok(found)
+    }
+
+    pub fn not_collatable(&self, ty: SqlType) -> SqlError {
+        let message = format!("collations are not supported by type {}", self.shown(ty));
+        SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+    }
+
+    /// `COLLATION FOR (arg)`: its name, as it would have to be written.
+    pub(super) fn collation_for(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let Ok([arg]) = <[Typed; 1]>::try_from(args) else {
+            return Err(self.undefined_function("pg_collation_for", &[]));
+        };
+        let ty = arg.ty;
+        if ty.oid == oids::UNKNOWN {
+            return Ok(constant(Datum::Null, SqlType::TEXT));
+        }
+        if !ty.is_collatable() {
+            return Err(self.not_collatable(ty));
+        }
+        let name = match ty.collation {
+            Collation::INDETERMINATE => Datum::Null,
+            Collation { oid: 0, .. } if is_name(ty) => Datum::text("\"C\""),
+            Collation { oid: 0, .. } => Datum::text("\"default\""),
+            Collation { oid, .. } => {
+                let names = Names::new(Some(&self.view), &self.ctx.session().search_path);
+                names.collation_shown(oid).map_or(Datum::Null, Datum::text)
+            }
+        };
+        Ok(constant(name, SqlType::TEXT))
+    }
+
+    /// The collation of values together. 42P21 where COLLATE clauses differ.
+    pub(super) fn together<'t>(&self, all: impl IntoIterator<Item = &'t Typed>) -> SqlResult<Collated> {
+        let mut found = Collated::default();
+        for typed in all {
+            let (own, collation) = (self.implicit_collation(typed.ty), found.collation);
+            match (found.explicit, typed.explicit) {
+                (Some(_), Some(at)) if own.oid != collation.oid => {
+                    let name = |oid| self.view.collation_name(oid).map_or_else(String::new, |(_, name)| name);
+                    let message = format!(
+                        "collation mismatch between explicit collations \"{}\" and \"{}\"",
+                        name(collation.oid),
+                        name(own.oid)
+                    );
+                    return Err(self.placed(SqlError::new(MISMATCH, message), at));
+                }
+                (Some(_), _) => {}
+                (None, Some(_)) => found = Collated { collation: own, explicit: typed.explicit },
+                (None, None) if own.oid == 0 || own.oid == collation.oid => {}
+                (None, None) if collation == Collation::INDETERMINATE => {}
+                (None, None) if collation.is_default() || own == Collation::INDETERMINATE => {
+                    found.collation = own;
+                }
+                (None, None) if own.is_default() => {}
+                (None, None) => {
+                    let error = self.implicit_mismatch(collation, own);
+                    *self.disagreement.borrow_mut() = Some(self.placed(error, typed.at));
+                    found.collation = Collation::INDETERMINATE;
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// The collation that a value passes on to what is computed from it. The type `name` has "C" in every database.
+    ///
+    /// Index expressions and partition keys, which are bound without a database, keep the order in which their keys were written.
+    pub(super) fn implicit_collation(&self, ty: SqlType) -> Collation {
+        let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_bytes();
+        if ty.collation.oid == 0 && is_name(ty) && is_linguistic() { Collation::C } else { ty.collation }
+    }
+
+    /// The type as which values are compared and sorted. 42P22 for text without a collation.
+    ///
+    /// Strings in `jsonb` follow the database's collation, and `"char"` is ordered by its byte. Index keys of both types are ordered
+    /// by their text's bytes, so the planner uses such an index for equality only.
+    pub(crate) fn ordered(&self, ty: SqlType) -> SqlResult<SqlType> {
+        let order = match ty.element().unwrap_or(ty).oid {
+            oids::JSONB => self.view.default_collation().order,
+            oids::CHAR => TextOrder::SINGLE_BYTE,
+            _ => return self.with_default_collation(ty),
+        };
+        Ok(SqlType { collation: Collation { oid: 0, order }, ..ty })
+    }
+
+    /// Gives text the database's collation unless it has another. 42P22 where its collation is indeterminate.
+    pub(crate) fn with_default_collation(&self, ty: SqlType) -> SqlResult<SqlType> {
+        if ty.collation.oid == 0 {
+            let default = self.view.default_collation();
+            let is_its = !default.order.is_bytes() && ty.is_collatable() && !is_name(ty);
+            return Ok(if is_its { ty.with_collation(default) } else { ty });
+        }
+        if ty.collation == Collation::INDETERMINATE {
+            return Err(indeterminate("string comparison"));
+        }
+        Ok(ty)
+    }
+
+    /// The same for what a query sorts or groups by. Where the collations of values in it do not agree, 42P21 names these.
+    pub(super) fn arranged(&self, ty: SqlType) -> SqlResult<SqlType> {
+        let disagreement = self.disagreement.borrow();
+        match &*disagreement {
+            Some(error) if ty.collation == Collation::INDETERMINATE => Err(error.clone()),
+            _ => self.ordered(ty),
+        }
+    }
+
+    fn implicit_mismatch(&self, a: Collation, b: Collation) -> SqlError {
+        let name =
+            |of: Collation| self.view.collation_name(of.oid).map_or_else(String::new, |(_, name)| name);
+        let message =
+            format!("collation mismatch between implicit collations \"{}\" and \"{}\"", name(a), name(b));
+        SqlError::new(MISMATCH, message)
+            .hint("You can choose the collation by applying the COLLATE clause to one or both expressions.")
+    }
+
+    /// The type as which equal values are told from others.
+    pub(super) fn told_apart(&self, ty: SqlType) -> SqlResult<SqlType> {
+        self.ordered(ty).map(SqlType::told_apart)
+    }
+
+    /// The same of several.
+    pub(super) fn all_told_apart(&self, types: &[SqlType]) -> SqlResult<Vec<SqlType>> {
+        types.iter().map(|ty| self.arranged(*ty).map(SqlType::told_apart)).collect()
+    }
+
+    /// The collation that a function is called with.
+    pub(super) fn collation_of_call(&self, function: &str, collated: Collated) -> SqlResult<Collation> {
+        if collated.collation == Collation::INDETERMINATE {
+            return match function {
+                "upper" | "lower" | "initcap" => Err(indeterminate(&format!("{function}() function"))),
+                _ => Ok(Collation::NONE),
+            };
+        }
+        if SEARCHING.contains(&function) {
+            refuse_loose(collated.collation, "substring searches")?;
+        }
+        Ok(collated.collation)
+    }
+
+    /// Refuses to match a pattern by a collation that cannot.
+    pub(super) fn check_pattern(&self, operator: &str, args: &[&Typed]) -> SqlResult<()> {
+        let collation = self.together(args.iter().copied())?.collation;
+        let what = match operator {
+            "~~" => "LIKE",
+            "~~*" => "ILIKE",
+            _ => "regular expressions",
+        };
+        if collation == Collation::INDETERMINATE {
+            return match what {
+                "LIKE" => Ok(()),
+                "ILIKE" => Err(indeterminate("ILIKE")),
+                _ => Err(indeterminate("regular expression")),
+            };
+        }
+        refuse_loose(collation, what)
+    }
+
+    /// 42P21 for columns of a set operation whose collations do not agree, where rows are compared.
+    pub(super) fn collation_of_columns(
+        &self,
+        a: SqlType,
+        b: SqlType,
+        compares: bool,
+    ) -> SqlResult<Collation> {
+        let side = |ty| constant(Datum::Null, ty);
+        let collation = self.together(&[side(a), side(b)])?.collation;
+        if collation != Collation::INDETERMINATE || !compares {
+            return Ok(collation);
+        }
+        Err(self.implicit_mismatch(a.collation, b.collation))
+    }
+}
+
+fn refuse_loose(collation: Collation, what: &str) -> SqlResult<()> {
+    if collation.order.is_deterministic() {
+        return Ok(());
+    }
+    let message = format!("nondeterministic collations are not supported for {what}");
+    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+}
+
+impl Typed {
+    /// The same as something made of values with this collation.
+    pub(super) fn collated(self, with: Collated) -> Typed {
+        let ty = self.ty.with_collation(with.collation);
+        let explicit = with.explicit.filter(|_| ty.is_collatable());
+        Typed { ty, explicit, ..self }
+    }
+}

@@ -1,0 +1,150 @@
+//! ON CONFLICT: the unique indexes whose keys count, and what becomes of the row that is there.
+
+use std::sync::Arc;
+
+use sextant_catalog::{IndexColumn, IndexInfo, KeySource, Rights};
+use sextant_parser::ast;
+use sextant_parser::ast::ConflictTarget;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::Binder;
+use super::assign::{NewValues, Sight};
+use super::view::Target;
+use crate::expr::Expr;
+use crate::expr::immutable::tree_of;
+use crate::plan::implies;
+
+/// See the module.
+#[derive(Debug)]
+pub struct OnConflict {
+    /// By OID.
+    pub arbiters: Vec<u32>,
+    /// False if the statement names no key, so that every index of a partition counts.
+    pub has_target: bool,
+    /// DO UPDATE: the new values, and WHERE; over the row that is there and the one that was to be inserted.
+    pub update: Option<(NewValues, Option<Expr>)>,
+}
+
+/// 55000: a key that may be there twice for a while cannot decide a conflict.
+pub fn deferrable_arbiter() -> SqlError {
+    let message =
+        "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters";
+    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+}
+
+/// 42P10
+pub fn no_arbiter() -> SqlError {
+    let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
+    SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
+}
+
+impl Binder<'_> {
+    pub(super) fn on_conflict(
+        &mut self,
+        conflict: &ast::OnConflict,
+        target: &Target,
+    ) -> SqlResult<OnConflict> {
+        if conflict.update.is_some() && conflict.target.is_none() {
+            let message = "ON CONFLICT DO UPDATE requires inference specification or constraint name";
+            let error = SqlError::syntax(message).hint("For example, ON CONFLICT (column_name).");
+            return Err(self.placed(error, conflict.at));
+        }
+        let arbiters = self.arbiters(conflict.target.as_ref(), target)?;
+        if arbiters.iter().any(|index| index.timing.is_deferrable()) {
+            return Err(deferrable_arbiter());
+        }
+        if conflict.update.is_some() && arbiters.iter().any(|index| index.exclusion.is_some()) {
+            let message = "ON CONFLICT DO UPDATE not supported with exclusion constraints";
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        let update = match &conflict.update {
+            None => None,
+            Some(update) => {
+                self.use_more(&target.way, Rights::UPDATE);
+                let sight = target.with_excluded();
+                let sets = self.assignments(&update.assignments, target, &sight)?;
+                let filter = self.filter(update.filter.as_ref(), &sight.scope)?;
+                Some((sets, filter.map(|filter| sight.place(target, filter))))
+            }
+        };
+        Ok(OnConflict {
+            arbiters: arbiters.iter().map(|index| index.oid).collect(),
+            has_target: conflict.target.is_some(),
+            update,
+        })
+    }
+
+    fn arbiters(
+        &mut self,
+        wanted: Option<&ConflictTarget>,
+        target: &Target,
+    ) -> SqlResult<Vec<Arc<IndexInfo>>> {
+        let table = target.table.clone();
+        let unique = table.indexes.iter().filter(|index| index.unique && index.valid);
+        let (parts, predicate) = match wanted {
+            None => {
+                let all = table.indexes.iter().filter(|index| index.valid);
+                return Ok(all.filter(|index| index.unique || index.exclusion.is_some()).cloned().collect());
+            }
+            Some(ConflictTarget::Constraint(name)) => {
+                let index = table.indexes.iter().find(|index| index.constraint && index.name == *name);
+                return match index {
+                    Some(index) if !index.valid => Err(no_arbiter()),
+                    Some(index) => {
+                        let own =
+                            index.columns.iter().filter_map(|part| target.scope.columns.get(part.column()?));
+                        own.filter(|_| !target.is_view()).for_each(|column| self.note_column(column));
+                        Ok(vec![index.clone()])
+                    }
+                    None => {
+                        let message =
+                            format!("constraint \"{name}\" for table \"{}\" does not exist", table.name);
+                        Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
+                    }
+                };
+            }
+            Some(ConflictTarget::Columns(parts, predicate)) => (parts, predicate),
+        };
+        let mut wanted: Vec<Expr> = Vec::with_capacity(parts.len());
+        for part in parts {
+            let typed = self.expr(&part.value, &target.scope)?;
+            wanted.push(target.over_table(typed.expr));
+        }
+        let mut given = Vec::new();
+        if let Some(condition) = self.filter(predicate.as_ref(), &target.scope)? {
+            target.over_table(condition).conjuncts(&mut given);
+        }
+        let is_part = |expr: &Expr, part: &IndexColumn| match &part.source {
+            KeySource::Column(n) => *expr == Expr::Column(*n),
+            KeySource::Expr(formula) => tree_of(formula) == expr,
+        };
+        let fits = |index: &&Arc<IndexInfo>| {
+            index.columns.iter().all(|part| wanted.iter().any(|expr| is_part(expr, part)))
+                && wanted.iter().all(|expr| index.columns.iter().any(|part| is_part(expr, part)))
+                && index.predicate.as_ref().is_none_or(|predicate| implies(&given, tree_of(predicate)))
+        };
+        let found: Vec<Arc<IndexInfo>> = unique.filter(fits).cloned().collect();
+        if found.is_empty() {
+            return Err(no_arbiter());
+        }
+        Ok(found)
+    }
+}
+
+impl Target {
+    /// What DO UPDATE looks at: the row that is there, and `excluded`, the one that was to be inserted.
+    fn with_excluded(&self) -> Sight {
+        let mut scope = self.scope.clone();
+        let first = self.table.columns.len();
+        let mut excluded = self.scope.columns.clone();
+        excluded.iter_mut().for_each(|column| "excluded".clone_into(&mut column.table));
+        let behind = (0..excluded.len()).map(|n| {
+            let mut expr = self.over_table(Expr::Column(n));
+            expr.shift_columns(&|n| n + first);
+            expr
+        });
+        let behind = behind.collect();
+        scope.columns.extend(excluded);
+        Sight { scope, behind }
+    }
+}

@@ -1,0 +1,255 @@
+//! UPDATE and DELETE, and RETURNING.
+
+use std::sync::Arc;
+
+use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo};
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, FromItem};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::assign::Sight;
+use super::foreign::Referential;
+use super::from::joined;
+use super::locking::{Locks, id_column, table_column};
+use super::partition::Leaves;
+use super::rel::{JoinKind, Rel};
+use super::select::{Output, returning_columns};
+use super::view::{Target, Verb};
+use super::{Binder, Check, Guards, Scope, Typed, undefined_column};
+use crate::Column;
+use crate::expr::Expr;
+
+/// RETURNING: expressions over the table's row and what was found beside it, and their description.
+#[derive(Debug, Default)]
+pub struct Returning {
+    pub exprs: Vec<Expr>,
+    pub columns: Vec<Column>,
+}
+
+/// How the rows that a statement changes are found.
+#[derive(Debug)]
+pub enum Found {
+    /// In the table alone.
+    Alone { alias: String, filter: Option<Expr> },
+    /// The row of the table that a cursor is on, if it passes.
+    Current { cursor: String, alias: String, filter: Option<Expr> },
+    /// By a query that gives the table's columns, the row's id, then columns of others; the condition on all of these.
+    /// `divided`: behind the row's id comes the table that it is in.
+    Joined { rel: Rel, condition: Option<Expr>, divided: bool },
+}
+
+#[derive(Debug)]
+pub struct BoundUpdate {
+    pub table: Arc<TableInfo>,
+    pub leaves: Leaves,
+    pub referential: Referential,
+    pub found: Found,
+    /// Column, new value over the old row and what was found beside it.
+    pub sets: Vec<(usize, Expr)>,
+    pub returning: Returning,
+    /// What the views that it goes through want of new rows.
+    pub view_checks: Vec<Check>,
+    pub guards: Guards,
+}
+
+#[derive(Debug)]
+pub struct BoundDelete {
+    pub table: Arc<TableInfo>,
+    pub leaves: Leaves,
+    pub referential: Referential,
+    pub found: Found,
+    pub returning: Returning,
+}
+
+/// The rows that a statement's WHERE means.
+enum Wanted {
+    /// The one that a cursor is on.
+    Current(String),
+    /// Those that meet the condition.
+    Rows(Option<Expr>),
+}
+
+/// The value of a column in VALUES or SET.
+pub(super) enum Given {
+    Default,
+    Value(Typed),
+}
+
+impl Binder<'_> {
+    pub fn update(&mut self, update: &ast::Update) -> SqlResult<BoundUpdate> {
+        self.with(update.with.as_ref(), |binder| {
+            let alias = update.alias.as_ref().map(|alias| alias.name.as_str());
+            let mut target = binder.target(&update.table.name, alias, Verb::Update)?;
+            target.alone(update.table.only);
+            let view_checks = target.view_checks();
+            binder.names_places |= target.names_places();
+            let (sight, others) = binder.beside(&target, &update.from)?;
+            let sets = binder.assignments(&update.assignments, &target, &sight)?;
+            let wanted = binder.wanted(update.filter.as_ref(), &target, &sight, &others)?;
+            let returning = binder.returning(&update.returning, &target, &sight)?;
+            let guards = binder.guard_target(&mut target, Command::Update)?;
+            let found = binder.found(wanted, &target, others);
+            let leaves = binder.leaves(&target.table, target.parts.clone())?;
+            let referential = binder.referential(&target.table, target.parts.as_deref())?;
+            let table = target.table;
+            Ok(BoundUpdate { table, leaves, referential, found, sets, returning, view_checks, guards })
+        })
+    }
+
+    pub fn delete(&mut self, delete: &ast::Delete) -> SqlResult<BoundDelete> {
+        self.with(delete.with.as_ref(), |binder| {
+            let alias = delete.alias.as_ref().map(|alias| alias.name.as_str());
+            let mut target = binder.target(&delete.table.name, alias, Verb::Delete)?;
+            target.alone(delete.table.only);
+            binder.names_places |= target.names_places();
+            let (sight, others) = binder.beside(&target, &delete.using)?;
+            let wanted = binder.wanted(delete.filter.as_ref(), &target, &sight, &others)?;
+            let returning = binder.returning(&delete.returning, &target, &sight)?;
+            binder.guard_target(&mut target, Command::Delete)?;
+            let found = binder.found(wanted, &target, others);
+            let leaves = binder.leaves(&target.table, target.parts.clone())?;
+            let referential = binder.referential(&target.table, target.parts.as_deref())?;
+            Ok(BoundDelete { table: target.table, leaves, referential, found, returning })
+        })
+    }
+
+    /// What a change looks at beside its table: UPDATE ... FROM, DELETE ... USING.
+    fn beside(&mut self, target: &Target, from: &[FromItem]) -> SqlResult<(Sight, Option<Rel>)> {
+        let (mut sight, others) = match from.is_empty() {
+            true => (Sight::of(target), None),
+            false => {
+                let (rel, others) = self.from(from, &Locks::none().naming_places(self.names_places))?;
+                (target.joined_with(others)?, Some(rel))
+            }
+        };
+        if self.names_places && !target.is_view() {
+            let alias = target.scope.columns.first().map_or("", |column| &column.table);
+            let width = target.table.columns.len();
+            sight.scope.columns.push(id_column(&target.table, alias));
+            sight.behind.push(Expr::Column(width));
+            if target.parts.is_some() {
+                sight.scope.columns.push(table_column(&target.table, alias));
+                sight.behind.push(Expr::Column(width + 1));
+            }
+        }
+        Ok((sight, others))
+    }
+
+    fn wanted(
+        &mut self,
+        condition: Option<&ast::Expr>,
+        target: &Target,
+        sight: &Sight,
+        others: &Option<Rel>,
+    ) -> SqlResult<Wanted> {
+        if let Some(ast::Expr { kind: ExprKind::CurrentOf(cursor), .. }) = condition {
+            let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.inherited);
+            if others.is_some() || is_spread || target.names_places() {
+                return Err(SqlError::unsupported(
+                    "WHERE CURRENT OF with other tables, of a partitioned one, or of a view with ctid",
+                ));
+            }
+            return Ok(Wanted::Current(cursor.clone()));
+        }
+        Ok(Wanted::Rows(self.filter(condition, &sight.scope)?.map(|own| sight.place(target, own))))
+    }
+
+    fn found(&mut self, wanted: Wanted, target: &Target, others: Option<Rel>) -> Found {
+        let own = match wanted {
+            Wanted::Current(cursor) => {
+                let alias = target.alias.clone();
+                return Found::Current { cursor, alias, filter: target.conditions() };
+            }
+            Wanted::Rows(own) => own,
+        };
+        let filter = Expr::and(target.conditions().into_iter().chain(own.clone()).collect());
+        let of_views = target.of_views().filter(|_| !target.is_behind_barrier());
+        let wanted = Expr::and(of_views.into_iter().chain(own).collect());
+        let rel = match others {
+            None if target.parts.is_none()
+                && !self.names_places
+                && !filter.as_ref().is_some_and(Expr::has_subplan) =>
+            {
+                return Found::Alone { alias: target.alias.clone(), filter };
+            }
+            None => match wanted {
+                Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target)), filter),
+                None => self.rows_to_change(target),
+            },
+            Some(others) => {
+                let (left, right) = (Box::new(self.rows_to_change(target)), Box::new(others));
+                Rel::Join { kind: JoinKind::Inner, left, right, on: wanted }
+            }
+        };
+        Found::Joined { rel, condition: filter, divided: target.parts.is_some() }
+    }
+
+    /// The rows that a statement may change.
+    pub(super) fn rows_to_change(&mut self, target: &Target) -> Rel {
+        let rows = self.with_ids(target);
+        let seen =
+            if target.is_behind_barrier() { target.conditions() } else { Expr::and(target.seen.clone()) };
+        match seen {
+            Some(seen) => Rel::Secured(Box::new(rows), seen),
+            None => rows,
+        }
+    }
+
+    /// The table's rows with what it takes to find each again: its id, and of a partitioned table the partition.
+    fn with_ids(&mut self, target: &Target) -> Rel {
+        let read = |table| Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true };
+        match &target.parts {
+            Some(partitions) => self.all_parts(partitions, TableLock::RowExclusive, true, &read),
+            None => read(target.table.clone()),
+        }
+    }
+
+    pub(super) fn filter(&mut self, condition: Option<&ast::Expr>, scope: &Scope) -> SqlResult<Option<Expr>> {
+        let Some(condition) = condition else { return Ok(None) };
+        let typed = self.expr(condition, scope)?;
+        self.condition(typed, "WHERE").map(Some)
+    }
+
+    pub(super) fn returning(
+        &mut self,
+        items: &[ast::Target],
+        target: &Target,
+        sight: &Sight,
+    ) -> SqlResult<Returning> {
+        if items.is_empty() {
+            return Ok(Returning::default());
+        }
+        let outputs: Vec<Output> = self.outputs(items, &sight.scope)?;
+        let columns = returning_columns(&outputs, &sight.scope);
+        let exprs = outputs.into_iter().map(|o| sight.place(target, o.typed.expr)).collect();
+        Ok(Returning { exprs, columns })
+    }
+}
+
+impl Target {
+    /// What a statement looks at that finds columns of others behind the table's and what says where the row is.
+    pub(super) fn joined_with(&self, others: Scope) -> SqlResult<Sight> {
+        let first = self.table.columns.len() + if self.parts.is_some() { 2 } else { 1 };
+        let behind = (0..others.columns.len()).map(|n| Expr::Column(first + n)).collect();
+        Ok(Sight { scope: joined(self.scope.clone(), others)?, behind })
+    }
+}
+
+pub(super) fn undefined_in(column: &str, table: &str) -> SqlError {
+    let message = format!("column \"{column}\" of relation \"{table}\" does not exist");
+    SqlError::new(undefined_column(column).sqlstate, message)
+}
+
+/// What is given for a column whose values are not the user's.
+pub(super) fn refuse(column: &ColumnInfo, message: fn(&str) -> String) -> SqlResult<()> {
+    let name = &column.name;
+    let why = if column.generated {
+        format!("Column \"{name}\" is a generated column.")
+    } else if column.identity == Some('a') {
+        format!("Column \"{name}\" is an identity column defined as GENERATED ALWAYS.")
+    } else {
+        return Ok(());
+    };
+    Err(SqlError::new(sqlstate::GENERATED_ALWAYS, message(name)).detail(why))
+}

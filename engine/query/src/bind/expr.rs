@@ -1,0 +1,288 @@
+//! Expressions.
+
+use sextant_catalog::limits::PARAMETERS_MAX;
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, KeywordValue, Literal};
+use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
+
+use super::rel::Rel;
+use super::{Binder, Scope, Subquery, SubqueryKind, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Arm, Comparison, Expr, Switch};
+
+impl Binder<'_> {
+    /// Binds an expression over the columns of `scope`.
+    pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+        match self.expr_of_kind(expr, scope) {
+            Ok(typed) => {
+                self.note_in(|notes| {
+                    notes.types.insert(expr.at.0, typed.ty);
+                });
+                Ok(Typed { at: Some(expr.leftmost()), ..typed })
+            }
+            Err(error) => Err(self.placed(error, expr.at)),
+        }
+    }
+
+    fn expr_of_kind(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+        match &expr.kind {
+            ExprKind::Column(names) => self.column(names, scope),
+            ExprKind::Literal(literal) => self.literal_value(literal),
+            ExprKind::Parameter(number) => self.parameter(*number),
+            ExprKind::Infix { first, rest } => self.infix(first, rest, scope),
+            ExprKind::And(conditions) => self.conditions(conditions, true, scope),
+            ExprKind::Or(conditions) => self.conditions(conditions, false, scope),
+            ExprKind::Not(arg) => {
+                let typed = self.expr(arg, scope)?;
+                let condition = self.condition(typed, "NOT")?;
+                Ok(Typed::new(Expr::Not(Box::new(condition)), SqlType::BOOL))
+            }
+            ExprKind::Unary { op, arg } => self.prefix(op, arg, scope),
+            ExprKind::Cast { arg, ty } => self.cast(arg, ty, scope),
+            ExprKind::Call(call) => self.function(call, scope),
+            ExprKind::Keyword(value) => self.keyword(*value),
+            ExprKind::Subquery(query) => self.scalar_subquery(query, scope),
+            ExprKind::ArrayQuery(query) => self.array_of_query(query, scope),
+            ExprKind::Exists(query) => {
+                let (bound, args) = self.subquery(query, scope)?;
+                // What the rows have does not matter, and is not computed.
+                let rel = match bound.rel {
+                    Rel::Project(rows, _) => Rel::Project(rows, Vec::new()),
+                    rows => rows,
+                };
+                let exists = Subquery { rel, kind: SubqueryKind::Exists, ty: SqlType::BOOL };
+                Ok(Typed::new(self.place_subquery(exists, args), SqlType::BOOL))
+            }
+            ExprKind::Case { operand, whens, otherwise } => {
+                let why = "set-returning functions are not allowed in CASE";
+                self.without_sets(why, |binder| {
+                    binder.conditionally(|binder| {
+                        binder.case(operand.as_deref(), whens, otherwise.as_deref(), scope)
+                    })
+                })
+            }
+            ExprKind::Collate { arg, collation } => self.collate((arg, expr.at), collation, scope),
+            ExprKind::Coalesce(args) => {
+                let why = "set-returning functions are not allowed in COALESCE";
+                let args = self
+                    .without_sets(why, |binder| binder.conditionally(|binder| binder.exprs(args, scope)))?;
+                self.coalesce(args)
+            }
+            ExprKind::Greatest(args) | ExprKind::Least(args) => {
+                let greatest = matches!(expr.kind, ExprKind::Greatest(_));
+                let args = self.exprs(args, scope)?;
+                self.extreme(greatest, args)
+            }
+            ExprKind::NullIf(a, b) => {
+                let (a, b) = (self.expr(a, scope)?, self.expr(b, scope)?);
+                self.nullif(a, b)
+            }
+            ExprKind::Array(items) => self.array(items, scope),
+            ExprKind::AllFields(row) => self.expr(row, scope),
+            ExprKind::Star(names) if !names.is_empty() => self.star(names, scope),
+            ExprKind::Subscript { arg, subscripts } => self.subscript(arg, subscripts, scope),
+            ExprKind::Row { fields, .. } => self.row(fields, scope),
+            ExprKind::Grouping(args) => self.grouping_call(args, scope),
+            ExprKind::Field { arg, field } => self.field(arg, field, scope),
+            other => self.predicate(other, scope),
+        }
+    }
+
+    /// Several expressions.
+    pub(super) fn exprs(&mut self, exprs: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
+        exprs.iter().map(|expr| self.expr(expr, scope)).collect()
+    }
+
+    fn column(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
+        if self.variables.is_none() {
+            return self.column_of_rows(names, scope);
+        }
+        if let Some(variable) = self.variable_first(names) {
+            return variable;
+        }
+        match self.column_of_rows(names, scope) {
+            Ok(column) => self.refuse_ambiguous(names).map(|()| column),
+            Err(error) => self.variable(names).unwrap_or(Err(error)),
+        }
+    }
+
+    fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
+        // schema.table.column names a table of the scope by its table alone.
+        let (table, column) = match names {
+            [column] => (None, column),
+            [table, column] | [_, table, column] | [_, _, table, column] => (Some(table.as_str()), column),
+            _ => {
+                let names = names.join(".");
+                let message = format!("improper qualified name (too many dotted names): {names}");
+                return Err(SqlError::syntax(message));
+            }
+        };
+        match scope.find(table, column) {
+            Ok(n) => {
+                self.note_column(&scope.columns[n]);
+                Ok(scope.typed(n))
+            }
+            Err(error) => match self.system_column((table, column), scope) {
+                Some(found) => found,
+                None => self.elsewhere((table, column), scope, error),
+            },
+        }
+    }
+
+    /// `t.*` where one value is wanted: the whole row.
+    fn star(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
+        let table = names.last().map(String::as_str).unwrap_or_default();
+        if let Some(row) = self.whole_row(table, scope) {
+            return Ok(row);
+        }
+        self.variable(names).unwrap_or_else(|| {
+            let message = format!("missing FROM-clause entry for table \"{table}\"");
+            Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message))
+        })
+    }
+
+    fn literal_value(&mut self, literal: &Literal) -> SqlResult<Typed> {
+        Ok(match literal {
+            Literal::Integer(n) => constant(Datum::Int4(*n), SqlType::INT4),
+            Literal::Number(text) => number(text)?,
+            Literal::String(text) => constant(Datum::text(text.as_str()), SqlType::UNKNOWN),
+            Literal::Bool(b) => constant(Datum::Bool(*b), SqlType::BOOL),
+            Literal::Null => constant(Datum::Null, SqlType::UNKNOWN),
+            Literal::Bits(digits) => constant(Datum::bits(Bits::from_digits(digits)?), SqlType::BIT),
+            Literal::HexBits(digits) => constant(Datum::bits(Bits::from_hex(digits)?), SqlType::BIT),
+        })
+    }
+
+    fn parameter(&mut self, number: u32) -> SqlResult<Typed> {
+        if let Some(argument) = self.argument(number) {
+            return Ok(argument);
+        }
+        let n =
+            usize::try_from(number).ok().filter(|n| (1..=PARAMETERS_MAX).contains(n)).ok_or_else(|| {
+                SqlError::new(sqlstate::UNDEFINED_PARAMETER, format!("there is no parameter ${number}"))
+            })?;
+        if self.params.len() < n {
+            self.params.resize(n, None);
+        }
+        let ty = self.params[n - 1].unwrap_or(SqlType::UNKNOWN);
+        let of = self.declared.get(n - 1).cloned().flatten();
+        self.value_of_declared(Typed::new(Expr::Param(n - 1), ty), of.as_deref())
+    }
+
+    /// `a AND b AND c`, or with OR.
+    fn conditions(&mut self, conditions: &[ast::Expr], is_and: bool, scope: &Scope) -> SqlResult<Typed> {
+        let clause = if is_and { "AND" } else { "OR" };
+        let mut parts = Vec::with_capacity(conditions.len());
+        for condition in conditions {
+            let typed = self.expr(condition, scope)?;
+            match self.condition(typed, clause)? {
+                // What stood in parentheses becomes flat, too.
+                Expr::And(inner) if is_and => parts.extend(inner),
+                Expr::Or(inner) if !is_and => parts.extend(inner),
+                other => parts.push(other),
+            }
+        }
+        Ok(Typed::new(if is_and { Expr::And(parts) } else { Expr::Or(parts) }, SqlType::BOOL))
+    }
+
+    fn cast(&mut self, arg: &ast::Expr, ty: &ast::TypeName, scope: &Scope) -> SqlResult<Typed> {
+        let of = self.type_or_row(ty)?;
+        self.note_in(|notes| {
+            notes.declared.insert(ty.name.at.0, of.clone());
+        });
+        let typed = match (&arg.kind, of.ty.element()) {
+            (ExprKind::Array(items), Some(element)) => self.array_as(items, element, scope)?,
+            _ => self.expr(arg, scope)?,
+        };
+        let typed = self.coerce(typed, of.ty, Context::Explicit)?;
+        let typed = self.fold(typed);
+        self.value_of_declared(typed, of.user.as_deref())
+    }
+
+    /// Words that are functions without parentheses.
+    fn keyword(&mut self, value: KeywordValue) -> SqlResult<Typed> {
+        use KeywordValue as K;
+        let name = match value {
+            K::CurrentTimestamp(_) => "now",
+            K::LocalTimestamp(_) => "localtimestamp",
+            K::CurrentTime(_) => "current_time",
+            K::LocalTime(_) => "localtime",
+            K::CurrentDate => "current_date",
+            K::CurrentUser | K::CurrentRole => "current_user",
+            K::SessionUser => "session_user",
+            K::User => "user",
+            K::CurrentCatalog => "current_catalog",
+            K::CurrentSchema => "current_schema",
+        };
+        let typed = self.call(name, Vec::new())?;
+        match value {
+            K::CurrentTimestamp(Some(digits))
+            | K::LocalTimestamp(Some(digits))
+            | K::CurrentTime(Some(digits))
+            | K::LocalTime(Some(digits)) => {
+                let ty = typed.ty.with_second_digits(u64::try_from(digits).unwrap_or(0));
+                self.coerce(typed, ty, Context::Explicit)
+            }
+            _ => Ok(typed),
+        }
+    }
+
+    fn case(
+        &mut self,
+        operand: Option<&ast::Expr>,
+        conditions: &[(ast::Expr, ast::Expr)],
+        otherwise: Option<&ast::Expr>,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let operand = operand.map(|e| self.expr(e, scope)).transpose()?;
+        let (mut whens, mut arms) = (Vec::with_capacity(conditions.len()), Vec::new());
+        let mut results = Vec::with_capacity(conditions.len() + 1);
+        // ELSE counts first for the type, as in PostgreSQL.
+        results.push(constant(Datum::Null, SqlType::UNKNOWN));
+        for (condition, result) in conditions {
+            let when = self.expr(condition, scope)?;
+            match &operand {
+                Some(operand) if operand.expr.is_volatile() && operand.ty.is_comparable() => {
+                    let value = Typed { expr: Expr::Column(0), ..operand.clone() };
+                    arms.push(self.comparable("=", value, when)?);
+                }
+                Some(operand) => whens.push(self.compare(Comparison::Eq, operand.clone(), when)?.expr),
+                None => whens.push(self.condition(when, "CASE/WHEN")?),
+            }
+            results.push(self.expr(result, scope)?);
+        }
+        if let Some(otherwise) = otherwise {
+            results[0] = self.expr(otherwise, scope)?;
+        }
+        let collated = self.together(&results)?;
+        let (mut results, ty) = self.unify(results, "CASE")?;
+        let otherwise = results.remove(0);
+        if let Some(operand) = operand.filter(|_| !arms.is_empty()) {
+            let arms = arms.into_iter().zip(results).map(|((converted, when, ty), then)| Arm {
+                converted,
+                ty,
+                when,
+                then,
+            });
+            let switch = Switch { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
+            return Ok(Typed::new(Expr::Switch(Box::new(switch)), ty).collated(collated));
+        }
+        let whens = whens.into_iter().zip(results).collect();
+        Ok(Typed::new(Expr::Case(whens, Box::new(otherwise)), ty).collated(collated))
+    }
+}
+
+pub(super) fn constant(datum: Datum, ty: SqlType) -> Typed {
+    Typed::new(Expr::Const(datum), ty)
+}
+
+/// A number that is no int4 as it was written; with its sign it may be one: -2147483648.
+fn number(text: &str) -> SqlResult<Typed> {
+    if let Ok(n) = text.parse::<i32>() {
+        return Ok(constant(Datum::Int4(n), SqlType::INT4));
+    }
+    if let Ok(n) = text.parse::<i64>() {
+        return Ok(constant(Datum::Int8(n), SqlType::INT8));
+    }
+    Ok(constant(Datum::numeric(Numeric::parse(text)?), SqlType::NUMERIC))
+}

@@ -1,0 +1,114 @@
+//! The names of output columns that have no alias, as PostgreSQL's `FigureColname` finds them.
+
+use sextant_parser::ast::{Expr, ExprKind, KeywordValue, Literal, Query, QueryBody};
+
+/// The name of an output column that has no alias.
+pub(super) fn output_name(expr: &Expr) -> String {
+    figured_name(expr).unwrap_or_else(|| UNNAMED.to_owned())
+}
+
+/// The name that an expression suggests.
+pub fn figured_name(expr: &Expr) -> Option<String> {
+    figure(expr).map(|(name, _)| name)
+}
+
+const UNNAMED: &str = "?column?";
+
+/// A name, and whether it is a good one: a type's name gives way to a better one around it.
+fn figure(expr: &Expr) -> Option<(String, bool)> {
+    let good = |name: &str| Some((name.to_owned(), true));
+    let weak = |name: &str| Some((name.to_owned(), false));
+    match &expr.kind {
+        ExprKind::Column(names) => names.last().and_then(|name| good(name)),
+        ExprKind::Field { field, .. } => good(field),
+        ExprKind::Subscript { arg, .. } | ExprKind::Collate { arg, .. } => figure(arg),
+        ExprKind::Call(call) => good(call.name.name()),
+        ExprKind::Cast { arg, .. } if let ExprKind::Star(names) = &arg.kind => {
+            names.last().and_then(|name| good(name))
+        }
+        ExprKind::Cast { arg, ty } => match figure(arg) {
+            Some((name, true)) => Some((name, true)),
+            _ => weak(ty.name.name()),
+        },
+        ExprKind::Case { otherwise, .. } => match otherwise.as_deref().and_then(figure) {
+            Some((name, true)) => Some((name, true)),
+            _ => weak("case"),
+        },
+        ExprKind::Literal(Literal::Bool(_)) => weak("bool"),
+        ExprKind::Exists(_) => good("exists"),
+        ExprKind::Array(_) | ExprKind::ArrayQuery(_) => good("array"),
+        ExprKind::Row { .. } => good("row"),
+        ExprKind::Coalesce(_) => good("coalesce"),
+        ExprKind::NullIf(..) => good("nullif"),
+        ExprKind::Greatest(_) => good("greatest"),
+        ExprKind::Least(_) => good("least"),
+        ExprKind::Grouping(_) => good("grouping"),
+        ExprKind::Keyword(value) => good(keyword(*value)),
+        ExprKind::Subquery(query) => first_column(query).map(|name| (name, true)),
+        _ => None,
+    }
+}
+
+/// The name of a query's first column; `None` for that of a star.
+fn first_column(query: &Query) -> Option<String> {
+    match &query.body {
+        QueryBody::Select(select) => {
+            let target = select.targets.first()?;
+            match &target.value.kind {
+                ExprKind::Star(_) => None,
+                _ => Some(target.alias.clone().unwrap_or_else(|| output_name(&target.value))),
+            }
+        }
+        QueryBody::Values(_) => Some("column1".to_owned()),
+        QueryBody::SetOperations { first, .. } => first_column(first),
+    }
+}
+
+fn keyword(value: KeywordValue) -> &'static str {
+    match value {
+        KeywordValue::CurrentDate => "current_date",
+        KeywordValue::CurrentTime(_) => "current_time",
+        KeywordValue::CurrentTimestamp(_) => "current_timestamp",
+        KeywordValue::LocalTime(_) => "localtime",
+        KeywordValue::LocalTimestamp(_) => "localtimestamp",
+        KeywordValue::CurrentRole => "current_role",
+        KeywordValue::CurrentUser => "current_user",
+        KeywordValue::SessionUser => "session_user",
+        KeywordValue::User => "user",
+        KeywordValue::CurrentCatalog => "current_catalog",
+        KeywordValue::CurrentSchema => "current_schema",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::output_name;
+
+    #[test]
+    fn columns_are_named_as_postgresql_names_them() {
+        for (text, name) in [
+            ("a.b", "b"),
+            ("1", "?column?"),
+            ("1 + a", "?column?"),
+            ("1::int", "int4"),
+            ("a::int", "a"),
+            ("date '2026-01-01'", "date"),
+            ("true", "bool"),
+            ("f(x)", "f"),
+            ("substring(x from 1)", "substring"),
+            ("trim(x)", "btrim"),
+            ("ceil(x)::int", "ceil"),
+            ("case when a then 1 end", "case"),
+            ("case when a then 1 else b end", "b"),
+            ("(select b)", "b"),
+            ("(select 1)::int", "?column?"),
+            ("(values (1))", "column1"),
+            ("coalesce(a, b)", "coalesce"),
+            ("current_timestamp", "current_timestamp"),
+            ("user", "user"),
+            ("not exists (select 1)", "?column?"),
+        ] {
+            assert_eq!(output_name(&sextant_parser::parse_expression(text).unwrap()), name, "{text}");
+        }
+    }
+}

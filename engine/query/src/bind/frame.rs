@@ -1,0 +1,187 @@
+//! The frames of windows: which rows around the current one count.
+
+use sextant_parser::ast;
+use sextant_parser::ast::{FrameBound, FrameExclusion, FrameUnits};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::rel::SortKey;
+use super::window::WINDOWING_ERROR;
+use super::{Binder, Scope, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Comparison, Expr, cast};
+
+/// A frame.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Frame {
+    pub units: FrameUnits,
+    pub start: Edge,
+    pub end: Edge,
+    pub exclude: FrameExclusion,
+}
+
+/// One end of a frame.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Edge {
+    /// The end of the partition on its side.
+    Unbounded,
+    CurrentRow,
+    Offset(Box<Offset>),
+}
+
+/// So many rows or groups, or such a distance, from the current row.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Offset {
+    pub preceding: bool,
+    /// The same for all rows.
+    pub by: Expr,
+    /// Of RANGE.
+    pub distance: Option<Distance>,
+}
+
+/// How values are told to lie within a distance.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Distance {
+    /// The farthest value, over the current row's and the offset.
+    pub limit: Expr,
+    /// Whether a value lies on the frame's side of it, over both.
+    pub within: Expr,
+    /// Whether the offset is below zero, over itself.
+    pub negative: Expr,
+}
+
+impl Frame {
+    /// The expressions that give its offsets.
+    pub fn offsets(&self) -> impl Iterator<Item = &Expr> {
+        [&self.start, &self.end].into_iter().filter_map(|edge| match edge {
+            Edge::Offset(offset) => Some(&offset.by),
+            Edge::Unbounded | Edge::CurrentRow => None,
+        })
+    }
+}
+
+impl Default for Frame {
+    /// From the start of the partition to the last row that is equal to the current one.
+    fn default() -> Frame {
+        Frame {
+            units: FrameUnits::Range,
+            start: Edge::Unbounded,
+            end: Edge::CurrentRow,
+            exclude: FrameExclusion::NoOthers,
+        }
+    }
+}
+
+impl Binder<'_> {
+    pub(super) fn frame(&mut self, frame: &ast::Frame, order: &[SortKey]) -> SqlResult<Frame> {
+        if frame.units == FrameUnits::Groups && order.is_empty() {
+            return Err(SqlError::new(WINDOWING_ERROR, "GROUPS mode requires an ORDER BY clause"));
+        }
+        let start = self.edge(&frame.start, frame.units, order, false)?;
+        let end = self.edge(&frame.end, frame.units, order, true)?;
+        Ok(Frame { units: frame.units, start, end, exclude: frame.exclude })
+    }
+
+    fn edge(
+        &mut self,
+        bound: &FrameBound,
+        units: FrameUnits,
+        order: &[SortKey],
+        is_end: bool,
+    ) -> SqlResult<Edge> {
+        let (offset, preceding) = match bound {
+            FrameBound::UnboundedPreceding | FrameBound::UnboundedFollowing => return Ok(Edge::Unbounded),
+            FrameBound::CurrentRow => return Ok(Edge::CurrentRow),
+            FrameBound::Preceding(offset) => (offset, true),
+            FrameBound::Following(offset) => (offset, false),
+        };
+        let words = match units {
+            FrameUnits::Rows => "ROWS",
+            FrameUnits::Range => "RANGE",
+            FrameUnits::Groups => "GROUPS",
+        };
+        if units == FrameUnits::Range && order.len() != 1 {
+            let message = "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column";
+            return Err(SqlError::new(WINDOWING_ERROR, message));
+        }
+        let typed = self.expr(offset, &Scope::default()).map_err(|error| match error.sqlstate {
+            sqlstate::UNDEFINED_COLUMN | sqlstate::UNDEFINED_TABLE => {
+                let message = format!("argument of {words} must not contain variables");
+                self.placed(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), offset.at)
+            }
+            _ => error,
+        })?;
+        let at = typed.at;
+        let offset = match (units, order) {
+            (FrameUnits::Range, [by]) => self.distance(typed, by, preceding, is_end),
+            _ => {
+                let shown = self.shown(typed.ty);
+                self.coerce(typed, SqlType::INT8, Context::Assignment)
+                    .map(|typed| Offset { preceding, by: typed.expr, distance: None })
+                    .map_err(|error| match error.sqlstate {
+                        sqlstate::CANNOT_COERCE => {
+                            let message =
+                                format!("argument of {words} must be type bigint, not type {shown}");
+                            SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+                        }
+                        _ => error,
+                    })
+            }
+        };
+        offset.map(|offset| Edge::Offset(Box::new(offset))).map_err(|error| self.placed(error, at))
+    }
+
+    /// An offset of RANGE: the frame ends where the order's column is farther away than that.
+    fn distance(&mut self, offset: Typed, by: &SortKey, preceding: bool, is_end: bool) -> SqlResult<Offset> {
+        let ty = self.offset_type(by.ty, offset.ty)?;
+        let offset = self.coerce(offset, ty, Context::Implicit)?;
+        let side = |n, ty: SqlType| Typed::new(Expr::Column(n), ty.plain());
+        let descending = by.order.descending;
+        let symbol = if preceding != descending { "-" } else { "+" };
+        let limit = self.binary(symbol, side(0, by.ty), side(1, ty))?;
+        let op = if is_end != descending { Comparison::Le } else { Comparison::Ge };
+        let within = self.compare(op, side(0, by.ty), side(1, limit.ty))?.expr;
+        let zero = Typed::new(Expr::Const(Datum::text("0")), SqlType::UNKNOWN);
+        let negative = self.compare(Comparison::Lt, side(0, ty), zero)?.expr;
+        let distance = Some(Distance { limit: limit.expr, within, negative });
+        Ok(Offset { preceding, by: offset.expr, distance })
+    }
+
+    /// The type that an offset is taken as (`transformFrameOffset`).
+    fn offset_type(&self, column: SqlType, given: SqlType) -> SqlResult<SqlType> {
+        let known = offset_types(column);
+        let refuse = |more: String| {
+            let message = format!(
+                "RANGE with offset PRECEDING/FOLLOWING is not supported for column type {}{more}",
+                self.shown(column)
+            );
+            SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+        };
+        let preferred = if given.oid == oids::UNKNOWN { column } else { given };
+        match known.iter().find(|ty| ty.oid == preferred.oid) {
+            _ if known.is_empty() => Err(refuse(String::new())),
+            Some(ty) => Ok(*ty),
+            None => {
+                let fits = |ty: &&SqlType| cast::context(given, **ty) == Some(Context::Implicit);
+                known.iter().find(fits).copied().ok_or_else(|| {
+                    refuse(format!(" and offset type {}", self.shown(given)))
+                        .hint("Cast the offset value to an appropriate type.")
+                })
+            }
+        }
+    }
+}
+
+/// What can be an offset from values of a type (the `in_range` functions of its B-tree operator class).
+fn offset_types(column: SqlType) -> Vec<SqlType> {
+    const INTERVAL: u32 = 1186;
+    const TIMES: [u32; 3] = [1083, 1266, INTERVAL];
+    match column.oid {
+        oids::INT2 | oids::INT4 => vec![SqlType::INT2, SqlType::INT4, SqlType::INT8],
+        oids::INT8 => vec![SqlType::INT8],
+        oids::FLOAT4 | oids::FLOAT8 => vec![SqlType::FLOAT8],
+        oids::NUMERIC => vec![SqlType::NUMERIC],
+        oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ => SqlType::from_oid(INTERVAL).into_iter().collect(),
+        oid if TIMES.contains(&oid) => SqlType::from_oid(INTERVAL).into_iter().collect(),
+        _ => Vec::new(),
+    }
+}

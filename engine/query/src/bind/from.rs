@@ -1,0 +1,602 @@
+//! FROM: tables, subqueries, functions, VALUES and joins.
+
+use std::borrow::Cow;
+use std::collections::HashSet;
+use std::ops::Range;
+use std::sync::Arc;
+
+use sextant_catalog::system_tables::is_read_apart;
+use sextant_catalog::{Relation, SequenceInfo, TableInfo, limits};
+use sextant_parser::ast;
+use sextant_parser::ast::{Alias, ExprKind, FromItem, JoinCondition};
+use sextant_tables::txn::TableLock;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+
+use super::locking::{Locks, id_column, is_hidden, table_column};
+use super::rel::{JoinKind, Rel};
+use super::rows::TableFunctions;
+use super::uses::to_read;
+use super::{Binder, Scope, ScopeColumn, Typed, undefined_table};
+use crate::expr::cast::Context;
+use crate::expr::{Call, Comparison, EvalCx, Expr};
+use crate::system::SystemRelation;
+use crate::{functions, system};
+
+/// `2202H`: an argument that a TABLESAMPLE method does not take.
+const INVALID_SAMPLE: &str = "2202H";
+
+/// How many relations an item joins.
+pub(super) fn relations(item: &FromItem) -> usize {
+    let (mut item, mut count) = (item, 1);
+    // A chain is deep on the left.
+    while let FromItem::Join { left, right, .. } = item {
+        count += relations(right);
+        item = left;
+    }
+    count
+}
+
+impl Binder<'_> {
+    /// The relation that FROM describes, and its columns.
+    pub(super) fn from(&mut self, from: &[FromItem], locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
+        let count = from.iter().map(relations).sum();
+        limits::check(count, limits::RELATIONS_MAX, "too many relations in one FROM clause")?;
+        let base = std::mem::replace(&mut self.from_base, self.around.len());
+        let mut result: Option<(Rel, Scope)> = None;
+        for item in from {
+            result = Some(match result {
+                None => self.table_reference(item, locks)?,
+                Some(left) => {
+                    let (right, args) = self.beside_it(&left.1, item, locks)?;
+                    cross(left, right, args)?
+                }
+            });
+        }
+        self.from_base = base;
+        Ok(result.unwrap_or((Rel::One, Scope::default())))
+    }
+
+    /// An item that may look at those before it, and what it looks at.
+    fn beside_it(
+        &mut self,
+        left: &Scope,
+        item: &FromItem,
+        locks: &Locks<'_>,
+    ) -> SqlResult<((Rel, Scope), Vec<Expr>)> {
+        match may_look_left(item) {
+            true => self.looking_at(left, |binder| binder.table_reference(item, locks)),
+            false => {
+                let bound = self.table_reference(item, locks);
+                Ok((bound.map_err(|error| not_from_here(error, left))?, Vec::new()))
+            }
+        }
+    }
+
+    fn table_reference(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
+        let bound = self.as_written(item, |binder| binder.table_meant(item, locks))?;
+        self.note_columns(item, &bound.1);
+        Ok(bound)
+    }
+
+    fn table_meant(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
+        match item {
+            FromItem::Table { relation, alias, sample } => {
+                let (rel, scope) = self.named((&relation.name, relation.only), alias.as_ref(), locks)?;
+                match sample {
+                    Some(sample) => match rel {
+                        Rel::Secured(rows, seen) => {
+                            Ok((Rel::Secured(Box::new(self.sample(*rows, sample)?), seen), scope))
+                        }
+                        rel => Ok((self.sample(rel, sample)?, scope)),
+                    },
+                    None => Ok((rel, scope)),
+                }
+            }
+            FromItem::Function { functions, ordinality, alias, columns, .. } => {
+                let alias = alias.as_ref();
+                locks.refuse(alias.map_or("", |alias| &alias.name), "a function")?;
+                let copied = |found: (Rel, Scope)| {
+                    let name =
+                        found.1.columns.first().map_or_else(String::new, |column| column.table.clone());
+                    locks.copied(found, &name)
+                };
+                if let ([(function, _)], false) = (&functions[..], *ordinality)
+                    && let ExprKind::Call(call) = &function.kind
+                    && call.args.is_empty()
+                    && let Some(relation) = system::of_function(call.name.schema(), call.name.name())
+                {
+                    return aliased(of_system(relation, call.name.name()), alias).map(copied);
+                }
+                let functions = TableFunctions { functions, ordinality: *ordinality, alias, columns };
+                self.table_functions(&functions).map(copied)
+            }
+            FromItem::Query { lateral, query, alias, .. } => {
+                let name = alias.as_ref().map_or("", |alias| &alias.name);
+                let rows =
+                    |binder: &mut Self| binder.nested(|binder| binder.rows_to_lock(query, name, locks));
+                aliased(if *lateral { rows(self)? } else { self.apart(rows)? }, alias.as_ref())
+            }
+            FromItem::XmlTable(_) => Err(SqlError::unsupported("XMLTABLE")),
+            FromItem::Join { .. } => self.joins(item, locks),
+        }
+    }
+
+    /// TABLESAMPLE: each row with a probability. SYSTEM chooses rows, too, not pages.
+    fn sample(&mut self, rel: Rel, sample: &ast::TableSample) -> SqlResult<Rel> {
+        if let Rel::Partitions { of, inputs, width } = rel {
+            let sampled = |input: Rel| match input {
+                Rel::Project(rows, columns) => {
+                    Ok(Rel::Project(Box::new(self.sample(*rows, sample)?), columns))
+                }
+                rows => self.sample(rows, sample),
+            };
+            return Ok(Rel::Partitions {
+                of,
+                inputs: inputs.into_iter().map(sampled).collect::<SqlResult<_>>()?,
+                width,
+            });
+        }
+        if !matches!(rel, Rel::Table { .. }) {
+            let message = "TABLESAMPLE clause can only be applied to tables and materialized views";
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        let (method, args) = (sample.method.name.name(), &sample.method.args);
+        if !matches!(method, "bernoulli" | "system") {
+            let message = format!("tablesample method {method} does not exist");
+            return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
+        }
+        let [percent] = &args[..] else {
+            let message = format!("tablesample method {method} requires 1 argument, not {}", args.len());
+            return Err(SqlError::new(INVALID_SAMPLE, message));
+        };
+        let percent = self.expr(&percent.value, &Scope::default())?;
+        let percent = self.coerce(percent, SqlType::FLOAT8, Context::Implicit)?;
+        let given = percent.expr.eval(&[], &EvalCx::detached(self.ctx)).ok().map(Cow::into_owned);
+        if let Some(Datum::Null) = given {
+            return Err(SqlError::new(INVALID_SAMPLE, "TABLESAMPLE parameter cannot be null"));
+        }
+        if let Some(Datum::Float8(percent)) = given
+            && !(0.0..=100.0).contains(&percent)
+        {
+            let message = "sample percentage must be between 0 and 100";
+            return Err(SqlError::new(INVALID_SAMPLE, message));
+        }
+        // With a seed each row has its chance by its place.
+        let (rel, random) = match (&sample.seed, rel) {
+            (Some(seed), Rel::Table { table, alias, locking, with_id: false }) => {
+                let seed = self.expr(seed, &Scope::default())?;
+                let seed = self.coerce(seed, SqlType::FLOAT8, Context::Implicit)?;
+                if let Expr::Const(Datum::Null) = seed.expr {
+                    const INVALID_REPEAT: &str = "2202G";
+                    let message = "TABLESAMPLE REPEATABLE parameter cannot be null";
+                    return Err(SqlError::new(INVALID_REPEAT, message));
+                }
+                let place = Typed::new(Expr::Column(table.columns.len()), SqlType::INT8);
+                let rel = Rel::Table { table, alias, locking, with_id: true };
+                (rel, self.call("_chance_of_row", vec![place, seed])?)
+            }
+            (Some(_), _) => return Err(SqlError::unsupported("TABLESAMPLE with REPEATABLE in this place")),
+            (None, rel) => (rel, self.call("random", Vec::new())?),
+        };
+        let hundred = Typed::new(Expr::Const(Datum::Float8(100.0)), SqlType::FLOAT8);
+        let chance = self.arithmetic("*", random, hundred)?;
+        let chosen = self.compare(Comparison::Lt, chance, percent)?;
+        let width = rel.width() - usize::from(sample.seed.is_some());
+        let rel = Rel::Filter(Box::new(rel), chosen.expr);
+        Ok(match sample.seed {
+            Some(_) => Rel::Project(Box::new(rel), (0..width).map(Expr::Column).collect()),
+            None => rel,
+        })
+    }
+
+    /// A chain of joins, from its left end on.
+    fn joins(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
+        let mut chain = Vec::new();
+        let mut first = item;
+        while let FromItem::Join { kind, left, right, condition, alias, .. } = first {
+            chain.push((*kind, right, condition, alias.as_ref()));
+            first = left;
+        }
+        let mut left = self.table_reference(first, locks)?;
+        for (kind, right, condition, alias) in chain.into_iter().rev() {
+            let (right, args) = self.beside_it(&left.1, right, locks)?;
+            left = self.join(left, (right, args), (kind, condition), locks)?;
+            if let Some(alias) = alias {
+                locks.refuse(&alias.name, "a join")?;
+                locks.refuse_above("a join with an alias")?;
+                left = aliased(left, Some(alias))?;
+            }
+        }
+        Ok(left)
+    }
+
+    fn join(
+        &mut self,
+        left: (Rel, Scope),
+        (right, args): ((Rel, Scope), Vec<Expr>),
+        (kind, condition): (ast::JoinKind, &JoinCondition),
+        locks: &Locks<'_>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let (kind, swap) = match kind {
+            ast::JoinKind::Inner => (JoinKind::Inner, false),
+            ast::JoinKind::Left => (JoinKind::Left, false),
+            ast::JoinKind::Right => (JoinKind::Left, true),
+            ast::JoinKind::Full => (JoinKind::Full, false),
+        };
+        let left = if swap || kind == JoinKind::Full { self.with_presence(left) } else { left };
+        let right = if !swap && kind != JoinKind::Inner { self.with_presence(right) } else { right };
+        let mut left_out = Vec::new();
+        if kind != JoinKind::Inner {
+            let lacking = [(swap || kind == JoinKind::Full, &left.1), (!swap, &right.1)];
+            for (_, scope) in lacking.iter().filter(|(lacks, _)| *lacks) {
+                locks.refuse_nullable(&scope.columns)?;
+                left_out.extend(scope.columns.iter().map(|column| column.table.clone()));
+            }
+            left_out.dedup();
+        }
+        let widths = (left.1.columns.len(), right.1.columns.len());
+        let (left_rel, right_rel) = (left.0, right.0);
+        let mut scope = joined(left.1, right.1)?;
+        scope.left_out.extend(left_out);
+        let (on, merged) = self.join_condition(condition, &mut scope, widths.0, (kind, swap))?;
+        let (left_rel, right_rel) = (Box::new(left_rel), Box::new(right_rel));
+        let (right_rel, args) = match swap || kind == JoinKind::Full {
+            true => (without_left(right_rel, args, &scope.columns[..widths.0])?, Vec::new()),
+            false => (right_rel, args),
+        };
+        let rel = if !args.is_empty() {
+            Rel::Apply { kind, left: left_rel, right: right_rel, args, on }
+        } else if kind == JoinKind::Full && on.as_ref().is_some_and(Expr::has_subplan) {
+            return Err(SqlError::unsupported("FULL JOIN on a sub-query that looks at its rows"));
+        } else if !swap {
+            Rel::Join { kind, left: left_rel, right: right_rel, on }
+        } else {
+            // The sides are exchanged below, and put back in order above.
+            let (l, r) = widths;
+            let on = on.map(|mut on| {
+                on.shift_columns(&|n| if n < l { n + r } else { n - l });
+                on
+            });
+            let join = Rel::Join { kind, left: right_rel, right: left_rel, on };
+            let order = (0..l).map(|n| n + r).chain(0..r).map(Expr::Column).collect();
+            Rel::Project(Box::new(join), order)
+        };
+        if merged.is_empty() {
+            return Ok((rel, scope));
+        }
+        let columns = (0..widths.0 + widths.1).map(Expr::Column).chain(merged).collect();
+        Ok((Rel::Project(Box::new(rel), columns), scope))
+    }
+
+    /// The condition of a join, and the columns that it adds to those of both sides.
+    fn join_condition(
+        &mut self,
+        condition: &JoinCondition,
+        scope: &mut Scope,
+        left: usize,
+        (kind, swap): (JoinKind, bool),
+    ) -> SqlResult<(Option<Expr>, Vec<Expr>)> {
+        let (names, alias): (Vec<String>, _) = match condition {
+            JoinCondition::None => return Ok((None, Vec::new())),
+            JoinCondition::On(condition) => {
+                let why = "set-returning functions are not allowed in JOIN conditions";
+                let bind = |binder: &mut Self| binder.apart(|binder| binder.expr(condition, scope));
+                let typed = self.without_sets(why, bind)?;
+                return Ok((Some(self.condition(typed, "JOIN/ON")?), Vec::new()));
+            }
+            JoinCondition::Using(columns, alias) => (columns.clone(), alias.as_deref()),
+            JoinCondition::Natural => {
+                let shown = scope.shown();
+                let name = |n: &usize| scope.columns[*n].name.clone();
+                let right: HashSet<String> = shown.iter().filter(|n| **n >= left).map(name).collect();
+                (
+                    shown
+                        .iter()
+                        .filter(|n| **n < left)
+                        .map(name)
+                        .filter(|name| right.contains(name))
+                        .collect(),
+                    None,
+                )
+            }
+        };
+        let (mut parts, mut merged, mut first) = (Vec::new(), Vec::new(), Vec::new());
+        for name in names {
+            let a = side_column(scope, 0..left, &name, "left")?;
+            let b = side_column(scope, left..scope.columns.len() - merged.len(), &name, "right")?;
+            let (left_column, right_column) = (scope.typed(a), scope.typed(b));
+            let equal = self.compare(Comparison::Eq, left_column.clone(), right_column.clone())?;
+            parts.push(equal.expr);
+            [a, b].into_iter().for_each(|n| self.note_column(&scope.columns[n]));
+            // The joined column has the common type of both. The side that an outer join keeps gives its value.
+            let either = self.coalesce(vec![left_column, right_column])?;
+            let has_type = |n: usize| scope.columns[n].ty.oid == either.ty.oid;
+            let is_right = swap || kind == JoinKind::Inner && !has_type(a) && has_type(b);
+            let (kept, other) = if is_right { (b, a) } else { (a, b) };
+            if kind != JoinKind::Full && alias.is_none() && has_type(kept) {
+                scope.columns[other].merged = true;
+                first.push(kept);
+                continue;
+            }
+            let value = match kind {
+                JoinKind::Full => either,
+                _ => self.coerce(scope.typed(kept), either.ty.plain(), Context::Implicit)?,
+            };
+            [a, b].into_iter().for_each(|n| scope.columns[n].merged = true);
+            first.push(scope.columns.len());
+            let table = alias.unwrap_or_default().to_owned();
+            let column = ScopeColumn { table, name, ty: value.ty, table_oid: 0, attnum: 0, merged: false };
+            scope.columns.push(column);
+            merged.push(value.expr);
+        }
+        scope.show_first(first);
+        Ok((Expr::and(parts), merged))
+    }
+
+    fn named(
+        &mut self,
+        (name, only): (&ast::ObjectName, bool),
+        alias: Option<&Alias>,
+        locks: &Locks<'_>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let shown = alias.map_or(name.name(), |alias| &alias.name);
+        if name.schema().is_none()
+            && let Some((rel, mut scope)) = self.common(name.name())?
+        {
+            locks.refuse(shown, "a WITH query")?;
+            scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table));
+            return aliased(locks.copied((rel, scope), shown), alias);
+        }
+        if name.schema().is_none()
+            && let Some(given) = self.given_table(name.name(), shown)
+        {
+            locks.refuse(shown, "a named tuplestore")?;
+            return aliased(locks.copied(given, shown), alias);
+        }
+        if self.meant(name.schema(), name.name()).is_none()
+            && let Some(relation) = system::find(name.schema(), name.name())
+        {
+            locks.refuse(shown, "a system catalog")?;
+            self.use_relation(relation.oid, to_read(false));
+            self.note_in(|notes| {
+                notes.relations.insert(name.at.0, relation.oid);
+            });
+            let read = match self.view.table(relation.oid).filter(|_| is_read_apart(relation.oid)) {
+                Some(table) => self.of_objects(relation, table.clone(), shown)?,
+                None => of_system(relation, shown),
+            };
+            return aliased(locks.copied(read, shown), alias);
+        }
+        let found = self.find(name)?.ok_or_else(|| self.placed(undefined_table(name), name.at))?;
+        let shown = shown.to_owned();
+        if let Relation::View(view) = &found {
+            let (rel, mut scope) = self.read_view(view, shown, locks)?;
+            self.freeze(view.oid, &mut scope);
+            return aliased((rel, scope), alias);
+        }
+        if let Relation::Sequence(sequence) = &found {
+            locks.refuse(&shown, "a sequence")?;
+            self.use_relation(sequence.oid, to_read(false));
+            return aliased(locks.copied(of_sequence(sequence, &shown), &shown), alias);
+        }
+        let (rel, mut scope) = self.rows_of_table((name, only), &shown, locks)?;
+        self.freeze(found.oid(), &mut scope);
+        aliased((rel, scope), alias)
+    }
+
+    /// The relations of large objects, which are read from their tables.
+    fn of_objects(
+        &mut self,
+        relation: &'static SystemRelation,
+        table: Arc<TableInfo>,
+        shown: &str,
+    ) -> SqlResult<(Rel, Scope)> {
+        let scope = Scope::of_table(&table, "");
+        let rows = Rel::Table { table, alias: shown.to_owned(), locking: None, with_id: false };
+        let mut values = Vec::with_capacity(relation.columns.len());
+        for (n, (_, ty)) in relation.columns.iter().enumerate() {
+            let value = scope.typed(n);
+            // What was given is kept by the numbers of roles.
+            values.push(if value.ty.oid == ty.oid {
+                value.expr
+            } else {
+                self.call("_shown_acl", vec![value])?.expr
+            });
+        }
+        let (_, scope) = of_system(relation, shown);
+        Ok((Rel::Project(Box::new(rows), values), scope))
+    }
+
+    /// A table that is read, and locked as `locks` want it under the name that it is shown by.
+    pub(super) fn rows_of_table(
+        &mut self,
+        (name, only): (&ast::ObjectName, bool),
+        shown: &str,
+        locks: &Locks<'_>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let is_locked = locks.of(shown).is_some();
+        let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
+        let table = self.table(name, lock)?;
+        self.use_relation(table.oid, to_read(is_locked));
+        let secured = table.clone();
+        let parts = if only { self.view.partitions(&table) } else { self.view.spread(&table) };
+        let (rel, scope) = match parts {
+            None => locks.table(table, shown.to_owned()),
+            Some(partitions) => {
+                let marks = locks.marks_parts();
+                let read = |leaf| {
+                    let alias = shown.to_owned();
+                    Rel::Table { table: leaf, alias, locking: locks.here(shown), with_id: marks }
+                };
+                let mut scope = Scope::of_table(&table, shown);
+                if marks {
+                    scope.columns.extend([id_column(&table, shown), table_column(&table, shown)]);
+                }
+                (self.all_parts(&partitions, lock, marks, &read), scope)
+            }
+        };
+        Ok((self.visible(rel, &secured, is_locked)?, scope))
+    }
+}
+
+fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
+    let column = |(n, (name, ty)): (usize, &(&str, SqlType))| ScopeColumn {
+        table: table.to_owned(),
+        name: (*name).to_owned(),
+        ty: *ty,
+        table_oid: relation.oid,
+        attnum: n as i16 + 1,
+        merged: false,
+    };
+    let columns = relation.columns.iter().enumerate().map(column).collect();
+    (Rel::System(relation), Scope { columns, ..Scope::default() })
+}
+
+/// The right side of a RIGHT or FULL join with its arguments, which may come from the queries around but not from the left side.
+fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlResult<Box<Rel>> {
+    let mut columns = Vec::new();
+    args.iter().for_each(|arg| arg.columns(&mut columns));
+    if let Some(first) = columns.iter().min() {
+        let message = format!("invalid reference to FROM-clause entry for table \"{}\"", left[*first].table);
+        return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
+            .detail("The combining JOIN type must be INNER or LEFT for a LATERAL reference."));
+    }
+    if args.is_empty() {
+        return Ok(right);
+    }
+    Ok(Box::new(Rel::Apply { kind: JoinKind::Inner, left: Box::new(Rel::One), right, args, on: None }))
+}
+
+/// A column that USING names, on one side of a join.
+fn side_column(scope: &Scope, side: Range<usize>, name: &str, which: &str) -> SqlResult<usize> {
+    let mut found = side.filter(|n| scope.columns[*n].name == name && !scope.columns[*n].merged);
+    match (found.next(), found.next()) {
+        (Some(n), None) => Ok(n),
+        (None, _) => {
+            let message =
+                format!("column \"{name}\" specified in USING clause does not exist in {which} table");
+            Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message))
+        }
+        (Some(_), Some(_)) => {
+            let message = format!("common column name \"{name}\" appears more than once in {which} table");
+            Err(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message))
+        }
+    }
+}
+
+/// What is missing may be there, but not for a query that is not LATERAL.
+fn not_from_here(error: SqlError, left: &Scope) -> SqlError {
+    let is_missing =
+        |c: &&ScopeColumn| error.message == format!("missing FROM-clause entry for table \"{}\"", c.table);
+    if error.sqlstate != sqlstate::UNDEFINED_TABLE {
+        return error;
+    }
+    let Some(column) = left.columns.iter().find(is_missing) else { return error };
+    let table = &column.table;
+    let message = format!("invalid reference to FROM-clause entry for table \"{table}\"");
+    let hint = format!(
+        "There is an entry for table \"{table}\", but it cannot be referenced from this part of the query."
+    );
+    let invalid = SqlError::new(sqlstate::UNDEFINED_TABLE, message).hint(hint);
+    match error.position {
+        Some(position) => invalid.position(position),
+        None => invalid,
+    }
+}
+
+/// Whether an item may look at those before it: functions do without being asked to.
+fn may_look_left(item: &FromItem) -> bool {
+    match item {
+        FromItem::Function { .. } => true,
+        FromItem::Query { lateral, .. } => *lateral,
+        FromItem::Join { left, right, .. } => may_look_left(left) || may_look_left(right),
+        FromItem::Table { .. } | FromItem::XmlTable(_) => false,
+    }
+}
+
+/// A sequence as a table: one row that says where it stands.
+fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
+    let asked = |function: &'static functions::Function| {
+        let args = vec![Expr::Const(Datum::Oid(sequence.oid))];
+        let types = vec![SqlType::OID];
+        Expr::Call(Box::new(Call { function, args, types, result: function.result, spread: false }))
+    };
+    let column = |(n, (name, ty)): (usize, (&str, SqlType))| ScopeColumn {
+        table: shown.to_owned(),
+        name: name.to_owned(),
+        ty,
+        table_oid: sequence.oid,
+        attnum: n as i16 + 1,
+        merged: false,
+    };
+    let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
+    let columns = names.into_iter().enumerate().map(column).collect();
+    let row = vec![asked(&functions::LAST_VALUE), Expr::Const(Datum::Int8(0)), asked(&functions::IS_CALLED)];
+    (Rel::Project(Box::new(Rel::One), row), Scope { columns, ..Scope::default() })
+}
+
+pub(super) fn of_columns(columns: &[crate::Column], table: &str) -> Scope {
+    let columns = columns.iter().map(|c| ScopeColumn {
+        table: table.to_owned(),
+        name: c.name.clone(),
+        ty: c.ty,
+        table_oid: c.table_oid,
+        attnum: c.attnum,
+        merged: false,
+    });
+    Scope { columns: columns.collect(), ..Scope::default() }
+}
+
+/// Gives the columns the names of an alias.
+pub(super) fn aliased((rel, mut scope): (Rel, Scope), alias: Option<&Alias>) -> SqlResult<(Rel, Scope)> {
+    let Some(alias) = alias else { return Ok((rel, scope)) };
+    let hidden = |c: &ScopeColumn| c.merged && !is_hidden(c);
+    for column in &mut scope.columns {
+        if hidden(column) { column.table.clear() } else { alias.name.clone_into(&mut column.table) }
+    }
+    renamed((rel, scope), &alias.name, &alias.columns)
+}
+
+/// Gives the columns these names, as far as there are some.
+pub(super) fn renamed(
+    (rel, mut scope): (Rel, Scope),
+    table: &str,
+    names: &[String],
+) -> SqlResult<(Rel, Scope)> {
+    let mut live = scope.shown().into_iter();
+    for name in names {
+        let Some(target) = live.next() else {
+            let message = format!(
+                "table \"{table}\" has {} columns available but {} columns specified",
+                scope.shown().len(),
+                names.len()
+            );
+            return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
+        };
+        scope.columns[target].name.clone_from(name);
+    }
+    Ok((rel, scope))
+}
+
+pub(super) fn joined(left: Scope, right: Scope) -> SqlResult<Scope> {
+    let tables: HashSet<&str> = left.columns.iter().map(|c| c.table.as_str()).collect();
+    if let Some(twice) =
+        right.columns.iter().find(|c| !c.table.is_empty() && tables.contains(c.table.as_str()))
+    {
+        return Err(SqlError::new(
+            sqlstate::DUPLICATE_ALIAS,
+            format!("table name \"{}\" specified more than once", twice.table),
+        ));
+    }
+    Ok(left.beside(right))
+}
+
+fn cross(left: (Rel, Scope), right: (Rel, Scope), args: Vec<Expr>) -> SqlResult<(Rel, Scope)> {
+    let scope = joined(left.1, right.1)?;
+    let (kind, left, right, on) = (JoinKind::Inner, Box::new(left.0), Box::new(right.0), None);
+    let rel = match args.is_empty() {
+        true => Rel::Join { kind, left, right, on },
+        false => Rel::Apply { kind, left, right, args, on },
+    };
+    Ok((rel, scope))
+}

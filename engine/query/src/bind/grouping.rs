@@ -1,0 +1,347 @@
+//! GROUP BY: keys, GROUPING SETS and its kin, and what of the query may be said of groups.
+//!
+//! Of several sets each makes groups of its own. The input's rows are joined with the numbers of the sets, and the number is one
+//! more key; where a set does not group by a key, that key is NULL.
+
+use std::borrow::Cow;
+
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, GroupBy, GroupingItem};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
+
+use super::rel::{JoinKind, Rel};
+use super::rows::Sets;
+use super::select::Output;
+use super::{AggregateCall, Binder, Scope, ScopeColumn, Typed};
+use crate::expr::{Call, Expr};
+use crate::functions;
+
+/// Sets that a query may group by, and expressions of a CUBE: as many as PostgreSQL allows.
+const SETS_MAX: usize = 4096;
+const CUBE_MAX: usize = 12;
+/// Arguments of GROUPING.
+const ARGS_MAX: usize = 31;
+
+/// What a query groups by.
+pub(super) struct Grouping {
+    keys: Vec<(Expr, SqlType)>,
+    /// The keys of each set; one set of all keys for a plain GROUP BY.
+    sets: Vec<Vec<usize>>,
+}
+
+impl Binder<'_> {
+    pub(super) fn grouping(
+        &mut self,
+        group_by: Option<&GroupBy>,
+        outputs: &[Output],
+        scope: &Scope,
+    ) -> SqlResult<Grouping> {
+        let mut grouping = Grouping { keys: Vec::new(), sets: vec![Vec::new()] };
+        let Some(group_by) = group_by else { return Ok(grouping) };
+        let why = "aggregate functions are not allowed in GROUP BY";
+        let outer = std::mem::replace(&mut self.no_aggregate, why);
+        for item in &group_by.items {
+            let ways = self.sets(item, &mut grouping.keys, outputs, scope)?;
+            check_sets(grouping.sets.len().saturating_mul(ways.len()))?;
+            let with = |set: &Vec<usize>, way: &Vec<usize>| {
+                let more = way.iter().filter(|n| !set.contains(n));
+                set.iter().chain(more).copied().collect::<Vec<usize>>()
+            };
+            let sets = grouping.sets.iter().flat_map(|set| ways.iter().map(move |way| with(set, way)));
+            grouping.sets = sets.collect();
+        }
+        self.no_aggregate = outer;
+        if group_by.distinct {
+            let mut seen = std::collections::HashSet::new();
+            grouping.sets.retain(|set| {
+                let mut sorted = set.clone();
+                sorted.sort_unstable();
+                seen.insert(sorted)
+            });
+        }
+        Ok(grouping)
+    }
+
+    /// The sets that an item stands for.
+    fn sets(
+        &mut self,
+        item: &GroupingItem,
+        keys: &mut Vec<(Expr, SqlType)>,
+        outputs: &[Output],
+        scope: &Scope,
+    ) -> SqlResult<Vec<Vec<usize>>> {
+        let mut parts = |binder: &mut Self, exprs: &[ast::Expr]| {
+            exprs
+                .iter()
+                .map(|expr| binder.group_keys(expr, keys, outputs, scope))
+                .collect::<SqlResult<Vec<_>>>()
+        };
+        Ok(match item {
+            GroupingItem::Expr(expr) => vec![self.group_keys(expr, keys, outputs, scope)?],
+            GroupingItem::Empty => vec![Vec::new()],
+            GroupingItem::Rollup(exprs) => {
+                let parts = parts(self, exprs)?;
+                (0..=parts.len()).rev().map(|n| parts[..n].concat()).collect()
+            }
+            GroupingItem::Cube(exprs) => {
+                if exprs.len() > CUBE_MAX {
+                    let message = format!("CUBE is limited to {CUBE_MAX} elements");
+                    return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
+                }
+                let parts = parts(self, exprs)?;
+                let chosen = |set: usize| {
+                    let of_set = parts.iter().enumerate().filter(move |(n, _)| set & 1 << n != 0);
+                    of_set.flat_map(|(_, keys)| keys.iter().copied()).collect()
+                };
+                (0..1 << parts.len()).rev().map(chosen).collect()
+            }
+            GroupingItem::Sets(items) => {
+                let mut all = Vec::new();
+                for item in items {
+                    all.append(&mut self.sets(item, keys, outputs, scope)?);
+                    check_sets(all.len())?;
+                }
+                all
+            }
+        })
+    }
+
+    /// The keys that an expression stands for: `(a, b)` is two.
+    fn group_keys(
+        &mut self,
+        expr: &ast::Expr,
+        keys: &mut Vec<(Expr, SqlType)>,
+        outputs: &[Output],
+        scope: &Scope,
+    ) -> SqlResult<Vec<usize>> {
+        let exprs = match &expr.kind {
+            ExprKind::Row { fields, explicit: false } => fields.as_slice(),
+            _ => std::slice::from_ref(expr),
+        };
+        let mut places = Vec::with_capacity(exprs.len());
+        for expr in exprs {
+            let Typed { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
+            let ty = self.arranged(ty)?.told_apart();
+            let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.tells_apart_as(ty);
+            places.push(keys.iter().position(is_same).unwrap_or_else(|| {
+                keys.push((expr, ty));
+                keys.len() - 1
+            }));
+        }
+        Ok(places)
+    }
+
+    fn group_key(&mut self, expr: &ast::Expr, outputs: &[Output], scope: &Scope) -> SqlResult<Typed> {
+        // A column of the input comes before a name of the select list here.
+        let bound = match self.expr(expr, scope) {
+            Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => typed,
+            other => match self.output_reference(expr, outputs, "GROUP BY")? {
+                Some(n) => outputs[n].typed.clone(),
+                None => other?,
+            },
+        };
+        if bound.expr.any(&mut |e| matches!(e, Expr::Aggregate(_))) {
+            return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
+        }
+        if bound.expr.any(&mut |e| matches!(e, Expr::Window(_))) {
+            return Err(self.no_window_here());
+        }
+        self.known(bound)
+    }
+
+    /// Makes groups of a relation's rows, and rewrites what the query says of them.
+    pub(super) fn group(
+        &self,
+        rel: Rel,
+        (mut grouping, calls): (Grouping, Vec<AggregateCall>),
+        mut exprs: Vec<&mut Expr>,
+        sets: &mut Sets,
+        scope: &Scope,
+    ) -> SqlResult<Rel> {
+        let mut looked_at = Vec::new();
+        exprs.iter().map(|expr| &**expr).chain(sets.args()).for_each(|expr| expr.columns(&mut looked_at));
+        self.add_dependent(&mut grouping, &looked_at, scope);
+        // What is grouped by runs before the groups are made.
+        let width = rel.width();
+        let rel = sets.run_for(rel, grouping.keys.iter().map(|(key, _)| key));
+        grouping.keys.iter_mut().for_each(|(key, _)| sets.settle(key));
+        let mut scope = Cow::Borrowed(scope);
+        for _ in width..rel.width() {
+            scope.to_mut().columns.push(ScopeColumn::unnamed(SqlType::UNKNOWN));
+        }
+        for expr in &mut exprs {
+            sets.settle(expr);
+            grouping.regroup(expr, &scope)?;
+        }
+        for arg in sets.args_mut() {
+            grouping.regroup(arg, &scope)?;
+        }
+        grouping.apply(rel, calls, &scope)
+    }
+
+    /// Columns of a table whose primary key is grouped by are grouped by too, if they are looked at.
+    fn add_dependent(&self, grouping: &mut Grouping, columns: &[usize], scope: &Scope) {
+        for n in columns.iter().copied() {
+            let column = &scope.columns[n];
+            let Some(key) = self.view.table(column.table_oid).and_then(|t| t.primary_key()) else { continue };
+            if !key.is_always_unique() {
+                continue;
+            }
+            let is_grouped = |part: &sextant_catalog::IndexColumn| {
+                grouping.keys.iter().enumerate().any(|(at, (key, _))| match key {
+                    Expr::Column(k) => {
+                        let other = &scope.columns[*k];
+                        other.table == column.table
+                            && part.column() == usize::try_from(other.attnum - 1).ok()
+                            && grouping.sets.iter().all(|set| set.contains(&at))
+                    }
+                    _ => false,
+                })
+            };
+            let is_there = grouping.keys.iter().any(|(e, _)| *e == Expr::Column(n));
+            if !is_there && key.columns.iter().all(is_grouped) {
+                // One value a group: what orders it does not matter.
+                grouping.keys.push((Expr::Column(n), column.ty.told_apart()));
+                let at = grouping.keys.len() - 1;
+                grouping.sets.iter_mut().for_each(|set| set.push(at));
+            }
+        }
+    }
+
+    /// `GROUPING(a, b)`.
+    pub(super) fn grouping_call(&mut self, args: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
+        if args.len() > ARGS_MAX {
+            let message = format!("GROUPING must have fewer than {} arguments", ARGS_MAX + 1);
+            return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
+        }
+        let before = self.arguments_around();
+        let args = self.exprs(args, scope)?.into_iter().map(|typed| typed.expr).collect();
+        let args = match self.grouping_around(args, &before)? {
+            Ok(passed) => return Ok(Typed::new(passed, SqlType::INT4)),
+            Err(own) => own,
+        };
+        if self.aggregates.is_none() {
+            let message = self.no_aggregate.replace("aggregate functions", "grouping operations");
+            return Err(SqlError::new(sqlstate::GROUPING_ERROR, message));
+        }
+        Ok(Typed::new(Expr::Grouping(args), SqlType::INT4))
+    }
+}
+
+fn check_sets(count: usize) -> SqlResult<()> {
+    if count <= SETS_MAX {
+        return Ok(());
+    }
+    let message = format!("too many grouping sets present (maximum {SETS_MAX})");
+    Err(SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, message))
+}
+
+/// 42803: GROUPING of what is not grouped by.
+pub(super) fn ungrouped() -> SqlError {
+    let message = "arguments to GROUPING must be grouping expressions of the associated query level";
+    SqlError::new(sqlstate::GROUPING_ERROR, message)
+}
+
+impl Grouping {
+    /// Columns of the output before the aggregates.
+    fn width(&self) -> usize {
+        self.keys.len() + usize::from(self.sets.len() > 1)
+    }
+
+    /// Rewrites an expression over the input into one over the aggregation's output. 42803 for a column that is neither
+    /// grouped nor aggregated.
+    fn regroup(&self, expr: &mut Expr, scope: &Scope) -> SqlResult<()> {
+        if let Some(n) = self.keys.iter().position(|(key, _)| key == expr) {
+            *expr = Expr::Column(n);
+            return Ok(());
+        }
+        match expr {
+            Expr::Aggregate(n) => *expr = Expr::Column(self.width() + *n),
+            Expr::Grouping(args) => *expr = self.missing_keys(args)?,
+            Expr::SubPlan(plan) => {
+                return plan.args.iter_mut().try_for_each(|arg| {
+                    self.regroup(arg, scope).map_err(|error| {
+                        let Some(column) = error.message.split('"').nth(1) else { return error };
+                        let message = format!("subquery uses ungrouped column \"{column}\" from outer query");
+                        SqlError::new(error.sqlstate, message)
+                    })
+                });
+            }
+            Expr::Column(n) => {
+                let column = &scope.columns[*n];
+                let message = format!(
+                    "column \"{}.{}\" must appear in the GROUP BY clause or be used in an aggregate function",
+                    column.table, column.name
+                );
+                return Err(SqlError::new(sqlstate::GROUPING_ERROR, message));
+            }
+            _ => {
+                let mut result = Ok(());
+                expr.each_part_mut(&mut |part| {
+                    if result.is_ok() {
+                        result = self.regroup(part, scope);
+                    }
+                });
+                return result;
+            }
+        }
+        Ok(())
+    }
+
+    /// What GROUPING says: a bit for each of the keys that the row's set does not group by, that of the last one lowest.
+    fn missing_keys(&self, args: &[Expr]) -> SqlResult<Expr> {
+        let place = |arg: &Expr| self.keys.iter().position(|(key, _)| key == arg).ok_or_else(ungrouped);
+        let places = args.iter().map(place).collect::<SqlResult<Vec<usize>>>()?;
+        let bits = |set: &Vec<usize>| {
+            Datum::Int4(places.iter().fold(0, |bits, n| bits << 1 | i32::from(!set.contains(n))))
+        };
+        let mut of_sets: Vec<Datum> = self.sets.iter().map(bits).collect();
+        if of_sets.len() == 1 {
+            return Ok(Expr::Const(of_sets.remove(0)));
+        }
+        let ty = SqlType::INT4.array().unwrap_or(SqlType::ANYARRAY);
+        let of_sets = Expr::Const(Datum::array(Array::of(SqlType::INT4, of_sets)));
+        Ok(Expr::Call(Box::new(Call {
+            function: &functions::SUBSCRIPT,
+            args: vec![of_sets, Expr::Column(self.keys.len())],
+            types: vec![ty, SqlType::INT4],
+            result: SqlType::INT4,
+            spread: false,
+        })))
+    }
+
+    /// The groups of the input's rows: their keys, with several sets the number of the set, then the aggregates.
+    fn apply(self, mut input: Rel, mut calls: Vec<AggregateCall>, scope: &Scope) -> SqlResult<Rel> {
+        for direct in calls.iter_mut().flat_map(|call| &mut call.direct) {
+            self.regroup(direct, scope).map_err(|error| {
+                error.detail("Direct arguments of an ordered-set aggregate must use only grouped columns.")
+            })?;
+        }
+        let Grouping { mut keys, sets } = self;
+        let mut always = Vec::new();
+        let several = sets.len() > 1;
+        let number = |n: usize| Datum::Int4(n as i32 + 1);
+        for (n, _) in sets.iter().enumerate().filter(|(_, set)| set.is_empty()) {
+            let mut group = vec![Datum::Null; keys.len()];
+            group.extend(several.then(|| number(n)));
+            always.push(group);
+        }
+        if several {
+            let set = Expr::Column(input.width());
+            let numbers = (0..sets.len()).map(|n| vec![Expr::Const(number(n))]).collect();
+            let right = Box::new(Rel::Values { rows: numbers, width: 1 });
+            input = Rel::Join { kind: JoinKind::Inner, left: Box::new(input), right, on: None };
+            for (n, (key, _)) in keys.iter_mut().enumerate() {
+                let with_key = sets.iter().enumerate().filter(|(_, set)| set.contains(&n));
+                let with_key: Vec<Expr> = with_key.map(|(at, _)| Expr::Const(number(at))).collect();
+                if with_key.len() < sets.len() {
+                    let value = std::mem::replace(key, Expr::Const(Datum::Null));
+                    let has_key = Expr::In(Box::new(set.clone()), with_key.into(), SqlType::INT4, false);
+                    *key = Expr::Case(vec![(has_key, value)], Box::new(Expr::Const(Datum::Null)));
+                }
+            }
+            keys.push((set, SqlType::INT4));
+        }
+        Ok(Rel::Aggregate { input: Box::new(input), keys, calls, always })
+    }
+}

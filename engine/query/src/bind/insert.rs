@@ -1,0 +1,400 @@
+//! INSERT.
+
+use std::sync::Arc;
+
+use sextant_catalog::{ColumnInfo, Rights, TableInfo};
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, PathStep, QueryBody};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::assign::{Sight, default_of_part};
+use super::conflict::OnConflict;
+use super::dml::{Given, Returning, refuse, undefined_in};
+use super::foreign::Referential;
+use super::partition::Leaves;
+use super::rel::Rel;
+use super::rows::Sets;
+use super::set::{NO_SETS, is_bare};
+use super::uses::WayThrough;
+use super::view::{Target, Verb};
+use super::{Binder, Check, Guards, Scope, Typed};
+use crate::expr::Expr;
+
+/// Where the rows of an INSERT come from; each is as wide as the table, converted and with defaults filled in.
+#[derive(Debug)]
+pub enum Source {
+    Values(Vec<Vec<Expr>>),
+    Query(Rel),
+}
+
+#[derive(Debug)]
+pub struct BoundInsert {
+    pub table: Arc<TableInfo>,
+    pub leaves: Leaves,
+    pub referential: Referential,
+    pub source: Source,
+    pub conflict: Option<OnConflict>,
+    pub returning: Returning,
+    /// What the views that it goes through want of new rows.
+    pub view_checks: Vec<Check>,
+    pub guards: Guards,
+}
+
+/// What an INSERT gives values for.
+pub(super) struct Into<'a> {
+    target: &'a Target,
+    /// The columns, by their places in the target's scope, each with the part of it that is meant.
+    columns: Vec<(usize, &'a [PathStep])>,
+    /// They were named.
+    named: bool,
+    /// OVERRIDING SYSTEM VALUE (true), USER VALUE (false).
+    overriding_system: Option<bool>,
+    /// What the table's columns get otherwise.
+    pub(super) defaults: Vec<Expr>,
+}
+
+impl<'a> Into<'a> {
+    pub(super) fn new(
+        binder: &mut Binder<'_>,
+        target: &'a Target,
+        columns: &'a [ast::ColumnTarget],
+        overriding_system: Option<bool>,
+    ) -> SqlResult<Into<'a>> {
+        let mut defaults = binder.unused(|binder| binder.defaults(&target.table))?;
+        for (n, value) in target.defaults() {
+            // What a view says instead is a value of the user's.
+            if target.table.columns[*n].generated {
+                refuse_generated(&target.table.columns[*n])?;
+            }
+            defaults[*n] = value.clone();
+        }
+        Ok(Into {
+            columns: binder.insert_columns(target, columns)?,
+            named: !columns.is_empty(),
+            overriding_system,
+            defaults,
+            target,
+        })
+    }
+
+    /// Gives the column at place `at` its value in `row`, unless the system's stays.
+    fn set(
+        &self,
+        binder: &mut Binder<'_>,
+        row: &mut [Expr],
+        at: usize,
+        typed: Typed,
+        sight: &Sight,
+    ) -> SqlResult<()> {
+        let (place, path) = self.columns[at];
+        let n = self.target.column(place)?;
+        binder.use_written(&self.target.way, place, Rights::INSERT);
+        let column = &self.target.table.columns[n];
+        if column.identity.is_some() && self.overriding_system == Some(false) {
+            return Ok(());
+        }
+        if !(column.identity.is_some() && self.overriding_system == Some(true)) {
+            refuse_generated(column)?;
+        }
+        if path.is_empty() {
+            row[n] = binder.assign(typed, column)?;
+            return Ok(());
+        }
+        let is_first = self.columns[..at].iter().all(|(other, _)| *other != place);
+        let base = if is_first { Expr::Const(Datum::Null) } else { row[n].clone() };
+        let base = Typed::new(base, column.ty);
+        let whole = binder.with_part(base, path, typed, &column.name, Some((self.target, sight)))?;
+        let whole = Typed::new(whole, column.ty);
+        row[n] = binder.value_of_declared(whole, column.declared.as_deref())?.expr;
+        Ok(())
+    }
+
+    /// A row of these values, which look at no more than `sight`.
+    pub(super) fn row(
+        &self,
+        binder: &mut Binder<'_>,
+        values: &[ast::Expr],
+        sight: &Sight,
+    ) -> SqlResult<Vec<Expr>> {
+        let given = binder.all_given(values, &sight.scope)?;
+        self.row_of(binder, (values, given), sight)
+    }
+
+    /// The same of values that are bound.
+    fn row_of(
+        &self,
+        binder: &mut Binder<'_>,
+        (values, given): (&[ast::Expr], Vec<Given>),
+        sight: &Sight,
+    ) -> SqlResult<Vec<Expr>> {
+        let at = values.get(self.columns.len()).map(ast::Expr::leftmost);
+        self.check_width(given.len()).map_err(|error| binder.placed(error, at))?;
+        let mut row = self.defaults.clone();
+        for (at, value) in given.into_iter().enumerate() {
+            match value {
+                Given::Value(typed) => {
+                    let expr = sight.place(self.target, typed.expr);
+                    self.set(binder, &mut row, at, Typed { expr, ..typed }, sight)?;
+                }
+                // A view's column must have one of the table's behind it all the same.
+                Given::Default => match self.columns[at] {
+                    (place, []) => {
+                        self.target.column(place)?;
+                        binder.use_written(&self.target.way, place, Rights::INSERT);
+                    }
+                    (_, [step, ..]) => return Err(default_of_part(step)),
+                },
+            }
+        }
+        row.iter().for_each(|value| binder.use_calls(value));
+        Ok(row)
+    }
+
+    /// Refuses too many values, and too few for columns that were named: others get their defaults.
+    fn check_width(&self, given: usize) -> SqlResult<()> {
+        let wanted = self.columns.len();
+        if given > wanted {
+            return Err(SqlError::syntax("INSERT has more expressions than target columns"));
+        }
+        if given < wanted && self.named {
+            return Err(SqlError::syntax("INSERT has more target columns than expressions"));
+        }
+        if !self.target.is_view() {
+            return Ok(());
+        }
+        // Several columns of a view may be the same one of its table.
+        let mut known = Vec::new();
+        let whole = self.columns[..given].iter().filter(|(_, path)| path.is_empty());
+        for n in whole.filter_map(|(place, _)| self.target.column(*place).ok()) {
+            if known.contains(&n) {
+                let name = &self.target.table.columns[n].name;
+                return Err(SqlError::syntax(format!("multiple assignments to same column \"{name}\"")));
+            }
+            known.push(n);
+        }
+        Ok(())
+    }
+}
+
+impl Binder<'_> {
+    pub fn insert(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
+        self.with(insert.with.as_ref(), |binder| binder.insert_behind_with(insert))
+    }
+
+    fn insert_behind_with(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
+        let mut target = self.target(&insert.table, insert.alias.as_deref(), Verb::Insert)?;
+        let view_checks = target.view_checks();
+        let into = Into::new(self, &target, &insert.columns, insert.overriding_system)?;
+        let source = match &insert.source {
+            None => {
+                into.defaults.iter().for_each(|value| self.use_calls(value));
+                Source::Values(vec![into.defaults.clone()])
+            }
+            Some(query) => self.insert_source(query, &into)?,
+        };
+        let conflict = insert.on_conflict.as_ref().map(|conflict| self.on_conflict(conflict, &target));
+        let conflict = conflict.transpose()?;
+        self.sees_inserted = true;
+        let returning = self.returning(&insert.returning, &target, &Sight::of(&target));
+        self.sees_inserted = false;
+        let returning = returning?;
+        let table = target.table.clone();
+        let updates = conflict.as_ref().is_some_and(|conflict| conflict.update.is_some());
+        let guards =
+            self.with_rights_of(target.whose, |binder| binder.guard_insert(&table, &target.way, updates))?;
+        let leaves = self.leaves(&table, target.parts.clone())?;
+        let referential = self.referential(&table, target.parts.as_deref())?;
+        Ok(BoundInsert { table, leaves, referential, source, conflict, returning, view_checks, guards })
+    }
+
+    fn insert_source(&mut self, query: &ast::Query, into: &Into<'_>) -> SqlResult<Source> {
+        let nothing = Sight { scope: Scope::default(), behind: Vec::new() };
+        if let (QueryBody::Values(rows), true) = (&query.body, is_bare(query)) {
+            if let [values] = &rows[..] {
+                return self.insert_one(values, into, &nothing);
+            }
+            let mut width = None;
+            let rows = rows.iter().map(|values| {
+                let given = self.without_sets(NO_SETS, |binder| binder.all_given(values, &nothing.scope))?;
+                if *width.get_or_insert(given.len()) != given.len() {
+                    return Err(self.uneven(values));
+                }
+                into.row_of(self, (values, given), &nothing)
+            });
+            return Ok(Source::Values(rows.collect::<SqlResult<_>>()?));
+        }
+        let bound = self.open_query(query)?;
+        into.check_width(bound.columns.len())?;
+        let mut row = into.defaults.clone();
+        for (n, given) in bound.columns.iter().enumerate() {
+            // Literals and parameters that have no type yet get the column's.
+            let value = match open_output(&bound.rel, n) {
+                Some(literal) if given.ty.oid == oids::UNKNOWN => Typed::new(literal.clone(), given.ty),
+                _ if given.ty.oid == oids::UNKNOWN => Typed::new(Expr::Column(n), SqlType::TEXT),
+                _ => Typed::new(Expr::Column(n), given.ty),
+            };
+            into.set(self, &mut row, n, value, &nothing)?;
+        }
+        row.iter().for_each(|value| self.use_calls(value));
+        Ok(Source::Query(Rel::Project(Box::new(bound.rel), row)))
+    }
+
+    /// VALUES with one row, which is a select list: functions in it may give rows.
+    fn insert_one(&mut self, values: &[ast::Expr], into: &Into<'_>, sight: &Sight) -> SqlResult<Source> {
+        let outer = self.sets.replace(Vec::new());
+        let row = into.row(self, values, sight);
+        let mut sets = Sets::new(std::mem::replace(&mut self.sets, outer).unwrap_or_default());
+        let mut row = row?;
+        if sets.is_empty() {
+            return Ok(Source::Values(vec![row]));
+        }
+        let rel = sets.run_all(Rel::One);
+        row.iter_mut().for_each(|value| sets.settle(value));
+        Ok(Source::Query(Rel::Project(Box::new(rel), row)))
+    }
+
+    /// The columns that an INSERT names, or all, by their place in the target's scope.
+    fn insert_columns<'a>(
+        &self,
+        target: &Target,
+        named: &'a [ast::ColumnTarget],
+    ) -> SqlResult<Vec<(usize, &'a [PathStep])>> {
+        // Several parts of one column are no repetition.
+        let is_again = |n: usize| {
+            let same = |other: &ast::ColumnTarget| other.name == named[n].name && !other.path.is_empty();
+            !named[n].path.is_empty() && named[..n].iter().any(same)
+        };
+        let once: Vec<usize> = (0..named.len()).filter(|n| !is_again(*n)).collect();
+        let names: Vec<&str> = once.iter().map(|n| named[*n].name.as_str()).collect();
+        let live = target.scope.columns.iter().enumerate().filter(|(_, c)| !c.merged).map(|(n, _)| n);
+        let chosen = chosen(live, |name| target.find(name), &target.name, &names);
+        let chosen = chosen.map_err(|(n, error)| self.placed(error, named[once[n]].at))?;
+        if named.is_empty() {
+            return Ok(chosen.into_iter().map(|n| (n, &[][..])).collect());
+        }
+        let place = |column: &'a ast::ColumnTarget| {
+            let found = target.find(&column.name).ok_or_else(|| undefined_in(&column.name, &target.name))?;
+            Ok((found, &column.path[..]))
+        };
+        named.iter().map(place).collect()
+    }
+
+    /// What each column gets when nothing is said about it.
+    pub fn defaults(&mut self, table: &TableInfo) -> SqlResult<Vec<Expr>> {
+        table.columns.iter().map(|column| self.default_of(column)).collect()
+    }
+
+    /// What columns get that a COPY does not bring, where it may bring those that it does.
+    pub fn defaults_beside(&mut self, table: &TableInfo, given: &[usize]) -> SqlResult<Vec<(usize, Expr)>> {
+        let way = WayThrough(vec![(self.use_relation(table.oid, Rights::INSERT), None)]);
+        given.iter().for_each(|n| self.use_written(&way, *n, Rights::INSERT));
+        let others = table.columns.iter().enumerate().filter(|(n, _)| !given.contains(n));
+        others.map(|(n, column)| Ok((n, self.default_of(column)?))).collect()
+    }
+
+    /// A column's DEFAULT, converted to its type.
+    pub fn default_of(&mut self, column: &ColumnInfo) -> SqlResult<Expr> {
+        if column.dropped || column.generated {
+            return Ok(Expr::Const(Datum::Null));
+        }
+        let of_domain = || column.domain()?.default.as_deref();
+        let text = column.default.as_deref().or_else(of_domain);
+        let bind = |binder: &mut Self| {
+            let typed = match text {
+                Some(text) => {
+                    binder.expr(&sextant_catalog::stored_expr::expression(text)?, &Scope::default())?
+                }
+                // A domain may refuse it.
+                None => Typed::new(Expr::Const(Datum::Null), column.ty),
+            };
+            binder.assign(typed, column)
+        };
+        // The values of an identity column are drawn for everybody.
+        let expr = self.unused(|binder| binder.stored(bind)).map_err(|error| match text {
+            Some(_) => error.within(format!("default value of column \"{}\"", column.name)),
+            None => error,
+        })?;
+        self.use_calls(&expr);
+        Ok(expr)
+    }
+
+    /// A new DEFAULT of a column, in the statement's text.
+    pub fn new_default(&mut self, column: &ColumnInfo, value: &ast::Expr) -> SqlResult<Expr> {
+        let subqueries = self.subqueries.len();
+        self.no_aggregate = "aggregate functions are not allowed in DEFAULT expressions";
+        let typed = self.expr(value, &Scope::default())?;
+        self.refuse_outside(subqueries, &typed.expr, "DEFAULT expression")?;
+        self.assign(typed, column)
+    }
+
+    /// A value, or DEFAULT.
+    pub(super) fn given(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Given> {
+        match expr.kind {
+            ExprKind::Default => Ok(Given::Default),
+            _ => self.expr(expr, scope).map(Given::Value),
+        }
+    }
+
+    /// The same of a list, in which `row.*` is all fields of a row.
+    fn all_given(&mut self, values: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Given>> {
+        let mut all = Vec::with_capacity(values.len());
+        for value in values {
+            match self.starred(value, scope)? {
+                Some(fields) => all.extend(fields.into_iter().map(Given::Value)),
+                None => all.push(self.given(value, scope)?),
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// Columns by name, in the order given; all columns when there are no names.
+pub fn columns_named(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
+    let names: Vec<&str> = named.iter().map(String::as_str).collect();
+    let all = table.live_columns().map(|(n, _)| n);
+    chosen(all, |name| table.column(name), &table.name, &names).map_err(|(_, error)| error)
+}
+
+/// An error comes with the place of the name among those that were given.
+fn chosen(
+    all: impl Iterator<Item = usize>,
+    find: impl Fn(&str) -> Option<usize>,
+    relation: &str,
+    named: &[&str],
+) -> Result<Vec<usize>, (usize, SqlError)> {
+    if named.is_empty() {
+        return Ok(all.collect());
+    }
+    let mut found: Vec<usize> = Vec::with_capacity(named.len());
+    for (place, name) in named.iter().enumerate() {
+        let n = find(name).ok_or_else(|| (place, undefined_in(name, relation)))?;
+        if found.contains(&n) {
+            let message = format!("column \"{name}\" specified more than once");
+            return Err((place, SqlError::new(sqlstate::DUPLICATE_COLUMN, message)));
+        }
+        found.push(n);
+    }
+    Ok(found)
+}
+
+/// The literal or parameter without a type that is a column of a query.
+fn open_output(rel: &Rel, n: usize) -> Option<&Expr> {
+    match rel {
+        Rel::Sort(input, _) | Rel::Limit { input, .. } | Rel::Filter(input, _) => open_output(input, n),
+        Rel::Project(input, exprs) => match exprs.get(n)? {
+            Expr::Column(below) => open_output(input, *below),
+            literal @ (Expr::Const(_) | Expr::Param(_)) => Some(literal),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// What is given for a column whose values are not the user's.
+fn refuse_generated(column: &ColumnInfo) -> SqlResult<()> {
+    let refused = refuse(column, |name| format!("cannot insert a non-DEFAULT value into column \"{name}\""));
+    refused.map_err(|error| match column.identity {
+        Some(_) => error.hint("Use OVERRIDING SYSTEM VALUE to override."),
+        None => error,
+    })
+}

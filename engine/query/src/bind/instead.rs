@@ -1,0 +1,236 @@
+//! Changes of a view's rows that triggers make in its place (INSTEAD OF): a query gives the rows that are meant.
+
+use std::sync::Arc;
+
+use sextant_catalog::{ColumnInfo, Events, Firing, Relation, Rights, ViewInfo, stored_expr};
+use sextant_parser::ast;
+use sextant_parser::ast::{Assignment, ExprKind, FromItem, Literal, QueryBody};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult};
+
+use super::dml::{Returning, undefined_in};
+use super::from::joined;
+use super::locking::Locks;
+use super::rel::Rel;
+use super::select::returning_columns;
+use super::uses::WayThrough;
+use super::{Binder, BoundQuery, Scope, Triggers, Typed};
+use crate::expr::Expr;
+
+/// See the module.
+#[derive(Debug)]
+pub struct BoundInstead {
+    pub triggers: Arc<Triggers>,
+    pub event: Events,
+    /// Gives the old row, and the new one behind it, as far as there are both; then what was found beside them.
+    pub rel: Rel,
+    /// Over the row that the triggers gave, and what was found beside it.
+    pub returning: Returning,
+}
+
+/// A view whose rows are changed by triggers, these, and what the change uses.
+type Triggered = (Arc<ViewInfo>, Arc<Triggers>, WayThrough);
+
+impl Binder<'_> {
+    /// The view that a name means if triggers make such a change of it, and these.
+    fn made_by_triggers(&mut self, name: &ast::ObjectName, event: Events) -> SqlResult<Option<Triggered>> {
+        if !self.view.has_triggers() {
+            return Ok(None);
+        }
+        let Some(Relation::View(view)) = self.find(name)? else { return Ok(None) };
+        let Some(triggers) = self.triggers_of_view(&view)? else { return Ok(None) };
+        if triggers.firing(Firing::Instead, true, event, None).next().is_none() {
+            return Ok(None);
+        }
+        self.tables.push((view.oid, TableLock::RowExclusive));
+        let needs = match event {
+            Events::INSERT => Rights::INSERT,
+            Events::UPDATE => Rights::UPDATE,
+            _ => Rights::DELETE,
+        };
+        let way = WayThrough(vec![(self.use_relation(view.oid, needs), None)]);
+        Ok(Some((view, triggers, way)))
+    }
+
+    /// INSERT into a view with triggers for it.
+    pub fn insert_instead(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInstead>> {
+        let Some((view, triggers, way)) = self.made_by_triggers(&insert.table, Events::INSERT)? else {
+            return Ok(None);
+        };
+        self.with(insert.with.as_ref(), |binder| {
+            let defaults = view.columns.iter().map(|column| binder.default_of(column));
+            let (mut row, mut rel) = (defaults.collect::<SqlResult<Vec<Expr>>>()?, Rel::One);
+            if let Some(source) = &insert.source {
+                let places: Vec<usize> = match insert.columns.is_empty() {
+                    true => (0..view.columns.len()).collect(),
+                    false => {
+                        let place = |column: &ast::ColumnTarget| place(&view, &column.name);
+                        insert.columns.iter().map(place).collect::<SqlResult<_>>()?
+                    }
+                };
+                let source = with_defaults(source, &view, &places)?;
+                let bound: BoundQuery = binder.query(&source)?;
+                if bound.columns.len() > places.len() {
+                    return Err(SqlError::syntax("INSERT has more expressions than target columns"));
+                }
+                if bound.columns.len() < places.len() && !insert.columns.is_empty() {
+                    return Err(SqlError::syntax("INSERT has more target columns than expressions"));
+                }
+                for (n, (column, place)) in bound.columns.iter().zip(places).enumerate() {
+                    binder.use_written(&way, place, Rights::INSERT);
+                    let given = Typed::new(Expr::Column(n), column.ty);
+                    row[place] = binder.as_variable(given, view.columns[place].ty)?;
+                }
+                rel = bound.rel;
+            }
+            let rel = Rel::Project(Box::new(rel), row);
+            let returning = binder.returning_row(&insert.returning, &view, insert.alias.as_deref(), &[])?;
+            Ok(Some(BoundInstead { triggers, event: Events::INSERT, rel, returning }))
+        })
+    }
+
+    /// UPDATE of a view with triggers for it.
+    pub fn update_instead(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInstead>> {
+        let Some((view, triggers, way)) = self.made_by_triggers(&update.table.name, Events::UPDATE)? else {
+            return Ok(None);
+        };
+        let alias = update.alias.as_ref().map_or(&view.name, |alias| &alias.name).clone();
+        let mut values: Vec<Option<ast::Expr>> = vec![None; view.columns.len()];
+        for assignment in &update.assignments {
+            let (columns, given) = match assignment {
+                Assignment::Column(column, value) => (std::slice::from_ref(column), vec![value.clone()]),
+                Assignment::Columns(columns, value) => match &value.kind {
+                    ExprKind::Row { fields, .. } if fields.len() == columns.len() => {
+                        (&columns[..], fields.clone())
+                    }
+                    _ => return Err(SqlError::unsupported("this SET of a view with INSTEAD OF triggers")),
+                },
+            };
+            for (column, value) in columns.iter().zip(given) {
+                if !column.path.is_empty() {
+                    return Err(SqlError::unsupported("SET of a part of a view's column"));
+                }
+                let place = place(&view, &column.name)?;
+                self.use_written(&way, place, Rights::UPDATE);
+                values[place] = Some(value);
+            }
+        }
+        let own = |n: usize| {
+            let kind = ExprKind::Column(vec![alias.clone(), view.columns[n].name.clone()]);
+            ast::Expr { kind, at: ast::At(0) }
+        };
+        let values = values.into_iter().enumerate().map(|(n, value)| match value {
+            Some(value) if matches!(value.kind, ExprKind::Default) => {
+                ast::Expr { kind: ExprKind::Literal(Literal::Null), ..value }
+            }
+            value => value.unwrap_or_else(|| own(n)),
+        });
+        let values: Vec<ast::Expr> = values.collect();
+        let table = (&update.table, update.alias.as_ref());
+        let query = rows_meant(table, &alias, values, &update.from, update.filter.as_ref());
+        self.with(update.with.as_ref(), |binder| {
+            let bound = binder.query(&query)?;
+            let (width, mut row) = (view.columns.len(), Vec::new());
+            row.extend((0..width).map(Expr::Column));
+            for (n, column) in view.columns.iter().enumerate() {
+                let given = Typed::new(Expr::Column(width + n), bound.columns[width + n].ty);
+                row.push(binder.as_variable(given, column.ty)?);
+            }
+            // The table's own columns come once more among all.
+            row.extend((3 * width..bound.columns.len()).map(Expr::Column));
+            let rel = Rel::Project(Box::new(bound.rel), row);
+            let returning = binder.returning_row(&update.returning, &view, Some(&alias), &update.from)?;
+            Ok(Some(BoundInstead { triggers, event: Events::UPDATE, rel, returning }))
+        })
+    }
+
+    /// DELETE from a view with triggers for it.
+    pub fn delete_instead(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInstead>> {
+        let Some((view, triggers, _)) = self.made_by_triggers(&delete.table.name, Events::DELETE)? else {
+            return Ok(None);
+        };
+        let alias = delete.alias.as_ref().map_or(&view.name, |alias| &alias.name).clone();
+        let table = (&delete.table, delete.alias.as_ref());
+        let query = rows_meant(table, &alias, Vec::new(), &delete.using, delete.filter.as_ref());
+        self.with(delete.with.as_ref(), |binder| {
+            let bound = binder.query(&query)?;
+            let width = view.columns.len();
+            let row = (0..width).chain(2 * width..bound.columns.len()).map(Expr::Column);
+            let rel = Rel::Project(Box::new(bound.rel), row.collect());
+            let returning = binder.returning_row(&delete.returning, &view, Some(&alias), &delete.using)?;
+            Ok(Some(BoundInstead { triggers, event: Events::DELETE, rel, returning }))
+        })
+    }
+
+    /// RETURNING over a row of the view.
+    fn returning_row(
+        &mut self,
+        items: &[ast::Target],
+        view: &ViewInfo,
+        alias: Option<&str>,
+        others: &[FromItem],
+    ) -> SqlResult<Returning> {
+        if items.is_empty() {
+            return Ok(Returning::default());
+        }
+        let mut scope = Scope::of_columns(&view.columns, alias.unwrap_or(&view.name), view.oid);
+        if !others.is_empty() {
+            scope = joined(scope, self.from(others, &Locks::none())?.1)?;
+        }
+        let outputs = self.outputs(items, &scope)?;
+        let columns = returning_columns(&outputs, &scope);
+        Ok(Returning { exprs: outputs.into_iter().map(|output| output.typed.expr).collect(), columns })
+    }
+}
+
+fn place(view: &ViewInfo, name: &str) -> SqlResult<usize> {
+    let is_it = |column: &ColumnInfo| column.name == name && !column.dropped;
+    view.columns.iter().position(is_it).ok_or_else(|| undefined_in(name, &view.name))
+}
+
+/// VALUES with what the view's columns have in the place of DEFAULT.
+fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlResult<ast::Query> {
+    let mut source = source.clone();
+    let QueryBody::Values(rows) = &mut source.body else { return Ok(source) };
+    for (value, place) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(places)) {
+        if matches!(value.kind, ExprKind::Default) {
+            value.kind = match &view.columns[*place].default {
+                Some(text) => stored_expr::expression(text)?.kind,
+                None => ExprKind::Literal(Literal::Null),
+            };
+        }
+    }
+    Ok(source)
+}
+
+/// `SELECT alias.*, values FROM table, others WHERE condition`
+fn rows_meant(
+    (relation, alias): (&ast::RelationName, Option<&ast::Alias>),
+    shown: &str,
+    values: Vec<ast::Expr>,
+    others: &[FromItem],
+    condition: Option<&ast::Expr>,
+) -> ast::Query {
+    let all = ast::Expr { kind: ExprKind::Star(vec![shown.to_owned()]), at: ast::At(0) };
+    // What is beside the table, for RETURNING.
+    let beside = ast::Expr { kind: ExprKind::Star(Vec::new()), at: ast::At(0) };
+    let beside = (!others.is_empty()).then_some(beside);
+    let targets = std::iter::once(all).chain(values).chain(beside);
+    let targets = targets.map(|value| ast::Target { value, alias: None });
+    let table = FromItem::Table { relation: relation.clone(), alias: alias.cloned(), sample: None };
+    let select = ast::Select {
+        targets: targets.collect(),
+        from: std::iter::once(table).chain(others.iter().cloned()).collect(),
+        filter: condition.cloned(),
+        ..ast::Select::default()
+    };
+    ast::Query {
+        with: None,
+        body: QueryBody::Select(Box::new(select)),
+        order_by: Vec::new(),
+        limit: None,
+        offset: None,
+        locking: Vec::new(),
+        at: ast::At(0),
+    }
+}

@@ -1,0 +1,51 @@
+//! Conversions that users made.
+
+use sextant_values::{Datum, SqlResult, SqlType, TypeClass};
+
+use super::{Binder, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Expr, RoutineCall};
+
+impl Binder<'_> {
+    /// A value as one of another type, if a user made a conversion that happens here.
+    pub(super) fn made_cast(
+        &mut self,
+        typed: &Typed,
+        to: SqlType,
+        context: Context,
+    ) -> SqlResult<Option<Typed>> {
+        let Some(routine) = self.view.cast(typed.ty.oid, to.oid).cloned() else { return Ok(None) };
+        let Some(of) = routine.cast().filter(|of| of.when() <= context) else { return Ok(None) };
+        if of.call.is_some() {
+            let callee = self.callee(&routine, vec![typed.ty, to.plain()], to.plain())?;
+            let args = vec![typed.expr.clone(), Expr::Const(Datum::Null)];
+            let call = Expr::Routine(Box::new(RoutineCall { callee, args }));
+            return Ok(Some(Typed { expr: call, ty: to.plain(), ..typed.clone() }));
+        }
+        let text = match typed.ty.is_string() {
+            true => typed.clone(),
+            false => self.converted(typed.clone(), SqlType::TEXT, true)?,
+        };
+        self.converted(text, to, true).map(Some)
+    }
+
+    /// Both sides of a comparison, one of them as the other's type where a user made a conversion that happens by itself.
+    pub(super) fn alike_by_cast(&mut self, left: Typed, right: Typed) -> SqlResult<(Typed, Typed)> {
+        if left.ty.oid == right.ty.oid || self.view.routines_named(sextant_catalog::CAST).is_empty() {
+            return Ok((left, right));
+        }
+        // The operators of these are for any two of one type, which nothing is converted to.
+        let is_of_any = |ty: SqlType| {
+            ty.is_enum() || ty.is_array() || matches!(ty.class(), TypeClass::Range | TypeClass::Composite)
+        };
+        if !is_of_any(right.ty)
+            && let Some(left) = self.made_cast(&left, right.ty, Context::Implicit)?
+        {
+            return Ok((left, right));
+        }
+        match self.made_cast(&right, left.ty, Context::Implicit)? {
+            Some(right) if !is_of_any(left.ty) => Ok((left, right)),
+            _ => Ok((left, right)),
+        }
+    }
+}

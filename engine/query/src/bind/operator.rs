@@ -1,0 +1,387 @@
+//! Operators: which types they work on (P15 10.2), and the function that does it.
+
+use sextant_catalog::{RoutineInfo, limits, operators};
+use sextant_parser::ast;
+use sextant_parser::ast::{ExprKind, Operation, Operator};
+use sextant_values::functions::resolve::Unresolved;
+use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
+
+use super::call::undetermined;
+use super::coerce::convert;
+use super::routine::Called;
+use super::{Binder, Scope, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Comparison, Expr, arith, cast};
+use crate::functions;
+
+impl Binder<'_> {
+    /// `first op right op right ...`
+    pub(super) fn infix(&mut self, first: &ast::Expr, rest: &[Operation], scope: &Scope) -> SqlResult<Typed> {
+        limits::check(rest.len(), limits::CHAIN_MAX, "too many operators in one chain")?;
+        if let Some(compared) = self.infix_rows(first, rest, scope)? {
+            return Ok(compared);
+        }
+        let mut left = self.expr(first, scope)?;
+        let at = left.at;
+        for Operation { op, at: op_at, right } in rest {
+            let right = self.expr(right, scope)?;
+            let result = self.infix_of_two(op, left, right);
+            left = Typed { at, ..result.map_err(|error| self.placed(error, *op_at))? };
+            self.note_in(|notes| {
+                notes.types.insert(op_at.0, left.ty);
+            });
+        }
+        Ok(left)
+    }
+
+    /// `(a, b) < (c, d)`, and the same with a sub-query that gives a row.
+    fn infix_rows(
+        &mut self,
+        first: &ast::Expr,
+        rest: &[Operation],
+        scope: &Scope,
+    ) -> SqlResult<Option<Typed>> {
+        let is_row = |expr: &ast::Expr| matches!(expr.kind, ExprKind::Row { .. });
+        let [Operation { op, at, right }] = rest else { return Ok(None) };
+        if !is_row(first) && !is_row(right) {
+            return Ok(None);
+        }
+        let Some(op) = Comparison::of_symbol(symbol_of(op)?) else { return Ok(None) };
+        let can_be = |expr: &ast::Expr| is_row(expr) || matches!(expr.kind, ExprKind::Subquery(_));
+        if !can_be(first) || !can_be(right) {
+            return Ok(None);
+        }
+        let (left, right) = (self.row_fields(first, scope)?, self.row_fields(right, scope)?);
+        let compared = self.compare_rows(op, left.unwrap_or_default(), right.unwrap_or_default());
+        compared.map(Some).map_err(|error| self.placed(error, *at))
+    }
+
+    fn infix_of_two(&mut self, op: &Operator, left: Typed, right: Typed) -> SqlResult<Typed> {
+        match self.made_operator(op, vec![left, right])? {
+            Ok(typed) => Ok(typed),
+            Err(sides) => self.systems_operator(op, sides),
+        }
+    }
+
+    /// An operator of the system's.
+    fn systems_operator(&mut self, op: &Operator, mut sides: Vec<Typed>) -> SqlResult<Typed> {
+        let symbol = symbol_of(op)?;
+        match (sides.pop(), sides.pop()) {
+            (Some(right), Some(left)) => self.binary(symbol, left, right),
+            (Some(arg), None) => self.prefixed(symbol, arg),
+            _ => Err(SqlError::internal("an operator without a side")),
+        }
+    }
+
+    /// An operator that a user made, if one is meant; else its sides. As for functions, the system's comes first unless the types fit
+    /// another one better.
+    fn made_operator(&mut self, op: &Operator, sides: Vec<Typed>) -> SqlResult<Result<Typed, Vec<Typed>>> {
+        if self.view.routines_named(&op.symbol).is_empty() {
+            return Ok(Err(sides));
+        }
+        let mut parts = op.qualifier.clone();
+        parts.push(op.symbol.to_string());
+        let name = ast::ObjectName { parts, at: ast::At(0) };
+        let mut made = self.routines_called(&name);
+        made.retain(|routine| routine.operator().is_some());
+        let given: Vec<SqlType> = sides.iter().map(|side| side.ty).collect();
+        let is_exact = |routine: &std::sync::Arc<RoutineInfo>| {
+            routine.inputs().map(|input| input.of.ty.oid).eq(given.iter().map(|ty| ty.oid))
+        };
+        if op.qualifier.is_empty() && !made.is_empty() {
+            if operators::exact(&op.symbol, &given).is_some() {
+                return Ok(Err(sides));
+            }
+            if !made.iter().any(is_exact)
+                && let Ok(typed) = self.unused(|binder| binder.systems_operator(op, sides.clone()))
+            {
+                return Ok(Ok(typed));
+            }
+        }
+        let call = call_with(name, sides.len());
+        match self.routine_for(&call, &made, sides, false)? {
+            Called::Routine(callee, args) => self.routine_called(callee, args).map(Ok),
+            Called::Other(sides) => Ok(Err(sides)),
+        }
+    }
+
+    /// A function that an operator of the system's goes by: `int4pl(a, b)` is `a + b`.
+    pub(super) fn operator_function(&mut self, name: &str, args: &[Typed]) -> SqlResult<Option<Typed>> {
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let Some(found) = operators::of_function(name, &given) else { return Ok(None) };
+        let mut sides = Vec::with_capacity(args.len());
+        for (arg, ty) in args.iter().zip(&found.types) {
+            sides.push(self.coerce(arg.clone(), *ty, Context::Implicit)?);
+        }
+        let symbol = found.function.symbol.into();
+        self.systems_operator(&Operator { qualifier: Vec::new(), symbol }, sides).map(Some)
+    }
+
+    /// `left symbol right`.
+    pub(super) fn binary(&mut self, symbol: &str, left: Typed, right: Typed) -> SqlResult<Typed> {
+        if let Some(op) = Comparison::of_symbol(symbol) {
+            return self.compare(op, left, right);
+        }
+        match symbol {
+            "+" | "-" | "*" | "/" | "%" | "&" | "|" | "#" | "||" => self.arithmetic(symbol, left, right),
+            "^" => self.call("power", vec![left, right]),
+            "~" => self.regex_call(left, right, false, false),
+            "!~" => self.regex_call(left, right, true, false),
+            "~*" => self.regex_call(left, right, false, true),
+            "!~*" => self.regex_call(left, right, true, true),
+            "~~" => self.like_call(left, right, None, false, false),
+            "!~~" => self.like_call(left, right, None, true, false),
+            "~~*" => self.like_call(left, right, None, false, true),
+            "!~~*" => self.like_call(left, right, None, true, true),
+            _ => self.operator(symbol, vec![left, right]),
+        }
+    }
+
+    /// `op arg`. The parser has made one number of a minus and digits.
+    pub(super) fn prefix(&mut self, op: &Operator, arg: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
+        let typed = self.expr(arg, scope)?;
+        match self.made_operator(op, vec![typed])? {
+            Ok(typed) => Ok(typed),
+            Err(sides) => self.systems_operator(op, sides),
+        }
+    }
+
+    fn prefixed(&mut self, symbol: &str, typed: Typed) -> SqlResult<Typed> {
+        match symbol {
+            "-" | "+" => {
+                if typed.ty.oid == oids::UNKNOWN {
+                    return Err(not_unique(&format!("{symbol} unknown")));
+                }
+                if cast::number_rank(typed.ty.oid).is_none() {
+                    return self.operator(symbol, vec![typed]);
+                }
+                if symbol == "+" {
+                    return Ok(typed);
+                }
+                Ok(self.fold(Typed::new(Expr::Unary(&arith::NEG, Box::new(typed.expr)), typed.ty)))
+            }
+            "@" => self.call("abs", vec![typed]),
+            _ => self.operator(symbol, vec![typed]),
+        }
+    }
+
+    /// An operator that is in the tables of functions.
+    pub(super) fn operator(&mut self, symbol: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+        let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        match functions::find(symbol, &types) {
+            Ok(call) => self.called(call, args, false),
+            Err(Unresolved::Undetermined) => Err(undetermined()),
+            Err(Unresolved::Ambiguous) => Err(not_unique(&match types[..] {
+                [one] => format!("{symbol} {}", self.shown(one)),
+                [a, b, ..] => format!("{} {symbol} {}", self.shown(a), self.shown(b)),
+                [] => symbol.to_owned(),
+            })),
+            Err(Unresolved::None) => Err(match types[..] {
+                [a, b] => self.no_operator(symbol, a, b),
+                _ => self.no_prefix_operator(symbol, types.first().copied().unwrap_or(SqlType::UNKNOWN)),
+            }),
+        }
+    }
+
+    fn no_prefix_operator(&self, symbol: &str, ty: SqlType) -> SqlError {
+        let message = format!("operator does not exist: {symbol} {}", self.shown(ty));
+        SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
+            "No operator matches the given name and argument type. You might need to add an explicit type cast.",
+        )
+    }
+
+    /// `left op right` for a comparison.
+    pub(super) fn compare(&mut self, op: Comparison, left: Typed, right: Typed) -> SqlResult<Typed> {
+        if [left.ty, right.ty].iter().any(|ty| ty.class() == TypeClass::Geometric) {
+            // By size, or not at all.
+            return self.operator(op.symbol(), vec![left, right]);
+        }
+        let (left, right, ty) = self.comparable(op.symbol(), left, right)?;
+        Ok(Typed::new(Expr::Compare(op, ty, Box::new((left, right))), SqlType::BOOL))
+    }
+
+    /// Brings two values to a type they can be compared in.
+    pub(super) fn comparable(
+        &mut self,
+        symbol: &str,
+        left: Typed,
+        right: Typed,
+    ) -> SqlResult<(Expr, Expr, SqlType)> {
+        let (left, right) = self.settle_one(left, right)?;
+        let (left, right) = self.alike_by_cast(left, right)?;
+        let (a, b) = (left.ty, right.ty);
+        let collated = self.together([&left, &right])?;
+        if is_integer(a) && is_integer(b) {
+            // Compared as they are: a conversion would hide the column from its index.
+            let wide = if integer_rank(a) >= integer_rank(b) { a } else { b };
+            return Ok((left.expr, right.expr, wide));
+        }
+        if !a.is_comparable() || !b.is_comparable() {
+            return Err(self.no_operator(symbol, a, b));
+        }
+        // Beside varchar char(n) stays what it is, and blanks at the end count for nothing; text has them.
+        let is_padded = |ty: SqlType| ty.oid == oids::BPCHAR;
+        let may_be_padded = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::VARCHAR);
+        let ty = if (is_padded(a) && may_be_padded(b)) || (may_be_padded(a) && is_padded(b)) {
+            SqlType::BPCHAR
+        } else if a.oid == b.oid && matches!(a.oid, oids::CITEXT | oids::CHAR) {
+            SqlType::of(a.oid)
+        } else if a.is_string() && b.is_string() {
+            SqlType::TEXT
+        } else {
+            number_type(a, b)
+                .or_else(|| {
+                    functions::common_type(&[a, b]).filter(|_| a.class() == b.class() && !a.is_array())
+                })
+                .or_else(|| oid_and_integer(a, b))
+                .or((a.oid == b.oid).then_some(a))
+                .or((a.is_row() && b.is_row()).then_some(SqlType::RECORD))
+                .ok_or_else(|| self.no_operator(symbol, a, b))?
+        };
+        let ty = self.ordered(ty.plain().with_collation(collated.collation))?;
+        let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
+        // What has the same bytes is found faster than what comes at the same place.
+        let is_equality = !matches!(Comparison::of_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
+        Ok((left, right, if is_equality { ty.told_apart() } else { ty }))
+    }
+
+    /// Gives the unknown side the other's type; both unknown are text.
+    fn settle_one(&mut self, left: Typed, right: Typed) -> SqlResult<(Typed, Typed)> {
+        match (left.ty.oid == oids::UNKNOWN, right.ty.oid == oids::UNKNOWN) {
+            (true, true) => Ok((self.known(left)?, self.known(right)?)),
+            (true, false) => {
+                Ok((self.coerce(left, literal_type(right.ty.plain()), Context::Implicit)?, right))
+            }
+            (false, true) => {
+                let ty = literal_type(left.ty.plain());
+                Ok((left, self.coerce(right, ty, Context::Implicit)?))
+            }
+            (false, false) => Ok((left, right)),
+        }
+    }
+
+    /// `left op right` for anything but comparisons.
+    pub(super) fn arithmetic(&mut self, symbol: &str, left: Typed, right: Typed) -> SqlResult<Typed> {
+        if symbol == "||" {
+            return self.concatenation(left, right);
+        }
+        if left.ty.oid == oids::UNKNOWN && right.ty.oid == oids::UNKNOWN {
+            if symbol == "%" && self.view.has_extension("pg_trgm") {
+                return self.operator(symbol, vec![left, right]);
+            }
+            return Err(not_unique(&format!("unknown {symbol} unknown")));
+        }
+        let is_number = |ty: SqlType| ty.oid == oids::UNKNOWN || cast::number_rank(ty.oid).is_some();
+        if !is_number(left.ty) || !is_number(right.ty) {
+            return self.operator(symbol, vec![left, right]);
+        }
+        let none = self.no_operator(symbol, left.ty, right.ty);
+        let (left, right) = self.settle_one(left, right)?;
+        let Some(ty) = number_type(left.ty, right.ty) else { return Err(none) };
+        let Some(operator) = arith::binary(symbol, ty) else { return Err(none) };
+        let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
+        Ok(Typed::new(Expr::Binary(operator, Box::new((left, right))), ty))
+    }
+
+    pub(super) fn no_operator(&self, symbol: &str, a: SqlType, b: SqlType) -> SqlError {
+        let message = format!("operator does not exist: {} {symbol} {}", self.shown(a), self.shown(b));
+        SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
+            "No operator matches the given name and argument types. You might need to add explicit type casts.",
+        )
+    }
+
+    /// `||`: strings, a string and anything, or what the type has of its own.
+    fn concatenation(&mut self, left: Typed, right: Typed) -> SqlResult<Typed> {
+        let known = if left.ty.oid == oids::UNKNOWN { right.ty } else { left.ty };
+        let is_alike = |ty: SqlType| ty.oid == known.oid || ty.oid == oids::UNKNOWN;
+        let is_bits = |ty: SqlType| matches!(ty.oid, oids::BIT | oids::VARBIT);
+        let has_own = is_alike(left.ty) && is_alike(right.ty) && functions::pairs("||", known);
+        if left.ty.is_array() || right.ty.is_array() || is_bits(left.ty) || is_bits(right.ty) || has_own {
+            return self.operator("||", vec![left, right]);
+        }
+        if left.ty.oid == oids::BYTEA || right.ty.oid == oids::BYTEA {
+            let left = self.coerce(left, SqlType::BYTEA, Context::Implicit)?;
+            let right = self.coerce(right, SqlType::BYTEA, Context::Implicit)?;
+            let expr = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
+            return Ok(Typed::new(expr, SqlType::BYTEA));
+        }
+        let stringy = |ty: SqlType| ty.is_string() || ty.oid == oids::UNKNOWN;
+        if !stringy(left.ty) && !stringy(right.ty) {
+            return self.operator("||", vec![left, right]);
+        }
+        let collated = self.together([&left, &right])?;
+        let left = self.coerce(left, SqlType::TEXT, Context::Assignment)?;
+        let right = self.coerce(right, SqlType::TEXT, Context::Assignment)?;
+        let both = Expr::Binary(&arith::CONCAT, Box::new((left.expr, right.expr)));
+        Ok(Typed::new(both, SqlType::TEXT).collated(collated))
+    }
+}
+
+/// A call with so many arguments, which are bound already.
+pub(super) fn call_with(name: ast::ObjectName, args: usize) -> ast::FunctionCall {
+    let at = ast::At(0);
+    let null = ast::Expr { kind: ExprKind::Literal(ast::Literal::Null), at };
+    ast::FunctionCall {
+        name,
+        args: vec![ast::Argument { name: None, value: null, at }; args],
+        star: false,
+        variadic: false,
+        distinct: false,
+        order_by: Vec::new(),
+        within_group: Vec::new(),
+        filter: None,
+        over: None,
+        spelled: None,
+    }
+}
+
+fn not_unique(shown: &str) -> SqlError {
+    let message = format!("operator is not unique: {shown}");
+    SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message)
+        .hint("Could not choose a best candidate operator. You might need to add explicit type casts.")
+}
+
+/// The characters of an operator of the system.
+pub(super) fn symbol_of(op: &Operator) -> SqlResult<&str> {
+    match &op.qualifier[..] {
+        [] => Ok(&op.symbol),
+        [schema] if schema == "pg_catalog" => Ok(&op.symbol),
+        qualifier => {
+            let message = format!("operator does not exist: {}.{}", qualifier.join("."), op.symbol);
+            Err(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message))
+        }
+    }
+}
+
+/// What a literal beside a value of this type is read as: a string beside varchar is text.
+fn literal_type(ty: SqlType) -> SqlType {
+    match ty.oid {
+        oids::VARCHAR => SqlType::TEXT,
+        _ => ty,
+    }
+}
+
+pub(crate) fn is_integer(ty: SqlType) -> bool {
+    integer_rank(ty).is_some()
+}
+
+fn integer_rank(ty: SqlType) -> Option<u8> {
+    cast::number_rank(ty.oid).filter(|rank| *rank <= 3)
+}
+
+/// The type that two numbers are computed in.
+fn number_type(a: SqlType, b: SqlType) -> Option<SqlType> {
+    let (x, y) = (cast::number_rank(a.oid)?, cast::number_rank(b.oid)?);
+    let is_float4 = |ty: SqlType| ty.oid == oids::FLOAT4;
+    if is_float4(a) != is_float4(b) && x.max(y) >= 5 {
+        // real with any other number is computed in double precision.
+        return Some(SqlType::FLOAT8);
+    }
+    let wide = if x >= y { a } else { b };
+    Some(SqlType { typmod: -1, ..wide })
+}
+
+fn oid_and_integer(a: SqlType, b: SqlType) -> Option<SqlType> {
+    let fits = (a.is_oid() || is_integer(a)) && (b.is_oid() || is_integer(b));
+    fits.then_some(SqlType::OID)
+}

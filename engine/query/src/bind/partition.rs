@@ -1,0 +1,140 @@
+//! Partitioned tables: read as all of their partitions, written to where each row belongs.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Partitions, Places, TableInfo, same_columns};
+use sextant_parser::ast;
+use sextant_tables::txn::TableLock;
+use sextant_values::{Datum, SqlResult, SqlType};
+
+use super::rel::Rel;
+use super::rules::{Above, Membership, Rules};
+use super::{Binder, Scope};
+use crate::expr::Expr;
+use crate::expr::cast::Context;
+
+/// The tables that the rows of one lie in.
+#[derive(Debug)]
+pub struct Leaves {
+    pub partitions: Option<Arc<Partitions>>,
+    /// The bounds of a partitioned table that is itself a partition.
+    pub above: Option<Membership>,
+    /// Each with the rules of its rows, and the places of the table's columns in it.
+    pub tables: Vec<(Arc<TableInfo>, Rules, Places)>,
+}
+
+impl Binder<'_> {
+    /// All rows of a partitioned table; `read` says how those of a partition are read. With `marks` the row's id and the table that
+    /// it is in come behind the columns.
+    pub(super) fn all_parts(
+        &mut self,
+        of: &Arc<Partitions>,
+        lock: TableLock,
+        marks: bool,
+        read: &dyn Fn(Arc<TableInfo>) -> Rel,
+    ) -> Rel {
+        let mut inputs = Vec::with_capacity(of.parts.len());
+        for part in &of.parts {
+            self.tables.push((part.table.oid, lock));
+            let own = part.table.columns.len();
+            let (rel, oid) = match &part.below {
+                Some(below) => (self.all_parts(below, lock, marks, read), Expr::Column(own + 1)),
+                None => {
+                    let oid = i64::from(part.table.oid);
+                    (read(part.table.clone()), Expr::Const(Datum::Int8(oid)))
+                }
+            };
+            if !marks && same_columns(&part.columns, own) {
+                inputs.push(rel);
+                continue;
+            }
+            let column = |at: &Option<usize>| at.map_or(Expr::Const(Datum::Null), Expr::Column);
+            let mut exprs: Vec<Expr> = part.columns.iter().map(column).collect();
+            if marks {
+                exprs.extend([Expr::Column(own), oid]);
+            }
+            inputs.push(Rel::Project(Box::new(rel), exprs));
+        }
+        let width = of.table.columns.len() + if marks { 2 } else { 0 };
+        Rel::Partitions { of: of.clone(), inputs, width }
+    }
+
+    /// Where the rows of a table lie, to change them. A row that comes through a partitioned table is where it belongs.
+    pub fn leaves(&mut self, table: &Arc<TableInfo>, parts: Option<Arc<Partitions>>) -> SqlResult<Leaves> {
+        let Some(partitions) = parts else {
+            let own = (0..table.columns.len()).map(Some).collect();
+            return Ok(Leaves {
+                partitions: None,
+                above: None,
+                tables: vec![(table.clone(), self.rules(table)?, own)],
+            });
+        };
+        let mut tables = Vec::new();
+        for (leaf, columns) in partitions.leaves() {
+            self.tables.push((leaf.oid, TableLock::RowExclusive));
+            let rules = self.rules_without_bound(&leaf)?;
+            tables.push((leaf, rules, columns));
+        }
+        Ok(Leaves { partitions: Some(partitions), above: self.membership(table), tables })
+    }
+
+    /// A value of a partition's bound.
+    pub fn bound_value(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<Datum> {
+        let subqueries = self.subqueries.len();
+        let typed = self.expr(value, &Scope::default())?;
+        self.refuse_outside(subqueries, &typed.expr, "partition bound")?;
+        let typed = self.coerce(typed, ty, Context::Assignment)?;
+        let cx = self.eval_cx();
+        Ok(typed.expr.eval(&[], &cx)?.into_owned())
+    }
+}
+
+impl Rules {
+    /// Whether a row belongs to the partition that these rules are of.
+    pub fn has_place(&self, row: &[Datum]) -> SqlResult<bool> {
+        self.partition.as_ref().map_or(Ok(true), |membership| membership.admits(row))
+    }
+
+    /// The topmost table above for which `counts` holds.
+    pub fn top(&self, counts: impl Fn(&TableInfo) -> bool) -> Option<&Above> {
+        let Membership(levels) = self.partition.as_ref()?;
+        levels.iter().rfind(|level| counts(&level.0.table))
+    }
+
+    /// The partition of such a table that a row belongs to now, and the row as that has it.
+    pub fn place(
+        &self,
+        row: &[Datum],
+        counts: impl Fn(&TableInfo) -> bool,
+    ) -> SqlResult<Option<(u32, Vec<Datum>)>> {
+        let Some((top, _, places)) = self.top(counts) else { return Ok(None) };
+        let shared = above(places, row);
+        let leaf = top.leaf(&shared)?;
+        let columns = top.leaves().into_iter().find(|(table, _)| table.oid == leaf.oid);
+        let mut own = vec![Datum::Null; leaf.columns.len()];
+        for (value, at) in shared.into_iter().zip(columns.iter().flat_map(|(_, columns)| columns.iter())) {
+            if let Some(at) = at {
+                own[*at] = value;
+            }
+        }
+        Ok(Some((leaf.oid, own)))
+    }
+}
+
+impl Membership {
+    /// Whether a row is within the bounds at every level.
+    pub fn admits(&self, row: &[Datum]) -> SqlResult<bool> {
+        for (partitions, own, places) in &self.0 {
+            let (part, _) = partitions.route(&above(places, row))?;
+            if part.is_none_or(|part| part.table.oid != *own) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// A partition's row as a table above it has it.
+fn above(places: &[Option<usize>], row: &[Datum]) -> Vec<Datum> {
+    places.iter().map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect()
+}

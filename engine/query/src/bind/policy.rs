@@ -1,0 +1,350 @@
+//! Row-level security: what policies want of the rows that a role sees, changes and makes.
+//!
+//! Conditions on rows that there are come before all others, so that nothing else looks at a row that is not there for the role. New
+//! rows are checked before the table's constraints are. A policy looks at other tables with the rights of the role that it is for.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, TableInfo, ViewDefinition,
+};
+use sextant_parser::ast;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+
+use super::rel::Rel;
+use super::uses::WayThrough;
+use super::view::Target;
+use super::{Binder, Notes, Scope};
+use crate::expr::Expr;
+
+/// What policies want of a row, over the table's columns.
+#[derive(Debug, Clone)]
+pub struct PolicyCheck {
+    /// The restrictive policy that wants it; none for what one of the permissive ones must grant.
+    pub name: Option<String>,
+    pub condition: Expr,
+}
+
+/// What they want of the rows that a statement changes.
+#[derive(Debug, Default)]
+pub struct Guards {
+    /// Of rows that are inserted.
+    pub inserted: Vec<PolicyCheck>,
+    /// Of what rows are changed to.
+    pub updated: Vec<PolicyCheck>,
+    /// Of rows that there are, before ON CONFLICT or MERGE changes them.
+    pub to_update: Vec<PolicyCheck>,
+    /// The same before MERGE deletes them.
+    pub to_delete: Vec<PolicyCheck>,
+}
+
+impl Guards {
+    /// The columns that are looked at.
+    pub fn columns(&self, columns: &mut Vec<usize>) {
+        let all = [&self.inserted, &self.updated, &self.to_update, &self.to_delete];
+        all.into_iter().flatten().for_each(|check| check.condition.columns(columns));
+    }
+}
+
+/// The policies of a table that concern a role, and their conditions as far as they are bound.
+pub(super) struct Policies {
+    table: Arc<TableInfo>,
+    /// By name.
+    all: Vec<Arc<PolicyInfo>>,
+    bound: Vec<((u32, bool), Expr)>,
+}
+
+impl Policies {
+    /// Those for a command that are permissive, and those that are not.
+    fn for_command(&self, command: Command) -> (Vec<Arc<PolicyInfo>>, Vec<Arc<PolicyInfo>>) {
+        let fits =
+            |policy: &&Arc<PolicyInfo>| matches!(policy.command, Command::All) || policy.command == command;
+        let (mut permissive, restrictive): (Vec<_>, Vec<_>) =
+            self.all.iter().filter(fits).cloned().partition(|policy| policy.permissive);
+        // As PostgreSQL has them.
+        permissive.reverse();
+        (permissive, restrictive)
+    }
+
+    /// A condition of a policy; `check` means WITH CHECK, where there is one.
+    fn condition(
+        &mut self,
+        binder: &mut Binder<'_>,
+        of: &PolicyInfo,
+        check: bool,
+    ) -> SqlResult<Option<Expr>> {
+        let is_check = check && of.check.is_some();
+        let Some(condition) = (if is_check { &of.check } else { &of.using }) else { return Ok(None) };
+        let key = (of.oid, is_check);
+        if let Some((_, known)) = self.bound.iter().find(|(known, _)| *known == key) {
+            return Ok(Some(known.clone()));
+        }
+        let expr = binder.policy_condition(&self.table, condition)?;
+        self.bound.push((key, expr.clone()));
+        Ok(Some(expr))
+    }
+
+    /// One condition for all permissive policies: what any of them grants. None of them, and there is no row.
+    fn granted(
+        &mut self,
+        binder: &mut Binder<'_>,
+        permissive: &[Arc<PolicyInfo>],
+        check: bool,
+    ) -> SqlResult<Option<Expr>> {
+        let mut any = Vec::new();
+        for policy in permissive {
+            any.extend(self.condition(binder, policy, check)?);
+        }
+        Ok(if any.len() > 1 { Some(Expr::Or(any)) } else { any.pop() })
+    }
+
+    /// Adds what the rows meet that there are for a command.
+    pub(super) fn seen(
+        &mut self,
+        binder: &mut Binder<'_>,
+        command: Command,
+        conditions: &mut Vec<Expr>,
+    ) -> SqlResult<()> {
+        let (permissive, restrictive) = self.for_command(command);
+        let Some(granted) = self.granted(binder, &permissive, false)? else {
+            conditions.push(Expr::Const(Datum::Bool(false)));
+            return Ok(());
+        };
+        let mut all = Vec::new();
+        for policy in &restrictive {
+            all.extend(self.condition(binder, policy, false)?);
+        }
+        all.push(granted);
+        for condition in all {
+            if !conditions.contains(&condition) {
+                conditions.push(condition);
+            }
+        }
+        Ok(())
+    }
+
+    /// The same as checks of single rows: with `new` by WITH CHECK, else by USING.
+    fn checks(
+        &mut self,
+        binder: &mut Binder<'_>,
+        command: Command,
+        new: bool,
+        checks: &mut Vec<PolicyCheck>,
+    ) -> SqlResult<()> {
+        let (permissive, restrictive) = self.for_command(command);
+        // What another command of the statement asks as well is asked once.
+        let mut ask = |name: Option<&String>, condition| {
+            if !checks.iter().any(|known| known.condition == condition) {
+                checks.push(PolicyCheck { name: name.cloned(), condition });
+            }
+        };
+        let Some(condition) = self.granted(binder, &permissive, new)? else {
+            ask(None, Expr::Const(Datum::Bool(false)));
+            return Ok(());
+        };
+        ask(None, condition);
+        for policy in &restrictive {
+            if let Some(condition) = self.condition(binder, policy, new)? {
+                ask(Some(&policy.name), condition);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Binder<'_> {
+    /// The policies that choose rows of a table for the role whose rights count; `None` where none do.
+    pub(super) fn policies(&self, table: &Arc<TableInfo>) -> SqlResult<Option<Policies>> {
+        let Some(role) = self.whose.filter(|_| table.security.enabled && !self.is_described) else {
+            return Ok(None);
+        };
+        let Some(owns) = self.view.is_secured(table, role) else { return Ok(None) };
+        if !self.ctx.is_secured() {
+            let message =
+                format!("query would be affected by row-level security policy for table \"{}\"", table.name);
+            let error = SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message);
+            return Err(match owns {
+                true => error.hint(
+                    "To disable the policy for the table's owner, use ALTER TABLE NO FORCE ROW LEVEL SECURITY.",
+                ),
+                false => error,
+            });
+        }
+        let is_for = |to: &u32| *to == 0 || self.view.inherits(role, *to);
+        let all = self.view.policies_on(table.oid).iter().filter(|policy| policy.roles.iter().any(is_for));
+        Ok(Some(Policies { table: table.clone(), all: all.cloned().collect(), bound: Vec::new() }))
+    }
+
+    /// Of a table's rows those that there are for the role whose rights count. Who locks them must be able to change them.
+    pub(super) fn visible(&mut self, rel: Rel, table: &Arc<TableInfo>, is_locked: bool) -> SqlResult<Rel> {
+        let Some(mut policies) = self.policies(table)? else { return Ok(rel) };
+        let mut conditions = Vec::new();
+        if is_locked {
+            policies.seen(self, Command::Update, &mut conditions)?;
+        }
+        policies.seen(self, Command::Select, &mut conditions)?;
+        Ok(match Expr::and(conditions) {
+            Some(condition) => Rel::Secured(Box::new(rel), condition),
+            None => rel,
+        })
+    }
+
+    /// What INSERT checks. `updates`: it has ON CONFLICT DO UPDATE. A statement that reads what it writes must see it, too.
+    pub(super) fn guard_insert(
+        &mut self,
+        table: &Arc<TableInfo>,
+        way: &WayThrough,
+        updates: bool,
+    ) -> SqlResult<Guards> {
+        let mut guards = Guards::default();
+        let Some(mut policies) = self.policies(table)? else { return Ok(guards) };
+        let reads = self.is_read(way);
+        policies.checks(self, Command::Insert, true, &mut guards.inserted)?;
+        if reads {
+            policies.checks(self, Command::Select, false, &mut guards.inserted)?;
+        }
+        if updates {
+            policies.checks(self, Command::Update, false, &mut guards.to_update)?;
+            if reads {
+                policies.checks(self, Command::Select, false, &mut guards.to_update)?;
+            }
+            self.guard_updated(&mut policies, reads, &mut guards)?;
+        }
+        Ok(guards)
+    }
+
+    fn guard_updated(&mut self, policies: &mut Policies, reads: bool, guards: &mut Guards) -> SqlResult<()> {
+        policies.checks(self, Command::Update, true, &mut guards.updated)?;
+        if reads {
+            policies.checks(self, Command::Select, false, &mut guards.updated)?;
+        }
+        Ok(())
+    }
+
+    /// What UPDATE and DELETE find, and what UPDATE checks.
+    fn guard_change(
+        &mut self,
+        table: &Arc<TableInfo>,
+        way: &WayThrough,
+        command: Command,
+    ) -> SqlResult<(Vec<Expr>, Guards)> {
+        let (mut found, mut guards) = (Vec::new(), Guards::default());
+        let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
+        let reads = self.is_read(way);
+        policies.seen(self, command, &mut found)?;
+        if reads {
+            policies.seen(self, Command::Select, &mut found)?;
+        }
+        if command == Command::Update {
+            self.guard_updated(&mut policies, reads, &mut guards)?;
+        }
+        Ok((found, guards))
+    }
+
+    /// The same of the table that a statement changes, which then knows what it finds.
+    pub(super) fn guard_target(&mut self, target: &mut Target, command: Command) -> SqlResult<Guards> {
+        let (table, way) = (&target.table, &target.way);
+        let (seen, guards) =
+            self.with_rights_of(target.whose, |binder| binder.guard_change(table, way, command))?;
+        target.seen = seen;
+        Ok(guards)
+    }
+
+    /// Refuses to copy into a table whose rows policies choose.
+    pub fn refuse_secured(&self, table: &Arc<TableInfo>) -> SqlResult<()> {
+        if self.policies(table)?.is_none() {
+            return Ok(());
+        }
+        let message = "COPY FROM not supported with row-level security";
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Use INSERT statements instead."))
+    }
+
+    /// What MERGE finds, and what it checks. What is to be done with a row is known once it is found, so a row that may be seen and not
+    /// changed is an error.
+    pub(super) fn guard_merge(&mut self, table: &Arc<TableInfo>) -> SqlResult<(Vec<Expr>, Guards)> {
+        let (mut found, mut guards) = (Vec::new(), Guards::default());
+        let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
+        policies.seen(self, Command::Select, &mut found)?;
+        policies.checks(self, Command::Update, false, &mut guards.to_update)?;
+        policies.checks(self, Command::Delete, false, &mut guards.to_delete)?;
+        policies.checks(self, Command::Insert, true, &mut guards.inserted)?;
+        self.guard_updated(&mut policies, true, &mut guards)?;
+        Ok((found, guards))
+    }
+
+    /// A policy's condition over the table's row.
+    pub fn policy_condition(
+        &mut self,
+        table: &Arc<TableInfo>,
+        condition: &PolicyCondition,
+    ) -> SqlResult<Expr> {
+        if self.within.iter().any(|outer| outer.oid == table.oid) {
+            let message = format!("infinite recursion detected in policy for relation \"{}\"", table.name);
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        let (expr, shown) = condition.definition.condition()?;
+        self.by_definition(condition, |binder| {
+            let mut scope = Scope::of_table(table, shown);
+            binder.freeze(table.oid, &mut scope);
+            // It takes no rights to be looked at by one's policies.
+            scope.columns.iter_mut().for_each(|column| column.attnum = 0);
+            let typed = binder.expr(expr, &scope)?;
+            binder.condition(typed, "POLICY")
+        })
+    }
+
+    /// What there is in a policy's condition, and the table's columns as it knows them.
+    pub(crate) fn notes_of_policy(
+        &mut self,
+        table: &Arc<TableInfo>,
+        condition: &PolicyCondition,
+        expr: &ast::Expr,
+    ) -> SqlResult<(Notes, Vec<(String, SqlType)>)> {
+        let mut scope = Scope::of_table(table, condition.definition.condition()?.1);
+        let notes = self.with_rights_of(None, |binder| {
+            binder.by_definition(condition, |binder| {
+                binder.freeze(table.oid, &mut scope);
+                binder.notes_of_expression(expr, &scope)
+            })
+        })?;
+        Ok((notes, scope.columns.into_iter().map(|column| (column.name, column.ty)).collect()))
+    }
+
+    /// A condition of a policy that is being made, as the catalog keeps it.
+    pub fn new_policy_condition(
+        &mut self,
+        table: &Arc<TableInfo>,
+        expr: &ast::Expr,
+    ) -> SqlResult<ViewDefinition> {
+        let scope = Scope::of_table(table, &table.name);
+        self.no_aggregate = "aggregate functions are not allowed in policy expressions";
+        self.no_sets = "set-returning functions are not allowed in policy expressions";
+        let (_, meant) = self.noting_meant(|binder| {
+            binder.note_relation(None, &table.name, &Relation::Table(table.clone()));
+            let why = "window functions are not allowed in policy expressions";
+            binder.with_rights_of(None, |binder| {
+                binder.without_windows(why, |binder| {
+                    let typed = binder.expr(expr, &scope)?;
+                    binder.condition(typed, "POLICY")
+                })
+            })
+        })?;
+        let name = ast::ObjectName { parts: vec![table.name.clone()], at: expr.at };
+        let relation = ast::RelationName { name, only: false };
+        let select = ast::Select {
+            targets: vec![ast::Target { value: expr.clone(), alias: None }],
+            from: vec![ast::FromItem::Table { relation, alias: None, sample: None }],
+            ..ast::Select::default()
+        };
+        let query = ast::Query {
+            with: None,
+            body: ast::QueryBody::Select(Box::new(select)),
+            order_by: Vec::new(),
+            limit: None,
+            offset: None,
+            locking: Vec::new(),
+            at: expr.at,
+        };
+        ViewDefinition::new(&self.spellings.clone().unwrap_or_default().respelled(&query), meant)
+    }
+}

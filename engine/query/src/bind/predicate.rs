@@ -1,0 +1,326 @@
+//! Predicates with a syntax of their own: IS, IN, BETWEEN, LIKE, ANY and ALL, and regular expressions.
+
+use sextant_parser::ast;
+use sextant_parser::ast::{Elements, ExprKind, Matching, Quantified};
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::operator::{is_integer, symbol_of};
+use super::{Binder, Scope, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Call, Comparison, Expr, Function, ListId, Quantified as QuantifiedExpr};
+use crate::functions::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE, common_type};
+
+impl Binder<'_> {
+    /// The kinds of expressions that are conditions; what is not implemented is refused by its name.
+    #[inline(never)]
+    pub(super) fn predicate(&mut self, kind: &ExprKind, scope: &Scope) -> SqlResult<Typed> {
+        match kind {
+            ExprKind::IsNull { arg, negated } => {
+                let typed = self.expr(arg, scope)?;
+                let typed = self.known(typed)?;
+                Ok(condition(Expr::IsNull(*negated, Box::new(typed.expr))))
+            }
+            ExprKind::IsBool { arg, value, negated } => self.is_bool(arg, *value, *negated, scope),
+            ExprKind::IsDistinct { left, right, negated } => {
+                let (a, b) = (self.expr(left, scope)?, self.expr(right, scope)?);
+                let (a, b, ty) = self.comparable("IS DISTINCT FROM", a, b)?;
+                Ok(condition(Expr::Distinct(*negated, ty, Box::new((a, b)))))
+            }
+            ExprKind::InList { arg, list, negated } if matches!(arg.kind, ExprKind::Row { .. }) => {
+                self.row_in_list(arg, list, *negated, scope)
+            }
+            ExprKind::InList { arg, list, negated } => {
+                let (needle, items) = (self.expr(arg, scope)?, self.exprs(list, scope)?);
+                self.in_list(needle, items, *negated)
+            }
+            ExprKind::InQuery { arg, query, negated } => self.in_subquery(arg, query, *negated, scope),
+            ExprKind::Quantified(comparison) => self.quantified(comparison, scope),
+            ExprKind::Between { arg, low, high, symmetric, negated } => {
+                let value = self.expr(arg, scope)?;
+                let (low, high) = (self.expr(low, scope)?, self.expr(high, scope)?);
+                self.between(value, low, high, *symmetric, *negated)
+            }
+            ExprKind::Like { matching, arg, pattern, escape, negated } => {
+                let (text, pattern) = (self.expr(arg, scope)?, self.expr(pattern, scope)?);
+                let escape = escape.as_ref().map(|escape| self.expr(escape, scope)).transpose()?;
+                if *matching == Matching::Similar {
+                    let args = [Some(pattern), escape].into_iter().flatten().collect();
+                    let regular = self.call("similar_to_escape", args)?;
+                    return self.regex_call(text, regular, *negated, false);
+                }
+                self.like_call(text, pattern, escape, *negated, *matching == Matching::ILike)
+            }
+            ExprKind::Default => Err(SqlError::syntax("DEFAULT is not allowed in this context")),
+            other => Err(SqlError::unsupported(rare(other))),
+        }
+    }
+
+    fn is_bool(
+        &mut self,
+        arg: &ast::Expr,
+        wanted: Option<bool>,
+        negated: bool,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let clause = match wanted {
+            Some(true) => "IS TRUE",
+            Some(false) => "IS FALSE",
+            None => "IS UNKNOWN",
+        };
+        let typed = self.expr(arg, scope)?;
+        let value = Box::new(self.condition(typed, clause)?);
+        Ok(condition(match wanted {
+            Some(wanted) => Expr::IsBool(wanted, negated, value),
+            None => Expr::IsNull(negated, value),
+        }))
+    }
+
+    /// `(a, b) IN ((1, 2), (3, 4))`.
+    fn row_in_list(
+        &mut self,
+        needle: &ast::Expr,
+        list: &[ast::Expr],
+        not: bool,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let needle = self.row_fields(needle, scope)?.unwrap_or_default();
+        let mut ways = Vec::with_capacity(list.len());
+        for item in list {
+            let Some(fields) = self.row_fields(item, scope)? else {
+                return Err(SqlError::unsupported("IN with a row and something else than rows"));
+            };
+            ways.push(self.compare_rows(Comparison::Eq, needle.clone(), fields)?.expr);
+        }
+        let any = if ways.len() == 1 { ways.remove(0) } else { Expr::Or(ways) };
+        Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
+    }
+
+    fn in_list(&mut self, mut needle: Typed, mut items: Vec<Typed>, not: bool) -> SqlResult<Typed> {
+        // A literal needle takes the type of the list.
+        if needle.ty.oid == oids::UNKNOWN
+            && let Some(known) = items.iter().find(|i| i.ty.oid != oids::UNKNOWN).map(|i| i.ty)
+        {
+            needle = self.coerce(needle, known, Context::Implicit)?;
+        }
+        let mut simple = items.iter().all(|item| {
+            item.ty.oid == oids::UNKNOWN
+                || item.ty.oid == needle.ty.oid
+                || (is_integer(item.ty) && is_integer(needle.ty))
+        });
+        let collation = self.together(std::iter::once(&needle).chain(&items))?.collation;
+        let all_types: Vec<SqlType> = std::iter::once(&needle).chain(&items).map(|typed| typed.ty).collect();
+        if !simple
+            && items.len() > 1
+            && (needle.expr.is_volatile() || items.iter().all(|item| item.expr.is_stable()))
+            && let Some(ty) = common_type(&all_types).map(SqlType::plain)
+            && ty.is_comparable()
+        {
+            // As in PostgreSQL, the items get their common type, and the needle is compared with that.
+            let convert = |item| self.coerce(item, ty, Context::Implicit).map(|item| self.fold(item));
+            items = items.into_iter().map(convert).collect::<SqlResult<_>>()?;
+            simple = true;
+        }
+        if !simple {
+            // Different types: as so many comparisons.
+            let parts = items
+                .drain(..)
+                .map(|item| self.compare(Comparison::Eq, needle.clone(), item).map(|t| t.expr))
+                .collect::<SqlResult<Vec<_>>>()?;
+            let any = Expr::Or(parts);
+            return Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }));
+        }
+        let mut bound = Vec::with_capacity(items.len());
+        let mut compare_as: Option<(Expr, SqlType)> = None;
+        for item in items {
+            let (a, b, ty) = self.comparable("=", needle.clone(), item)?;
+            bound.push(b);
+            let wider = compare_as.as_ref().is_none_or(|(_, old)| old.len() < ty.len());
+            if wider {
+                compare_as = Some((a, ty));
+            }
+        }
+        let (needle, ty) = compare_as.ok_or_else(|| SqlError::internal("an empty IN list"))?;
+        let ty = self.told_apart(ty.with_collation(collation))?;
+        Ok(condition(Expr::In(Box::new(needle), bound.into(), ty, not)))
+    }
+
+    /// `left op ANY (...)`, `left op ALL (...)`: of a query what IN and NOT IN are, of an array one that is written out.
+    fn quantified(&mut self, comparison: &Quantified, scope: &Scope) -> SqlResult<Typed> {
+        let Quantified { left, op, all, right } = comparison;
+        let symbol = symbol_of(op)?;
+        let is_in = match (symbol, all) {
+            ("=", false) => Some(false),
+            ("<>", true) => Some(true),
+            _ => None,
+        };
+        let quantifier = if *all { "ALL" } else { "ANY" };
+        match (right, is_in) {
+            (Elements::Query(query), Some(not)) => self.in_subquery(left, query, not, scope),
+            (Elements::Query(query), None) => self.of_query((symbol, *all), left, query, scope),
+            (Elements::Array(array), _) => {
+                let left = self.expr(left, scope)?;
+                let items = match Self::is_written_out(array) {
+                    true => self.elements(array, scope)?.filter(|items| !items.is_empty()),
+                    false => None,
+                };
+                let Some(items) = items else { return self.of_array(symbol, *all, left, array, scope) };
+                if let Some(not) = is_in {
+                    return self.in_list(left, items, not);
+                }
+                let mut parts = Vec::with_capacity(items.len());
+                for item in items {
+                    let typed = self.binary(symbol, left.clone(), item)?;
+                    parts.push(self.condition(typed, quantifier)?);
+                }
+                Ok(condition(if *all { Expr::And(parts) } else { Expr::Or(parts) }))
+            }
+        }
+    }
+
+    /// `left op ANY (array)` of an array that comes as a value.
+    fn of_array(
+        &mut self,
+        symbol: &str,
+        all: bool,
+        left: Typed,
+        array: &ast::Expr,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let mut array = self.expr(array, scope)?;
+        if array.ty.oid == oids::UNKNOWN {
+            let element = if left.ty.oid == oids::UNKNOWN { SqlType::TEXT } else { left.ty.plain() };
+            array = self.coerce(array, element.array().unwrap_or(SqlType::ANYARRAY), Context::Implicit)?;
+        }
+        let Some(element) = array.ty.element() else {
+            let message = "op ANY/ALL (array) requires array on right side";
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        };
+        let left = match left.ty.oid {
+            oids::UNKNOWN => self.coerce(left, element.plain(), Context::Implicit)?,
+            _ => left,
+        };
+        let one = Typed { expr: Expr::Column(0), ..left.clone() };
+        let other = Typed { expr: Expr::Column(1), ty: element.plain(), ..array.clone() };
+        let test = self.binary(symbol, one, other)?;
+        let test = self.condition(test, "ANY/ALL")?;
+        let of = QuantifiedExpr { id: ListId::new(), all, left: left.expr, array: array.expr, test };
+        Ok(condition(Expr::Quantified(Box::new(of))))
+    }
+
+    fn is_written_out(array: &ast::Expr) -> bool {
+        match &array.kind {
+            ExprKind::Array(_) => true,
+            ExprKind::Cast { arg, .. } => Self::is_written_out(arg),
+            _ => false,
+        }
+    }
+
+    /// The elements of an array that is written out: `ARRAY[a, b]`, `ARRAY[a, b]::text[]`.
+    fn elements(&mut self, array: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+        match &array.kind {
+            ExprKind::Array(items) if !items.iter().any(|item| matches!(item.kind, ExprKind::Array(_))) => {
+                self.exprs(items, scope).map(Some)
+            }
+            ExprKind::Cast { arg, ty } if ty.array_bounds.len() == 1 => {
+                let Some(items) = self.elements(arg, scope)? else { return Ok(None) };
+                let element = ast::TypeName { array_bounds: Vec::new(), ..(**ty).clone() };
+                let of = self.type_named(&element)?;
+                let cast = |item| {
+                    let typed = self.coerce(item, of.ty, Context::Explicit)?;
+                    self.value_of_declared(typed, of.user.as_deref())
+                };
+                items.into_iter().map(cast).collect::<SqlResult<_>>().map(Some)
+            }
+            _ => Ok(None),
+        }
+    }
+
+    fn between(
+        &mut self,
+        value: Typed,
+        low: Typed,
+        high: Typed,
+        symmetric: bool,
+        not: bool,
+    ) -> SqlResult<Typed> {
+        if symmetric {
+            let one = self.between(value.clone(), low.clone(), high.clone(), false, not)?.expr;
+            let other = self.between(value, high, low, false, not)?.expr;
+            return Ok(condition(if not { Expr::And(vec![one, other]) } else { Expr::Or(vec![one, other]) }));
+        }
+        let (above, below) =
+            if not { (Comparison::Lt, Comparison::Gt) } else { (Comparison::Ge, Comparison::Le) };
+        let parts =
+            vec![self.compare(above, value.clone(), low)?.expr, self.compare(below, value, high)?.expr];
+        Ok(condition(if not { Expr::Or(parts) } else { Expr::And(parts) }))
+    }
+
+    pub(super) fn like_call(
+        &mut self,
+        text: Typed,
+        pattern: Typed,
+        escape: Option<Typed>,
+        not: bool,
+        ignore_case: bool,
+    ) -> SqlResult<Typed> {
+        if text.ty.oid == oids::BYTEA || pattern.ty.oid == oids::BYTEA {
+            let args = [Some(text), Some(pattern), escape].into_iter().flatten().collect();
+            let like = self.operator(if ignore_case { "~~*" } else { "~~" }, args)?.expr;
+            return Ok(condition(if not { Expr::Not(Box::new(like)) } else { like }));
+        }
+        let ignore_case = ignore_case || text.ty.oid == oids::CITEXT;
+        self.pattern_call(if ignore_case { &ILIKE } else { &LIKE }, (text, pattern, escape), not)
+    }
+
+    pub(super) fn regex_call(
+        &mut self,
+        text: Typed,
+        pattern: Typed,
+        not: bool,
+        ignore_case: bool,
+    ) -> SqlResult<Typed> {
+        let ignore_case = ignore_case || text.ty.oid == oids::CITEXT;
+        self.pattern_call(if ignore_case { &MATCH_ANY_CASE } else { &MATCH }, (text, pattern, None), not)
+    }
+
+    fn pattern_call(
+        &mut self,
+        operator: &'static Function,
+        (text, pattern, escape): (Typed, Typed, Option<Typed>),
+        not: bool,
+    ) -> SqlResult<Typed> {
+        if text.ty.is_enum() {
+            let symbol = format!("{}{}", if not { "!" } else { "" }, operator.name);
+            return Err(self.no_operator(&symbol, text.ty, pattern.ty));
+        }
+        // char(n) keeps its padding here, as PostgreSQL's bpcharlike does.
+        self.check_pattern(operator.name, &[&text, &pattern])?;
+        let text = if text.ty.oid == oids::BPCHAR {
+            text
+        } else {
+            self.coerce(text, SqlType::TEXT, Context::Implicit)?
+        };
+        let mut args = vec![text.expr];
+        for arg in [Some(pattern), escape].into_iter().flatten() {
+            args.push(self.coerce(arg, SqlType::TEXT, Context::Implicit)?.expr);
+        }
+        let types = vec![SqlType::TEXT; args.len()];
+        let call = Call { function: operator, args, types, result: SqlType::BOOL, spread: false };
+        let call = Expr::Call(Box::new(call));
+        Ok(condition(if not { Expr::Not(Box::new(call)) } else { call }))
+    }
+}
+
+fn condition(expr: Expr) -> Typed {
+    Typed::new(expr, SqlType::BOOL)
+}
+
+/// What PostgreSQL calls an expression that is not implemented.
+fn rare(kind: &ExprKind) -> &'static str {
+    match kind {
+        ExprKind::AllFields(_) => "all fields of a composite value",
+        ExprKind::CurrentOf(_) => "WHERE CURRENT OF",
+        ExprKind::Xml(_) => "type xml",
+        _ => "this expression",
+    }
+}

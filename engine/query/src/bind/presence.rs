@@ -1,0 +1,79 @@
+//! Tells a row that an outer join did not find from one whose columns are all NULL, for references to the whole row: `to_json(t)`.
+//!
+//! A NOT NULL column tells them apart. A relation without one gets a hidden constant column, but only if its whole row is used.
+
+use sextant_parser::ast::{ExprKind, FromItem, QueryBody};
+use sextant_parser::{Node, ast, walk_query};
+use sextant_values::{Datum, SqlType};
+
+use super::{Binder, Rel, Scope, ScopeColumn};
+use crate::expr::Expr;
+
+/// The name of the hidden column.
+const PRESENT: &str = "\0present";
+
+fn has_outer_join(mut item: &FromItem) -> bool {
+    while let FromItem::Join { kind, left, right, .. } = item {
+        if *kind != ast::JoinKind::Inner || has_outer_join(right) {
+            return true;
+        }
+        item = left;
+    }
+    false
+}
+
+impl Scope {
+    /// The hidden column that is NULL exactly where an outer join found no row of this relation.
+    pub(super) fn presence_of(&self, table: &str) -> Option<usize> {
+        self.columns.iter().rposition(|column| column.name == PRESENT && column.table == table)
+    }
+}
+
+impl Binder<'_> {
+    /// Notes the names that a query with outer joins may use for whole rows, before its FROM is bound.
+    pub(super) fn note_whole_rows(&mut self, query: &ast::Query) {
+        if !matches!(&query.body, QueryBody::Select(select) if select.from.iter().any(has_outer_join)) {
+            return;
+        }
+        let mut query = query.clone();
+        if let QueryBody::Select(select) = &mut query.body {
+            // In a select list, `t.*` stands for the columns.
+            select.targets.retain(|target| !matches!(target.value.kind, ExprKind::Star(_)));
+        }
+        walk_query(&mut query, &mut |node| match node {
+            Node::Expr(ast::Expr { kind: ExprKind::Column(names), .. }) if names.len() == 1 => {
+                self.whole_rows.extend(names.pop())
+            }
+            Node::Expr(ast::Expr { kind: ExprKind::Star(names), .. }) => self.whole_rows.extend(names.pop()),
+            _ => {}
+        });
+    }
+
+    /// The nullable side of an outer join, with a hidden column for each of its relations that needs one.
+    pub(super) fn with_presence(&self, (rel, mut scope): (Rel, Scope)) -> (Rel, Scope) {
+        let is_never_null = |column: &ScopeColumn| {
+            let stored = self.view.table(column.table_oid).zip(usize::try_from(column.attnum - 1).ok());
+            stored.and_then(|(table, n)| table.columns.get(n)).is_some_and(|column| column.not_null)
+        };
+        let mut tables: Vec<String> = scope.columns.iter().map(|column| column.table.clone()).collect();
+        tables.dedup();
+        tables.retain(|table| {
+            self.whole_rows.contains(table)
+                && !scope.left_out.contains(table)
+                && !scope.columns.iter().any(|column| column.table == *table && is_never_null(column))
+        });
+        if tables.is_empty() {
+            return (rel, scope);
+        }
+        let mut exprs: Vec<Expr> = (0..scope.columns.len()).map(Expr::Column).collect();
+        for table in tables {
+            exprs.push(Expr::Const(Datum::Bool(true)));
+            scope.columns.push(ScopeColumn {
+                table,
+                name: PRESENT.to_owned(),
+                ..ScopeColumn::unnamed(SqlType::BOOL)
+            });
+        }
+        (Rel::Project(Box::new(rel), exprs), scope)
+    }
+}

@@ -1,0 +1,106 @@
+//! Whole queries: WITH, and the clauses at their end.
+
+use sextant_parser::ast;
+use sextant_parser::ast::QueryBody;
+use sextant_values::{SqlError, SqlResult};
+
+use super::from::of_columns;
+use super::locking::{Locks, spelled};
+use super::rel::Rel;
+use super::select::{Output, Tail, key_order, ordered_by, place, sort_key};
+use super::{Binder, BoundQuery, Typed};
+use crate::expr::Expr;
+
+impl Binder<'_> {
+    /// Binds a query.
+    pub fn query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+        self.with(query.with.as_ref(), |binder| binder.body(query))
+    }
+
+    /// The query of a cursor: behind the columns of a result come the ids of the rows that each is made of, where there are such.
+    pub fn query_with_places(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+        let QueryBody::Select(select) = &query.body else { return self.query(query) };
+        self.note_whole_rows(query);
+        self.with(query.with.as_ref(), |binder| {
+            let tail = Tail::of(query)?;
+            let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
+            binder.select(select, &tail, &locks.with_places())
+        })
+    }
+
+    /// The same, whose literals and parameters without a type may still be given one: they are of type unknown.
+    pub(super) fn open_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+        self.with(query.with.as_ref(), |binder| binder.open_body(query, true))
+    }
+
+    fn body(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+        self.open_body(query, false)
+    }
+
+    fn open_body(&mut self, query: &ast::Query, open: bool) -> SqlResult<BoundQuery> {
+        let tail = Tail { open, ..Tail::of(query)? };
+        if let QueryBody::Select(select) = &query.body {
+            self.note_whole_rows(query);
+            let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
+            return self.select(select, &tail, &locks);
+        }
+        if let Some(clause) = query.locking.first() {
+            let with = match query.body {
+                QueryBody::Values(_) => "VALUES",
+                _ => "UNION/INTERSECT/EXCEPT",
+            };
+            let message = format!("{} is not allowed with {with}", spelled(clause.strength));
+            return Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let bound = self.bare_body(query, false)?;
+        self.tail(bound, &tail, matches!(query.body, QueryBody::Values(_)))
+    }
+
+    /// ORDER BY and LIMIT of a set operation or VALUES: over its columns only.
+    fn tail(&mut self, bound: BoundQuery, tail: &Tail<'_>, is_values: bool) -> SqlResult<BoundQuery> {
+        let mut outputs: Vec<Output> = bound
+            .columns
+            .iter()
+            .enumerate()
+            .map(|(n, c)| Output { typed: Typed::new(Expr::Column(n), c.ty), name: c.name.clone() })
+            .collect();
+        let shown = outputs.len();
+        let scope = of_columns(&bound.columns, "");
+        let mut keys = Vec::new();
+        for item in tail.order {
+            let (n, ty) = match self.output_reference(&item.value, &outputs[..shown], "ORDER BY")? {
+                Some(n) => (n, outputs[n].typed.ty),
+                None if is_values => {
+                    let typed = self.expr(&item.value, &scope)?;
+                    let typed = self.known(typed)?;
+                    let ty = typed.ty;
+                    (place(typed, &mut outputs), ty)
+                }
+                None => return Err(self.placed(only_columns(), item.value.at)),
+            };
+            let ty = self.ordered(ty).map_err(|error| self.placed(error, item.value.at))?;
+            keys.push(sort_key(n, ordered_by(item, ty), key_order(item)?));
+        }
+        let mut rel = bound.rel;
+        let is_wider = outputs.len() > shown;
+        if is_wider {
+            rel = Rel::Project(Box::new(rel), outputs.into_iter().map(|output| output.typed.expr).collect());
+        }
+        if !keys.is_empty() {
+            rel = Rel::Sort(Box::new(rel), keys);
+        }
+        let mut rel = self.limit(rel, tail)?;
+        if is_wider {
+            rel = Rel::Project(Box::new(rel), (0..shown).map(Expr::Column).collect());
+        }
+        Ok(BoundQuery { rel, columns: bound.columns })
+    }
+}
+
+/// What ORDER BY of a set operation may name.
+fn only_columns() -> SqlError {
+    let message = "invalid UNION/INTERSECT/EXCEPT ORDER BY clause";
+    SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message)
+        .detail("Only result column names can be used, not expressions or functions.")
+        .hint("Add the expression/function to every SELECT, or move the UNION into a FROM clause.")
+}

@@ -1,0 +1,284 @@
+//! WITH RECURSIVE: the first part of a UNION gives rows, the last one makes more of these.
+//!
+//! SEARCH and CYCLE add columns to both parts, as the manual writes them out: what orders the rows, and the way by which each was
+//! found.
+
+use std::sync::Arc;
+
+use sextant_catalog::quoted;
+use sextant_parser::ast::{CommonTable, ExprKind, FromItem, QueryBody, SetOperator, Target};
+use sextant_parser::{ast, parse_query};
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+
+use super::from::{of_columns, renamed};
+use super::rel::{Rel, WorkingTable};
+use super::set::is_bare;
+use super::with::INVALID_RECURSION;
+use super::{Binder, BoundQuery};
+use crate::expr::Expr;
+
+/// The parts of a recursive query.
+struct Parts {
+    base: ast::Query,
+    step: ast::Query,
+    all: bool,
+}
+
+impl Binder<'_> {
+    pub(super) fn recursive(&mut self, table: &CommonTable, query: &ast::Query) -> SqlResult<BoundQuery> {
+        refuse_clauses(query)?;
+        self.with(query.with.as_ref(), |binder| {
+            let parts = parts(&table.name, query)?;
+            if table.search.is_none() && table.cycle.is_none() {
+                return binder.recursive_parts(table, &table.columns, &parts);
+            }
+            binder.apart_from_text(|binder| binder.searched(table, parts))
+        })
+    }
+
+    fn recursive_parts(
+        &mut self,
+        table: &CommonTable,
+        names: &[String],
+        parts: &Parts,
+    ) -> SqlResult<BoundQuery> {
+        let base = |binder: &mut Self| binder.nested(|binder| binder.query(&parts.base));
+        let mut base = self.within_recursion(&table.name, None, base)?;
+        // The rows of later steps may have other fields.
+        base.columns
+            .iter_mut()
+            .filter(|column| column.ty.oid == SqlType::RECORD.oid)
+            .for_each(|column| column.ty = SqlType::RECORD);
+        let types: Vec<SqlType> = base.columns.iter().map(|column| column.ty).collect();
+        let working = Arc::new(WorkingTable { width: types.len() });
+        let (_, scope) = renamed((Rel::One, of_columns(&base.columns, &table.name)), &table.name, names)?;
+        let step = self.within_recursion(&table.name, Some((working.clone(), scope)), |binder| {
+            binder.part(&parts.step)
+        })?;
+        let BoundQuery { rel, columns } = self.set_operation(SetOperator::Union, parts.all, base, step)?;
+        for (n, (column, ty)) in columns.iter().zip(&types).enumerate() {
+            if column.ty.oid != ty.oid {
+                let message = format!(
+                    "recursive query \"{}\" column {} has type {} in non-recursive term but type {} overall",
+                    table.name,
+                    n + 1,
+                    self.shown(*ty),
+                    self.shown(column.ty)
+                );
+                return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+                    .hint("Cast the output of the non-recursive term to the correct type."));
+            }
+        }
+        let (inputs, distinct) = match rel {
+            Rel::Distinct(input, types) => (*input, Some(types)),
+            other => (other, None),
+        };
+        let Rel::Append(mut inputs) = inputs else {
+            return Err(SqlError::internal("a UNION that appends nothing"));
+        };
+        let (Some(step), Some(first)) = (inputs.pop(), inputs.pop()) else {
+            return Err(SqlError::internal("a UNION of one part"));
+        };
+        let base = if inputs.is_empty() {
+            first
+        } else {
+            inputs.push(first);
+            Rel::Append(inputs)
+        };
+        let rel = Rel::Recursive { base: Box::new(base), step: Box::new(step), working, distinct };
+        Ok(BoundQuery { rel, columns })
+    }
+
+    /// The same with the columns of SEARCH and CYCLE.
+    fn searched(&mut self, table: &CommonTable, parts: Parts) -> SqlResult<BoundQuery> {
+        let subqueries = self.subqueries.len();
+        let columns = self.nested(|binder| binder.query(&parts.base))?.columns;
+        // That was for the names alone.
+        self.subqueries.truncate(subqueries);
+        let mut names: Vec<String> = columns.into_iter().map(|column| column.name).collect();
+        names.iter_mut().zip(&table.columns).for_each(|(name, given)| name.clone_from(given));
+        let added = Added::of(table, &names)?;
+        let visible = names.len() + added.visible();
+        let parts = added.put(&table.name, &names, parts)?;
+        names.extend(added.names());
+        let BoundQuery { rel, mut columns } = self.recursive_parts(table, &names, &parts)?;
+        columns.truncate(visible);
+        columns.iter_mut().zip(names).for_each(|(column, name)| column.name = name);
+        Ok(BoundQuery { rel: Rel::Project(Box::new(rel), (0..visible).map(Expr::Column).collect()), columns })
+    }
+}
+
+/// The columns that SEARCH and CYCLE add.
+struct Added {
+    /// Name, depth or breadth first, and the columns that count.
+    search: Option<(String, bool, Vec<String>)>,
+    cycle: Option<Cycle>,
+}
+
+struct Cycle {
+    mark: String,
+    path: String,
+    columns: Vec<String>,
+    /// What marks a row that closes a circle, and any other.
+    values: (String, String),
+}
+
+/// The columns that no statement sees: how far a row is from the first ones.
+const DEPTH: &str = "depth of the row";
+
+impl Added {
+    fn of(table: &CommonTable, names: &[String]) -> SqlResult<Added> {
+        let check = |columns: &[String], clause: &str| match columns.iter().find(|c| !names.contains(c)) {
+            Some(missing) => {
+                let message = format!("{clause} column \"{missing}\" not in WITH query column list");
+                Err(SqlError::syntax(message))
+            }
+            None => Ok(()),
+        };
+        if let Some(search) = &table.search {
+            check(&search.columns, "search")?;
+        }
+        if let Some(cycle) = &table.cycle {
+            check(&cycle.columns, "cycle")?;
+        }
+        let search = table.search.as_ref();
+        let search = search.map(|s| (s.sequence.clone(), s.breadth, s.columns.clone()));
+        let cycle = table.cycle.as_ref().map(|cycle| Cycle {
+            mark: cycle.mark.clone(),
+            path: cycle.path.clone(),
+            columns: cycle.columns.clone(),
+            values: match &cycle.values {
+                Some(values) => (values.0.to_string(), values.1.to_string()),
+                None => ("true".to_owned(), "false".to_owned()),
+            },
+        });
+        Ok(Added { search, cycle })
+    }
+
+    fn visible(&self) -> usize {
+        usize::from(self.search.is_some()) + 2 * usize::from(self.cycle.is_some())
+    }
+
+    fn names(&self) -> Vec<String> {
+        let search = self.search.iter().map(|(name, ..)| name.clone());
+        let cycle = self.cycle.iter().flat_map(|cycle| [cycle.mark.clone(), cycle.path.clone()]);
+        search.chain(cycle).chain([DEPTH.to_owned()]).collect()
+    }
+
+    /// Both parts with the added columns.
+    fn put(&self, table: &str, names: &[String], parts: Parts) -> SqlResult<Parts> {
+        let Parts { base, mut step, all } = parts;
+        let row = |columns: &[String]| {
+            let columns: Vec<String> = columns.iter().map(|name| format!("x.{}", quoted(name))).collect();
+            columns.join(", ")
+        };
+        let (mut first, mut next) = (String::new(), String::new());
+        if let Some((name, breadth, by)) = &self.search {
+            let (by, name) = (row(by), quoted(name));
+            if *breadth {
+                first += &format!(", ROW(0, {by})");
+                next += &format!(", ROW(x.{} + 1, {by})", quoted(DEPTH));
+            } else {
+                first += &format!(", ARRAY[ROW({by})]");
+                next += &format!(", x.{name} || ROW({by})");
+            }
+        }
+        if let Some(Cycle { path, columns, values: (yes, no), .. }) = &self.cycle {
+            let (row, path) = (row(columns), quoted(path));
+            first += &format!(", {no}, ARRAY[ROW({row})]");
+            next += &format!(
+                ", CASE WHEN ROW({row}) = ANY (x.{path}) THEN {yes} ELSE {no} END, x.{path} || ROW({row})"
+            );
+        }
+        let all_names = |more: &[String]| {
+            names.iter().chain(more).map(|name| quoted(name)).collect::<Vec<String>>().join(", ")
+        };
+        let shown = row(names);
+        let base = format!("SELECT {shown}{first}, 0 FROM ({base}) AS x({})", all_names(&[]));
+        self.look_back(table, &mut step)?;
+        let next = format!(
+            "SELECT {shown}{next}, x.{} + 1 FROM ({step}) AS x({})",
+            quoted(DEPTH),
+            all_names(&self.names())
+        );
+        let parse = |text: &str| parse_query(text).map_err(|error| SqlError::syntax(error.to_string()));
+        Ok(Parts { base: parse(&base)?, step: parse(&next)?, all })
+    }
+
+    /// Lets the recursive part give the added columns of the row that it goes on from, and not go on from one that closes a circle.
+    fn look_back(&self, table: &str, step: &mut ast::Query) -> SqlResult<()> {
+        let QueryBody::Select(select) = &mut step.body else {
+            return Err(SqlError::unsupported("SEARCH or CYCLE with set operations in the recursive part"));
+        };
+        let alias = select.from.iter().find_map(|item| name_in(item, table)).ok_or_else(|| {
+            SqlError::unsupported("SEARCH or CYCLE with a recursive reference within another query")
+        })?;
+        let at = step.at;
+        let column =
+            |name: &str| ast::Expr { kind: ExprKind::Column(vec![alias.clone(), name.to_owned()]), at };
+        select.targets.extend(self.names().iter().map(|name| Target { value: column(name), alias: None }));
+        if let Some(cycle) = &self.cycle {
+            let text = format!("{}.{} <> {}", quoted(&alias), quoted(&cycle.mark), cycle.values.0);
+            let open = sextant_parser::parse_expression(&text)
+                .map_err(|error| SqlError::syntax(error.to_string()))?;
+            select.filter = Some(match select.filter.take() {
+                Some(filter) => ast::Expr { kind: ExprKind::And(vec![filter, open]), at },
+                None => open,
+            });
+        }
+        Ok(())
+    }
+}
+
+/// The name that an item of FROM gives to a table.
+fn name_in(item: &FromItem, table: &str) -> Option<String> {
+    match item {
+        FromItem::Table { relation, alias, .. } if relation.name.schema().is_none() => {
+            let is_it = relation.name.name() == table;
+            is_it.then(|| alias.as_ref().map_or(table, |alias| &alias.name).to_owned())
+        }
+        FromItem::Join { left, right, .. } => name_in(left, table).or_else(|| name_in(right, table)),
+        _ => None,
+    }
+}
+
+fn parts(name: &str, query: &ast::Query) -> SqlResult<Parts> {
+    let wrong = || {
+        let message = format!(
+            "recursive query \"{name}\" does not have the form non-recursive-term UNION [ALL] recursive-term"
+        );
+        SqlError::new(INVALID_RECURSION, message)
+    };
+    let QueryBody::SetOperations { first, rest } = &query.body else { return Err(wrong()) };
+    let Some((last, before)) = rest.split_last().filter(|(last, _)| last.op == SetOperator::Union) else {
+        return Err(wrong());
+    };
+    let base = match before {
+        [] => (**first).clone(),
+        before => ast::Query {
+            with: None,
+            body: QueryBody::SetOperations { first: first.clone(), rest: before.to_vec() },
+            order_by: Vec::new(),
+            limit: None,
+            offset: None,
+            locking: Vec::new(),
+            at: query.at,
+        },
+    };
+    Ok(Parts { base, step: (*last.right).clone(), all: last.all })
+}
+
+/// What may not stand behind the parts.
+fn refuse_clauses(query: &ast::Query) -> SqlResult<()> {
+    if is_bare(&ast::Query { with: None, ..query.clone() }) {
+        return Ok(());
+    }
+    let clause = match () {
+        () if !query.order_by.is_empty() => "ORDER BY",
+        () if query.offset.is_some() => "OFFSET",
+        () if query.limit.is_some() => "LIMIT",
+        () => "FOR UPDATE/SHARE",
+    };
+    let message = format!("{clause} in a recursive query is not implemented");
+    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+}

@@ -1,0 +1,746 @@
+//! Calls of routines that users made: which one is meant, and what its arguments are.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Definition, Names, PG_CATALOG, RoutineInfo, TEMPORARY, signature, stored_expr};
+use sextant_parser::ast;
+use sextant_parser::ast::{ColumnTarget, FunctionCall, ObjectName, PathStep, QueryBody};
+use sextant_parser::plpgsql::DataType;
+use sextant_values::functions::resolve::{Callable, Meaning, Unresolved, resolve};
+use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::set::is_bare;
+use super::types::Declared;
+use super::variables::{Use, VariableType, Variables, find};
+use super::{Binder, MadeAggregate, Scope, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Callee, DomainRules, Expr, RoutineCall, RowsForm, RowsItem, RowsSource};
+use crate::routine_body::only_query;
+use crate::{aggregates, functions};
+
+/// So many functions of SQL may be one expression within each other.
+const DIRECT_MAX: usize = 12;
+
+/// What a call comes to.
+pub(super) enum Called {
+    /// One of the routines, with its arguments.
+    Routine(Arc<Callee>, Vec<Expr>),
+    /// None of them: the arguments as they were given.
+    Other(Vec<Typed>),
+}
+
+/// A call of an aggregate that a user made.
+pub(super) struct MadeCall {
+    pub(super) made: MadeAggregate,
+    pub(super) args: Vec<Expr>,
+    pub(super) types: Vec<SqlType>,
+    pub(super) result: SqlType,
+}
+
+/// A routine as one call sees it.
+struct Candidate {
+    routine: Arc<RoutineInfo>,
+    /// Of each argument of the call.
+    types: Vec<SqlType>,
+    /// The parameter that each is for, among those that take values.
+    places: Vec<usize>,
+    /// The last ones are elements of an array.
+    spreads: bool,
+}
+
+impl Callable for Candidate {
+    fn arg(&self, n: usize) -> Option<SqlType> {
+        self.types.get(n).copied()
+    }
+
+    fn takes_count(&self, count: usize) -> bool {
+        count == self.types.len()
+    }
+
+    fn is_operator(&self) -> bool {
+        false
+    }
+
+    fn result(&self) -> SqlType {
+        self.routine.result.ty
+    }
+}
+
+impl Candidate {
+    /// How a routine takes a call's arguments; `None` when it does not.
+    fn of(routine: &Arc<RoutineInfo>, call: &FunctionCall) -> Option<Candidate> {
+        let inputs: Vec<_> = routine.inputs().collect();
+        let given = call.args.len();
+        let mut places = Vec::with_capacity(given);
+        let spreads = routine.is_variadic() && !call.variadic && given >= inputs.len();
+        if call.variadic && !routine.is_variadic() || given > inputs.len() && !spreads {
+            return None;
+        }
+        for (n, arg) in call.args.iter().enumerate() {
+            let place = match &arg.name {
+                Some(name) => inputs.iter().position(|input| input.name.as_ref() == Some(name))?,
+                None => n.min(inputs.len() - 1),
+            };
+            if places.contains(&place) && !(spreads && place == inputs.len() - 1) {
+                return None;
+            }
+            places.push(place);
+        }
+        let is_left_out = |n: &usize| !places.contains(n);
+        if (0..inputs.len()).filter(is_left_out).any(|n| inputs[n].default.is_none()) {
+            return None;
+        }
+        let last = inputs.len().wrapping_sub(1);
+        let ty = |place: &usize| match inputs[*place].of.ty {
+            ty if spreads && *place == last => match ty.oid {
+                oids::ANYARRAY => Some(SqlType::ANYELEMENT),
+                oids::ANYCOMPATIBLEARRAY => Some(SqlType::ANYCOMPATIBLE),
+                _ => ty.element(),
+            },
+            ty => Some(ty),
+        };
+        let types = places.iter().map(ty).collect::<Option<_>>()?;
+        Some(Candidate { routine: routine.clone(), types, places, spreads })
+    }
+}
+
+impl Binder<'_> {
+    /// Routines that a name may mean, in the order of the path.
+    pub fn routines_called(&self, name: &ObjectName) -> Vec<Arc<RoutineInfo>> {
+        if let Some(oid) = stored_expr::routine_of_name(name) {
+            return self.view.routine(oid).cloned().into_iter().collect();
+        }
+        // What a view calls may have another name by now.
+        if let Some(meant) = self.meant_routines(name) {
+            return meant;
+        }
+        let named = self.view.routines_named(name.name());
+        if named.is_empty() {
+            return Vec::new();
+        }
+        // Temporary functions have to be called by their schema, so that nobody takes the place of another's.
+        let is_temporary =
+            |one: &u32| self.view.namespace_name(*one).is_some_and(|schema| schema.starts_with(TEMPORARY));
+        let namespaces: Vec<u32> = match name.schema() {
+            Some(schema) => self.view.namespace(self.ctx.schema(schema)).into_iter().collect(),
+            None => self.ctx.path(&self.view).filter(|one| !is_temporary(one)).collect(),
+        };
+        let mut found: Vec<Arc<RoutineInfo>> = Vec::new();
+        for namespace in namespaces.into_iter().filter(|namespace| *namespace != PG_CATALOG) {
+            for routine in named.iter().filter(|routine| routine.namespace == namespace) {
+                // One earlier in the path hides those with the same arguments.
+                if !found.iter().any(|other| other.input_oids() == routine.input_oids()) {
+                    found.push(routine.clone());
+                }
+            }
+        }
+        found
+    }
+
+    /// The same for a call: only aggregates where it is written as one of these.
+    pub(super) fn routines_meant(&self, call: &FunctionCall) -> SqlResult<Vec<Arc<RoutineInfo>>> {
+        let is_aggregates = call.over.is_some() || call.star || call.distinct || call.filter.is_some();
+        if call.spelled.is_some() || !call.within_group.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut found = self.routines_called(&call.name);
+        if let Some(oid) = stored_expr::routine_of_name(&call.name).filter(|_| found.is_empty()) {
+            return Err(SqlError::new(
+                sqlstate::UNDEFINED_FUNCTION,
+                format!("function with OID {oid} does not exist"),
+            ));
+        }
+        if call.name.schema().is_none_or(|schema| schema == "pg_catalog") {
+            let is_free =
+                |own: &&Arc<RoutineInfo>| found.iter().all(|made| made.input_oids() != own.input_oids());
+            let own: Vec<_> =
+                sextant_catalog::builtin_routines(call.name.name()).filter(is_free).cloned().collect();
+            found.extend(own);
+        }
+        if is_aggregates || !call.order_by.is_empty() {
+            found.retain(|routine| routine.aggregate().is_some());
+        }
+        if !aggregates::named(call.name.name()).is_empty() {
+            found.retain(|routine| Candidate::of(routine, call).is_some());
+        }
+        Ok(found)
+    }
+
+    /// Binds a call of one of these, if one of them is meant.
+    pub(super) fn routine_or_args(
+        &mut self,
+        call: &FunctionCall,
+        routines: &[Arc<RoutineInfo>],
+        scope: &Scope,
+        by_call: bool,
+    ) -> SqlResult<Called> {
+        let args = self.given_arguments(call, scope)?;
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let name = call.name.name();
+        let is_systems = call.name.schema().is_none()
+            && (functions::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given))
+                || functions::find_rows(name, &given).is_ok_and(|found| is_exact(&found.types, &given)));
+        if is_systems {
+            return Ok(Called::Other(args));
+        }
+        self.routine_for(call, routines, args, by_call)
+    }
+
+    /// The same for arguments that are bound already.
+    pub(super) fn routine_for(
+        &mut self,
+        call: &FunctionCall,
+        routines: &[Arc<RoutineInfo>],
+        args: Vec<Typed>,
+        by_call: bool,
+    ) -> SqlResult<Called> {
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let name = call.name.name();
+        let functions = routines.iter().filter(|routine| routine.aggregate().is_none());
+        let mut candidates: Vec<Candidate> =
+            functions.filter_map(|routine| Candidate::of(routine, call)).collect();
+        // Of those that take the same, one whose last arguments are no array counts, and one that leaves nothing out.
+        candidates.sort_by_key(|candidate| (candidate.spreads, candidate.routine.inputs().count()));
+        let alone = |n: usize| {
+            let is_same = |other: &Candidate| other.types == candidates[n].types;
+            !candidates[n].spreads || !candidates[..n].iter().any(is_same)
+        };
+        let kept: Vec<bool> = (0..candidates.len()).map(alone).collect();
+        let mut kept = kept.into_iter();
+        candidates.retain(|_| kept.next().unwrap_or(true));
+        let chosen = match resolve(&candidates, &given) {
+            Ok(chosen) => chosen,
+            Err(Unresolved::None) => return Ok(Called::Other(args)),
+            Err(why) => return Err(self.unresolved(name, &given, why)),
+        };
+        let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
+        if candidate.routine.is_procedure != by_call {
+            let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
+            let shown = format!("{}({})", ast_name(&call.name), types.join(", "));
+            let (message, hint) = match by_call {
+                true => (format!("{shown} is not a procedure"), "To call a function, use SELECT."),
+                false => (format!("{shown} is a procedure"), "To call a procedure, use CALL."),
+            };
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint));
+        }
+        let (args, input_types) = self.placed_arguments(candidate, &types, args)?;
+        let callee = self.callee(&candidate.routine, input_types, result)?;
+        if !candidate.routine.is_builtin() {
+            self.use_routine(&candidate.routine);
+            self.note_routine(&call.name, &candidate.routine);
+        }
+        Ok(Called::Routine(callee, args))
+    }
+
+    /// Whether a call means an aggregate that a user made. Where functions of the name take as many arguments, their types decide.
+    pub(super) fn means_made(
+        &mut self,
+        call: &FunctionCall,
+        routines: &[Arc<RoutineInfo>],
+        scope: &Scope,
+    ) -> SqlResult<bool> {
+        let candidates: Vec<Candidate> = routines.iter().filter_map(|one| Candidate::of(one, call)).collect();
+        let is_made = |candidate: &Candidate| candidate.routine.aggregate().is_some();
+        let name = call.name.name();
+        if !candidates.iter().any(is_made) {
+            return Ok(false);
+        }
+        let has_others = functions::exists(name) || functions::gives_rows(name);
+        if candidates.iter().all(is_made) && (!has_others || call.name.schema().is_some()) {
+            return Ok(true);
+        }
+        let (before, aggregates) = (self.subqueries.len(), self.aggregates.clone());
+        let args = self.unused(|binder| binder.given_arguments(call, scope));
+        self.subqueries.truncate(before);
+        self.aggregates = aggregates;
+        let given: Vec<SqlType> = args?.iter().map(|arg| arg.ty).collect();
+        if functions::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given)) {
+            return Ok(false);
+        }
+        Ok(resolve(&candidates, &given).is_ok_and(|chosen| is_made(chosen.function)))
+    }
+
+    /// The aggregate among these that arguments are for, and how it takes them, with their types and that of its result; or the arguments.
+    pub(super) fn made_called(
+        &mut self,
+        call: &FunctionCall,
+        args: Vec<Typed>,
+    ) -> SqlResult<Result<MadeCall, Vec<Typed>>> {
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let name = call.name.name();
+        let is_systems = call.name.schema().is_none()
+            && aggregates::find(name, &given).is_ok_and(|found| is_exact(&found.types, &given));
+        let made = if is_systems { Vec::new() } else { self.made_meant(call) };
+        let candidates: Vec<Candidate> = made.iter().filter_map(|one| Candidate::of(one, call)).collect();
+        let chosen = match resolve(&candidates, &given) {
+            Ok(chosen) => chosen,
+            Err(Unresolved::None) => return Ok(Err(args)),
+            Err(why) => return Err(self.unresolved(name, &given, why)),
+        };
+        let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
+        let (args, types) = self.placed_arguments(candidate, &types, args)?;
+        self.use_routine(&candidate.routine);
+        self.note_routine(&call.name, &candidate.routine);
+        let made = self.made(&candidate.routine, &types)?;
+        Ok(Ok(MadeCall { made, args, types, result }))
+    }
+
+    /// The arguments as the parameters take them, with what was left out; and their types.
+    fn placed_arguments(
+        &mut self,
+        candidate: &Candidate,
+        types: &[SqlType],
+        args: Vec<Typed>,
+    ) -> SqlResult<(Vec<Expr>, Vec<SqlType>)> {
+        let inputs: Vec<_> = candidate.routine.inputs().cloned().collect();
+        let mut placed: Vec<Option<Typed>> = vec![None; inputs.len()];
+        let mut elements = Vec::new();
+        let mut element = None;
+        for ((arg, ty), place) in args.into_iter().zip(types).zip(&candidate.places) {
+            let arg = self.coerce(arg, *ty, Context::Implicit)?;
+            if candidate.spreads && place + 1 == inputs.len() {
+                element = Some(*ty);
+                elements.push(arg);
+            } else {
+                placed[*place] = Some(arg);
+            }
+        }
+        if let (Some(element), Some(last)) = (element, placed.last_mut()) {
+            *last = Some(self.array_of(elements, Some(element))?);
+        }
+        let (mut exprs, mut of) = (Vec::with_capacity(inputs.len()), Vec::with_capacity(inputs.len()));
+        for (input, placed) in inputs.iter().zip(placed) {
+            let typed = match placed {
+                Some(typed) => typed,
+                None => {
+                    let text = input.default.as_deref().unwrap_or("NULL");
+                    let tree = stored_expr::expression(text)?;
+                    self.stored(|binder| {
+                        let typed = binder.expr(&tree, &Scope::default())?;
+                        match is_polymorphic(input.of.ty) {
+                            true => binder.known(typed),
+                            false => binder.coerce(typed, input.of.ty, Context::Assignment),
+                        }
+                    })?
+                }
+            };
+            let info = self.view.type_info(input.of.oid).cloned();
+            let typed = self.value_of_declared(typed, info.as_deref())?;
+            of.push(typed.ty);
+            exprs.push(typed.expr);
+        }
+        Ok((exprs, of))
+    }
+
+    /// What is called, for these types.
+    pub fn callee(
+        &mut self,
+        routine: &Arc<RoutineInfo>,
+        types: Vec<SqlType>,
+        result: SqlType,
+    ) -> SqlResult<Arc<Callee>> {
+        self.view.require(Definition::Routine(routine.oid))?;
+        let shape = routine.columns().map(|shape| {
+            let settled = |field: &RowField| RowField {
+                name: field.name.clone(),
+                ty: settled(field.ty, routine, &types),
+            };
+            Arc::new(RowShape { ty: shape.ty, fields: shape.fields.iter().map(settled).collect() })
+        });
+        let direct = match routine.gives_rows || routine.is_procedure || shape.is_some() {
+            true => None,
+            false => self.direct(routine, &types, result),
+        };
+        let waits = direct.as_ref().is_none_or(Expr::has_subplan);
+        Ok(Arc::new(Callee { routine: routine.clone(), types, result, shape, direct, waits }))
+    }
+
+    /// A function as one expression over its arguments, if it is one.
+    fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
+        if self.direct >= DIRECT_MAX || !routine.settings.is_empty() || types.iter().any(|ty| ty.is_row()) {
+            return None;
+        }
+        // What it calls is called by its owner. An index knows no roles.
+        if routine.definer && self.db.is_some() {
+            return None;
+        }
+        let query = only_query(routine)?;
+        let variables = Variables::of_arguments(routine, types, &Names::new(Some(&self.view), &[]));
+        let mut inner = Binder::detached(self.ctx, self.view.clone());
+        inner.db = self.db;
+        inner.variables = Some(Arc::new(variables));
+        inner.direct = self.direct + 1;
+        inner.session = self.session;
+        let typed = inner.lone_value(&query).ok()??;
+        let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
+        let info = self.view.type_info(routine.result.oid).cloned();
+        let typed = inner.value_of_declared(typed, info.as_deref()).ok()?;
+        if !inner.subqueries.is_empty() || !inner.tables.is_empty() || typed.expr.has_subquery() {
+            return None;
+        }
+        self.use_all_of(&inner);
+        let mut expr = typed.expr;
+        over_arguments(&mut expr, &inner.used);
+        Some(expr)
+    }
+
+    /// The value of a query that is nothing but one expression; `None` for any other query.
+    pub fn lone_value(&mut self, query: &ast::Query) -> SqlResult<Option<Typed>> {
+        let QueryBody::Select(select) = &query.body else { return Ok(None) };
+        let [target] = &select.targets[..] else { return Ok(None) };
+        let is_star = matches!(target.value.kind, ast::ExprKind::Star(_) | ast::ExprKind::AllFields(_));
+        let plain = ast::Select { targets: select.targets.clone(), ..ast::Select::default() };
+        if !is_bare(query) || query.with.is_some() || is_star || **select != plain {
+            return Ok(None);
+        }
+        self.no_aggregate = ONLY_QUERY;
+        self.no_sets = ONLY_QUERY;
+        match self.expr(&target.value, &Scope::default()).and_then(|typed| self.known(typed)) {
+            // A query can have what an expression on its own cannot.
+            Err(error) if error.message == ONLY_QUERY => Ok(None),
+            other => other.map(Some),
+        }
+    }
+
+    /// A call as a value, or among the functions of a select list that give rows.
+    pub(super) fn routine_called(&mut self, callee: Arc<Callee>, args: Vec<Expr>) -> SqlResult<Typed> {
+        let routine = &callee.routine;
+        if routine.is_of_triggers() || routine.is_of_events() {
+            let message = "trigger functions can only be called as triggers";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let ty = callee.result;
+        if !routine.gives_rows {
+            return Ok(Typed::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty));
+        }
+        if self.sets.is_none() {
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
+        }
+        let shape = callee.shape.clone().or_else(|| self.shape_of_type(ty));
+        if ty.oid == oids::RECORD && shape.is_none() {
+            let message = "function returning record called in context that cannot accept type record";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let form = shape.map_or(RowsForm::Values(1), RowsForm::Record);
+        let item = RowsItem { source: RowsSource::Routine(RoutineCall { callee, args }, None), form };
+        let sets = self.sets.get_or_insert_default();
+        sets.push(item);
+        Ok(Typed::new(Expr::Set(sets.len() - 1), ty))
+    }
+
+    fn shape_of_type(&self, ty: SqlType) -> Option<Arc<RowShape>> {
+        use sextant_values::TypeCatalog;
+        if ty.is_composite() { Names::new(Some(&self.view), &[]).row_shape(ty.oid) } else { None }
+    }
+
+    /// A routine in FROM that gives rows, with its columns as fields; `None` for anything else.
+    pub(super) fn rows_of_routine(
+        &mut self,
+        call: &FunctionCall,
+        declared: Option<&Arc<RowShape>>,
+        name: &str,
+    ) -> SqlResult<Option<(RowsItem, RowShape)>> {
+        let routines = self.routines_meant(call)?;
+        // One OUT parameter names the column.
+        let names_column = |routine: &RoutineInfo| routine.outputs().any(|output| output.name.is_some());
+        let gives_rows = |routine: &Arc<RoutineInfo>| {
+            routine.gives_rows || routine.result.ty.oid == oids::RECORD || names_column(routine)
+        };
+        if !routines.iter().any(gives_rows) {
+            return Ok(None);
+        }
+        let bound = self.without_sets(AT_TOP, |binder| {
+            binder.routine_or_args(call, &routines, &Scope::default(), false)
+        })?;
+        let (callee, args) = match bound {
+            Called::Routine(callee, args) => (callee, args),
+            Called::Other(_)
+                if functions::gives_rows(call.name.name()) || functions::exists(call.name.name()) =>
+            {
+                return Ok(None);
+            }
+            Called::Other(args) => {
+                let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+                return Err(self.undefined_function(&ast_name(&call.name), &types));
+            }
+        };
+        let known = callee.shape.clone().or_else(|| self.shape_of_type(callee.result));
+        let shape = match (known, declared) {
+            (Some(_), Some(_)) if callee.result.oid == oids::RECORD => {
+                let message = "a column definition list is redundant for a function with OUT parameters";
+                return Err(SqlError::syntax(message));
+            }
+            (_, Some(_)) if callee.result.oid != oids::RECORD => {
+                let message = "a column definition list is only allowed for functions returning \"record\"";
+                return Err(SqlError::syntax(message));
+            }
+            (Some(shape), _) => Some(shape),
+            (None, Some(shape)) => Some(shape.clone()),
+            (None, None) if callee.result.oid == oids::RECORD => {
+                let message = "a column definition list is required for functions returning \"record\"";
+                return Err(SqlError::syntax(message));
+            }
+            (None, None) => None,
+        };
+        let given = match &shape {
+            Some(shape) => RowShape::clone(shape),
+            None => {
+                let own = callee.routine.outputs().next().and_then(|output| output.name.clone());
+                let field = RowField { name: own.unwrap_or_else(|| name.to_owned()), ty: callee.result };
+                RowShape { ty: SqlType::RECORD, fields: vec![field] }
+            }
+        };
+        let form = RowsForm::Values(given.fields.len());
+        let source = RowsSource::Routine(RoutineCall { callee, args }, shape);
+        Ok(Some((RowsItem { source, form }, given)))
+    }
+
+    /// Binds the default of a parameter, for its mistakes.
+    pub fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<()> {
+        let subqueries = self.subqueries.len();
+        let typed = self.expr(value, &Scope::default())?;
+        self.refuse_outside(subqueries, &typed.expr, "DEFAULT expression")?;
+        if is_polymorphic(ty) {
+            return Ok(());
+        }
+        self.coerce(typed, ty, Context::Assignment).map(|_| ())
+    }
+
+    /// The procedure that CALL means.
+    pub fn procedure(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
+        let name = ast_name(&call.name);
+        let routines = self.routines_called(&call.name);
+        // OUT arguments are written, and mean nothing.
+        let mut inner = call.clone();
+        let kept = |routine: &Arc<RoutineInfo>| -> Option<Vec<ast::Argument>> {
+            let of = |(n, arg): (usize, &ast::Argument)| match &arg.name {
+                Some(name) => routine.parameters.iter().find(|one| one.name.as_ref() == Some(name)),
+                None => {
+                    routine.parameters.get(n).or(routine.parameters.last().filter(|_| routine.is_variadic()))
+                }
+            };
+            let parameters = call.args.iter().enumerate().map(of).collect::<Option<Vec<_>>>()?;
+            let outputs = routine.parameters.iter().filter(|one| !one.way.is_input()).count();
+            let inputs = call.args.iter().zip(&parameters).filter(|(_, one)| one.way.is_input());
+            let inputs: Vec<ast::Argument> = inputs.map(|(arg, _)| arg.clone()).collect();
+            (call.args.len() - inputs.len() == outputs).then_some(inputs)
+        };
+        let procedures = routines.iter().filter(|routine| routine.is_procedure);
+        inner.args = procedures.filter_map(kept).next().unwrap_or_else(|| call.args.clone());
+        match self.routine_or_args(&inner, &routines, &Scope::default(), true)? {
+            Called::Routine(callee, args) => Ok(RoutineCall { callee, args }),
+            Called::Other(args) => {
+                let types: Vec<String> = args.iter().map(|arg| self.shown(arg.ty)).collect();
+                if functions::exists(&name) || !aggregates::named(&name).is_empty() {
+                    let message = format!("{name}({}) is not a procedure", types.join(", "));
+                    return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+                        .hint("To call a function, use SELECT."));
+                }
+                let message = format!("procedure {name}({}) does not exist", types.join(", "));
+                Err(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
+                    "No procedure matches the given name and argument types. You might need to add explicit type casts.",
+                ))
+            }
+        }
+    }
+
+    /// The routine that the catalog keeps a call by; `None` where only its name can say which.
+    pub(super) fn routine_kept(&self, call: &FunctionCall) -> Option<u32> {
+        if let Some(chosen) = self.spellings.as_ref().and_then(|spellings| spellings.called(&call.name)) {
+            return Some(chosen);
+        }
+        let found = self.routines_meant(call).ok()?;
+        let fit: Vec<_> = found.iter().filter(|routine| Candidate::of(routine, call).is_some()).collect();
+        match fit[..] {
+            [one]
+                if !functions::exists(&one.name)
+                    && !functions::gives_rows(&one.name)
+                    && aggregates::named(&one.name).is_empty() =>
+            {
+                Some(one.oid)
+            }
+            _ => None,
+        }
+    }
+
+    /// A routine's name with the types of its arguments: `f(integer,text)`.
+    pub fn signature(&self, routine: &RoutineInfo) -> String {
+        signature(&Names::new(Some(&self.view), &self.ctx.session().search_path), routine)
+    }
+
+    /// What a type name means where the rows of a relation are types, too.
+    pub fn type_or_row(&self, name: &ast::TypeName) -> SqlResult<Declared> {
+        let error = match self.type_named(name) {
+            Ok(declared) => return Ok(declared),
+            Err(error) => error,
+        };
+        match self.find(&name.name) {
+            Ok(Some(relation)) if error.sqlstate == sqlstate::UNDEFINED_OBJECT && relation.has_rows() => {
+                let row = SqlType::of(relation.oid() + sextant_values::types::ROW_OF);
+                Ok(Declared { ty: sextant_catalog::identifiers::array_of(row, name)?, user: None })
+            }
+            _ => Err(error),
+        }
+    }
+
+    /// What a variable of this type becomes when a value is assigned to it: by a conversion if there is one, else by its text.
+    pub fn as_variable(&mut self, value: Typed, ty: SqlType) -> SqlResult<Expr> {
+        match self.coerce(value.clone(), ty, Context::Assignment) {
+            Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && !value.ty.is_row() => {
+                let text = self.coerce(value, SqlType::TEXT, Context::Explicit)?;
+                Ok(self.coerce(text, ty, Context::Explicit)?.expr)
+            }
+            other => Ok(other?.expr),
+        }
+    }
+
+    /// The type of a variable as PL/pgSQL declares it, and what its values must meet.
+    pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainRules>>)> {
+        let relation = |binder: &Self, names: &[String]| {
+            let name = ObjectName { parts: names.to_vec(), at: ast::At(0) };
+            let found = binder.find(&name)?.filter(|found| found.has_rows());
+            found.ok_or_else(|| super::undefined_table(&name))
+        };
+        let declared = match ty {
+            DataType::Record => return Ok((SqlType::RECORD, None)),
+            DataType::Collated(ty, collation) => {
+                let (ty, rules) = self.variable_type(ty)?;
+                return Ok((self.collated_variable(ty, collation)?, rules));
+            }
+            DataType::Named(name) => self.type_or_row(name)?,
+            DataType::RowOf(names) => {
+                let row = relation(self, names)?.oid() + sextant_values::types::ROW_OF;
+                return Ok((SqlType::of(row), None));
+            }
+            DataType::Of(names) => {
+                let Some((column, of)) = names.split_last().filter(|(_, of)| !of.is_empty()) else {
+                    let message = format!("variable \"{}\" does not exist", names.join("."));
+                    return Err(SqlError::syntax(message));
+                };
+                let found = relation(self, of)?;
+                let known = found.columns().iter().find(|known| known.name == *column && !known.dropped);
+                let known = known.ok_or_else(|| {
+                    let message =
+                        format!("column \"{column}\" of relation \"{}\" does not exist", found.name().1);
+                    SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+                })?;
+                Declared { ty: known.ty, user: known.declared.clone() }
+            }
+        };
+        let of = declared.user.filter(|user| !user.is_element_of(declared.ty));
+        let rules = of.map(|info| self.domain_rules(&info)).transpose()?.flatten();
+        Ok((declared.ty, rules.filter(|rules| !rules.is_empty())))
+    }
+
+    /// A variable's type with the collation that its declaration names.
+    pub fn collated_variable(&self, ty: SqlType, collation: &ObjectName) -> SqlResult<SqlType> {
+        if !ty.is_collatable() {
+            return Err(self.not_collatable(ty));
+        }
+        Ok(ty.with_collation(super::collation::find_collation(&self.view, self.ctx, collation)?))
+    }
+
+    /// A variable with a new value in a part of it.
+    pub fn variable_with_part(
+        &mut self,
+        variable: &[String],
+        path: &[PathStep],
+        value: Typed,
+    ) -> SqlResult<Expr> {
+        let name = variable.last().cloned().unwrap_or_default();
+        let base = self.variable(variable).unwrap_or_else(|| Err(not_a_variable(&name)))?;
+        self.with_part(base, path, value, &name, None)
+    }
+}
+
+const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
+/// An error that only says that there is no lone value.
+const ONLY_QUERY: &str = "an expression that only a query can have";
+
+/// `"x" is not a known variable`.
+pub fn not_a_variable(name: &str) -> SqlError {
+    SqlError::syntax(format!("\"{name}\" is not a known variable"))
+}
+
+fn is_exact(types: &[SqlType], given: &[SqlType]) -> bool {
+    types.iter().zip(given).all(|(ty, given)| ty.oid == given.oid && given.oid != oids::UNKNOWN)
+}
+
+pub fn is_polymorphic(ty: SqlType) -> bool {
+    matches!(
+        ty.oid,
+        oids::ANY
+            | oids::ANYELEMENT
+            | oids::ANYARRAY
+            | oids::ANYNONARRAY
+            | oids::ANYENUM
+            | oids::ANYRANGE
+            | oids::ANYMULTIRANGE
+            | oids::ANYCOMPATIBLE
+            | oids::ANYCOMPATIBLEARRAY
+            | oids::ANYCOMPATIBLENONARRAY
+            | oids::ANYCOMPATIBLERANGE
+            | oids::ANYCOMPATIBLEMULTIRANGE
+    )
+}
+
+fn ast_name(name: &ObjectName) -> String {
+    sextant_catalog::identifiers::shown(name)
+}
+
+/// What a pseudo-type of an OUT parameter stands for in a call.
+pub(super) fn settled(ty: SqlType, routine: &RoutineInfo, types: &[SqlType]) -> SqlType {
+    if !is_polymorphic(ty) {
+        return ty;
+    }
+    let declared: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
+    let meaning = Meaning::of(&declared, types);
+    meaning.and_then(|meaning| meaning.of_type(ty)).unwrap_or(SqlType::TEXT)
+}
+
+/// Puts the columns of the arguments' row in the place of the parameters that stand for them.
+pub(super) fn over_arguments(expr: &mut Expr, used: &[Use]) {
+    if let Expr::Param(n) = expr {
+        *expr = Expr::Column(used[*n].variable);
+        return;
+    }
+    expr.each_part_mut(&mut |part| over_arguments(part, used));
+}
+
+impl Variables {
+    /// The arguments of a routine, by name and by number.
+    pub fn of_arguments(routine: &RoutineInfo, types: &[SqlType], names: &Names<'_>) -> Variables {
+        use sextant_values::TypeCatalog;
+        let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
+            Some(shape) => VariableType::Row(shape),
+            None => VariableType::Value(*ty),
+        };
+        let named = routine.inputs().enumerate().filter_map(|(n, input)| Some((input.name.clone()?, n)));
+        let scope = super::variables::Names { label: Some(routine.name.clone()), all: named.collect() };
+        Variables {
+            scopes: vec![scope],
+            types: types.iter().map(of).collect(),
+            arguments: (0..types.len()).collect(),
+            conflict: sextant_parser::plpgsql::Conflict::Column,
+            tables: Vec::new(),
+        }
+    }
+}
+
+/// The variable that a target begins with, its names, and the steps into it: a label may stand before its name.
+pub fn target_of<'t>(
+    scopes: &[super::variables::Names],
+    target: &'t ColumnTarget,
+) -> SqlResult<(usize, Vec<String>, &'t [PathStep])> {
+    let mut names = vec![target.name.clone()];
+    if let Some((place, _)) = find(scopes, &names) {
+        return Ok((place, names, &target.path));
+    }
+    if let Some(PathStep::Field(second)) = target.path.first() {
+        names.push(second.clone());
+        if let Some((place, [])) = find(scopes, &names) {
+            return Ok((place, names, &target.path[1..]));
+        }
+    }
+    Err(not_a_variable(&target.name))
+}

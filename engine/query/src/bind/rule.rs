@@ -1,0 +1,156 @@
+//! Rules: actions that are kept, and whose rights count for what they use.
+
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogView, Commented, Relation, RuleInfo};
+use sextant_parser::ast;
+use sextant_parser::ast::{At, ColumnTarget, ExprKind, FromItem, QueryBody, Statement, Target};
+use sextant_values::types::ROW_OF;
+use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
+
+use super::locking::Locks;
+use super::uses::counting;
+use super::{Binder, Scope, VariableNames, VariableType, Variables, undefined_table};
+use crate::rewrite::ROWS;
+
+impl Binder<'_> {
+    /// An action of a rule, for its mistakes. What it changes may have rules of its own, so it need not be what can be changed.
+    pub(super) fn action(&mut self, action: &Statement) -> SqlResult<()> {
+        let bound = match action {
+            Statement::Query(query) => self.query(query).map(drop),
+            Statement::Insert(insert) => match self.insert_instead(insert)? {
+                Some(_) => Ok(()),
+                None => self.insert(insert).map(drop),
+            },
+            Statement::Update(update) => match self.update_instead(update)? {
+                Some(_) => Ok(()),
+                None => self.update(update).map(drop),
+            },
+            Statement::Delete(delete) => match self.delete_instead(delete)? {
+                Some(_) => Ok(()),
+                None => self.delete(delete).map(drop),
+            },
+            _ => Ok(()),
+        };
+        match bound {
+            Err(error) if error.sqlstate == sqlstate::OBJECT_NOT_IN_STATE => Ok(()),
+            other => other,
+        }
+    }
+
+    /// The same for a new rule.
+    pub fn check_action(mut self, action: &Statement, rows: Arc<Variables>) -> SqlResult<()> {
+        self.variables = Some(rows);
+        self.action(action)
+    }
+
+    /// The condition of a new rule.
+    pub fn check_rule_condition(mut self, condition: &ast::Expr, rows: Arc<Variables>) -> SqlResult<()> {
+        self.variables = Some(rows);
+        let typed = self.expr(condition, &Scope::default())?;
+        self.condition(typed, "WHERE").map(drop)
+    }
+
+    /// RETURNING of a change with its stars spelled out: read with more items in FROM, they would mean more.
+    pub fn returning_spelled_out(&mut self, change: &Statement) -> SqlResult<Vec<Target>> {
+        let (table, alias, from, returning): (_, Option<&str>, &[FromItem], _) = match change {
+            Statement::Insert(insert) => (&insert.table, insert.alias.as_deref(), &[], &insert.returning),
+            Statement::Update(update) => {
+                let alias = update.alias.as_ref().map(|alias| alias.name.as_str());
+                (&update.table.name, alias, &update.from, &update.returning)
+            }
+            Statement::Delete(delete) => {
+                let alias = delete.alias.as_ref().map(|alias| alias.name.as_str());
+                (&delete.table.name, alias, &delete.using, &delete.returning)
+            }
+            _ => return Ok(Vec::new()),
+        };
+        if !returning.iter().any(|target| matches!(target.value.kind, ExprKind::Star(_))) {
+            return Ok(returning.clone());
+        }
+        let alias = alias.unwrap_or(table.name());
+        let own = match self.find(table)?.ok_or_else(|| undefined_table(table))? {
+            Relation::Table(table) => Scope::of_table(&table, alias),
+            Relation::View(view) => Scope::of_columns(&view.columns, alias, view.oid),
+            _ => Scope::default(),
+        };
+        let scope = match from.is_empty() {
+            true => own,
+            false => super::from::joined(own, self.from(from, &Locks::none())?.1)?,
+        };
+        let mut spelled = Vec::new();
+        for target in returning {
+            let ExprKind::Star(names) = &target.value.kind else {
+                spelled.push(target.clone());
+                continue;
+            };
+            let mut outputs = Vec::new();
+            super::select::all_columns(&scope, names.last().map(String::as_str), &mut outputs);
+            for output in outputs {
+                let crate::expr::Expr::Column(n) = output.typed.expr else { continue };
+                let column = &scope.columns[n];
+                let kind = ExprKind::Column(vec![column.table.clone(), column.name.clone()]);
+                spelled.push(Target { value: ast::Expr { kind, at: At(0) }, alias: None });
+            }
+        }
+        Ok(spelled)
+    }
+
+    /// Gives an INSERT that names no columns those that it means: the relation may get others later.
+    pub fn name_columns(mut self, action: &mut Statement, rows: Arc<Variables>) -> SqlResult<()> {
+        let Statement::Insert(insert) = action else { return Ok(()) };
+        let Some(source) = insert.source.as_deref().filter(|_| insert.columns.is_empty()) else {
+            return Ok(());
+        };
+        let width = match &source.body {
+            QueryBody::Values(rows) => rows.first().map_or(0, Vec::len),
+            _ => {
+                self.variables = Some(rows);
+                self.width_of(source, insert.with.as_ref())?
+            }
+        };
+        let Some(relation) = self.find(&insert.table)? else { return Ok(()) };
+        let live = relation.columns().iter().filter(|column| !column.dropped).take(width);
+        let target = |name: &String| ColumnTarget { name: name.clone(), path: Vec::new(), at: At(0) };
+        insert.columns = live.map(|column| target(&column.name)).collect();
+        Ok(())
+    }
+
+    /// How many columns a query gives.
+    pub(crate) fn width_of(&self, query: &ast::Query, with: Option<&ast::With>) -> SqlResult<usize> {
+        let mut inner = Binder::detached(self.ctx, self.view.clone());
+        (inner.db, inner.variables) = (self.db, self.variables.clone());
+        let mut query = query.clone();
+        query.with = query.with.or_else(|| with.cloned());
+        Ok(inner.query(&query)?.columns.len())
+    }
+
+    /// Lets an action use what its relation's owner may.
+    pub fn with_rule_of(&mut self, relation: u32) {
+        self.whose = counting(&self.view, self.view.owner_of(Commented::Relation(relation, 0)));
+    }
+
+    /// Binds an item of FROM with the session's rights, if it is what the session has written.
+    pub(super) fn as_written<T>(
+        &mut self,
+        item: &FromItem,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        match item {
+            FromItem::Query { alias: Some(alias), .. } if alias.name == ROWS => {
+                self.with_rights_of(self.session, f)
+            }
+            _ => f(self),
+        }
+    }
+}
+
+/// `old` and `new` as rows that can be named.
+pub fn rule_variables(rule: &RuleInfo, view: &CatalogView) -> Arc<Variables> {
+    let field = |(name, _, ty): (String, usize, SqlType)| RowField { name, ty };
+    let fields = rule.columns(view).into_iter().map(field).collect();
+    let shape = Arc::new(RowShape { ty: SqlType::of(rule.relation + ROW_OF), fields });
+    let names = VariableNames { label: None, all: vec![("old".to_owned(), 0), ("new".to_owned(), 1)] };
+    let types = vec![VariableType::Row(shape.clone()), VariableType::Row(shape)];
+    Arc::new(Variables { scopes: vec![names], types, ..Variables::default() })
+}

@@ -1,0 +1,232 @@
+//! What every new row of a table goes through, bound over the table's row: columns that are generated, CHECK constraints.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    CatalogView, CheckInfo, ColumnInfo, Formula, Partitions, TableInfo, limits, stored_expr,
+};
+use sextant_parser::ast;
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+
+use super::{Binder, Scope, Typed};
+use crate::expr::immutable::tree_of;
+use crate::expr::{DomainRules, Expr};
+
+/// See the module.
+#[derive(Debug, Default)]
+pub struct Rules {
+    /// Column, its value over the others.
+    pub generated: Vec<(usize, Expr)>,
+    /// By name, the order in which they are asked.
+    pub checks: Vec<Check>,
+    /// Of a partition: what it is of the tables above it.
+    pub partition: Option<Membership>,
+    /// Columns of domains, and what these want of values that no expression has made.
+    pub domains: Vec<(usize, Arc<DomainRules>)>,
+    /// The error for every new row, if a definition that the row needs could not be loaded.
+    pub broken: Option<SqlError>,
+}
+
+impl Rules {
+    /// The columns that generated ones and conditions look at.
+    pub fn columns(&self) -> Vec<usize> {
+        let generated = self.generated.iter().map(|(_, value)| value);
+        let mut columns = Vec::new();
+        let all = generated.chain(self.checks.iter().map(|check| &check.condition));
+        all.for_each(|expr| expr.columns(&mut columns));
+        columns
+    }
+}
+
+/// What a partition is of the tables above it.
+#[derive(Debug)]
+pub struct Membership(pub Vec<Above>);
+
+/// A table above a partition, the partition of it that the row must belong to, and the places of its columns in the row.
+pub type Above = (Arc<Partitions>, u32, Vec<Option<usize>>);
+
+/// A CHECK constraint.
+#[derive(Debug)]
+pub struct Check {
+    pub name: String,
+    pub condition: Expr,
+}
+
+impl Binder<'_> {
+    /// The rules of a table.
+    pub fn rules(&mut self, table: &TableInfo) -> SqlResult<Rules> {
+        Ok(Rules { partition: self.membership(table), ..self.rules_without_bound(table)? })
+    }
+
+    /// The rules for rows that were routed to a table, and so are within its partition bound.
+    pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<Rules> {
+        let mut rules = Rules { broken: self.view.require_writable(table).err(), ..Rules::default() };
+        for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
+            rules.generated.push((n, self.stored_generation(table, column)?));
+        }
+        for (n, column) in table.live_columns() {
+            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
+            let of = declared.map(|declared| self.domain_rules(declared)).transpose()?;
+            rules.domains.extend(of.flatten().map(|of| (n, of)));
+        }
+        for check in &table.checks {
+            rules
+                .checks
+                .push(Check { name: check.name.clone(), condition: self.stored_check(table, check)? });
+        }
+        Ok(rules)
+    }
+
+    /// Binds the stored expression of a generated column.
+    pub fn stored_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<Expr> {
+        let text = column.default.as_deref().unwrap_or("NULL");
+        let bound =
+            self.stored(|binder| binder.generation(table, column, &stored_expr::expression(text)?, false));
+        bound.map_err(|error| {
+            error.within(format!("generated column \"{}\" of relation \"{}\"", column.name, table.name))
+        })
+    }
+
+    /// Binds the stored condition of a CHECK constraint.
+    pub fn stored_check(&mut self, table: &TableInfo, check: &CheckInfo) -> SqlResult<Expr> {
+        let bound = self.stored(|binder| binder.check(table, &stored_expr::expression(&check.condition)?));
+        bound.map_err(|error| {
+            error.within(format!("check constraint \"{}\" of relation \"{}\"", check.name, table.name))
+        })
+    }
+
+    /// The bounds that the rows of a partition must be within, at every level above it.
+    pub fn membership(&self, table: &TableInfo) -> Option<Membership> {
+        let mut levels = Vec::new();
+        let (mut child, mut of) = (table.oid, table.partition_of.clone());
+        while let Some(up) = of {
+            let parent = self.view.table(up.parent)?;
+            let places = parent.columns.iter().map(|column| table.column(&column.name)).collect();
+            levels.push((self.view.partitions(parent)?, child, places));
+            (child, of) = (parent.oid, parent.partition_of.clone());
+        }
+        (!levels.is_empty()).then_some(Membership(levels))
+    }
+
+    /// A CHECK's condition.
+    pub fn check(&mut self, table: &TableInfo, condition: &ast::Expr) -> SqlResult<Expr> {
+        let subqueries = self.subqueries.len();
+        let typed = self.expr(condition, &Scope::of_table(table, &table.name))?;
+        let condition = self.condition(typed, "CHECK")?;
+        self.refuse_outside(subqueries, &condition, "check constraint")?;
+        Ok(condition)
+    }
+
+    /// Binds the expression of a generated column. One that `is_new` must be immutable, although the checks of its domain need not be.
+    pub fn generation(
+        &mut self,
+        table: &TableInfo,
+        column: &ColumnInfo,
+        value: &ast::Expr,
+        is_new: bool,
+    ) -> SqlResult<Expr> {
+        let value = self.generated_of(table, column, value)?;
+        if is_new && !value.expr.is_immutable() {
+            let message = "generation expression is not immutable";
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
+    }
+
+    /// It is computed from columns that are not generated themselves.
+    fn generated_of(
+        &mut self,
+        table: &TableInfo,
+        column: &ColumnInfo,
+        value: &ast::Expr,
+    ) -> SqlResult<Typed> {
+        let subqueries = self.subqueries.len();
+        let typed = self.expr(value, &Scope::of_table(table, &table.name))?;
+        self.refuse_outside(subqueries, &typed.expr, "column generation expression")?;
+        let value = self.assign_base(typed, column)?;
+        let mut columns = Vec::new();
+        value.expr.columns(&mut columns);
+        if let Some(other) = columns.iter().map(|n| &table.columns[*n]).find(|c| c.generated) {
+            let message =
+                format!("cannot use generated column \"{}\" in column generation expression", other.name);
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
+                .detail("A generated column cannot reference another generated column."));
+        }
+        Ok(value)
+    }
+
+    /// An expression over a row that was found to be fit for an index before.
+    pub fn over_row(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<(Expr, SqlType)> {
+        let typed = self.expr(expr, scope)?;
+        let typed = self.known(typed)?;
+        Ok((typed.expr, typed.ty))
+    }
+
+    /// A column of an index that is an expression.
+    pub fn index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<Formula> {
+        self.no_aggregate = "aggregate functions are not allowed in index expressions";
+        let subqueries = self.subqueries.len();
+        let (bound, _) = self.over_row(expr, &Scope::of_table(table, &table.name))?;
+        self.refuse_outside(subqueries, &bound, "index expression")?;
+        refuse_mutable(&bound, "index expression")?;
+        formula(&self.view, table, &self.kept_text(expr)?, &bound)
+    }
+
+    /// The WHERE of an index.
+    pub fn index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<Formula> {
+        self.no_aggregate = "aggregate functions are not allowed in index predicates";
+        let subqueries = self.subqueries.len();
+        let typed = self.expr(expr, &Scope::of_table(table, &table.name))?;
+        let bound = self.condition(typed, "WHERE")?;
+        self.refuse_outside(subqueries, &bound, "index predicate")?;
+        refuse_mutable(&bound, "index predicate")?;
+        formula(&self.view, table, &self.kept_text(expr)?, &bound)
+    }
+
+    /// A row's rules look at nothing but the row.
+    pub(super) fn refuse_outside(&self, subqueries: usize, expr: &Expr, place: &str) -> SqlResult<()> {
+        if self.subqueries.len() > subqueries || expr.has_subquery() {
+            let message = format!("cannot use subquery in {place}");
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let mut parameter = None;
+        expr.any(&mut |part| match part {
+            Expr::Param(n) => {
+                parameter = Some(*n + 1);
+                true
+            }
+            _ => false,
+        });
+        match parameter {
+            Some(n) => {
+                Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, format!("there is no parameter ${n}")))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
+    if expr.is_immutable() {
+        return Ok(());
+    }
+    let message = format!("functions in {place} must be marked IMMUTABLE");
+    Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message))
+}
+
+/// An expression as the catalog keeps it. It must mean the same to whoever reads it there, in whatever session.
+fn formula(view: &Arc<CatalogView>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<Formula> {
+    limits::check(bound.depth(), limits::INDEX_EXPRESSION_DEPTH_MAX, "too deep an expression for an index")?;
+    if bound.has_subplan() {
+        return Err(SqlError::unsupported("a function that is more than one expression, in an index")
+            .hint("Write it as one SELECT, or with IF and RETURN alone; or index a generated column."));
+    }
+    let formula = Formula::of_text(text, &table.name, &table.columns, view)?;
+    if tree_of(&formula) != bound {
+        return Err(SqlError::unsupported(
+            "an index over a literal that means something else in another time zone",
+        )
+        .hint("Write the literal with its offset from UTC."));
+    }
+    Ok(formula)
+}

@@ -1,0 +1,449 @@
+//! SELECT: where, groups, the select list, DISTINCT, ORDER BY, LIMIT.
+
+use std::borrow::Cow;
+
+use sextant_parser::ast;
+use sextant_parser::ast::{Distinct, ExprKind, Literal, SortBy, Target};
+use sextant_values::key::KeyOrder;
+use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
+
+use super::figure::output_name;
+use super::locking::{Locks, is_hidden, is_id};
+use super::operator::symbol_of;
+use super::rel::{Rel, SortKey};
+use super::rows::Sets;
+use super::{Binder, BoundQuery, Scope, ScopeColumn, Typed};
+use crate::Column;
+use crate::expr::Expr;
+
+/// A column of a select list.
+pub(super) struct Output {
+    pub(super) typed: Typed,
+    pub(super) name: String,
+}
+
+/// ORDER BY, LIMIT and OFFSET as they stand in the statement.
+pub(super) struct Tail<'q> {
+    pub(super) order: &'q [SortBy],
+    pub(super) limit: Option<&'q ast::Expr>,
+    pub(super) offset: Option<&'q ast::Expr>,
+    /// WITH TIES.
+    pub(super) ties: bool,
+    /// Whether literals and parameters in the select list are given types later, by other parts of a set operation.
+    pub(super) open: bool,
+}
+
+impl<'q> Tail<'q> {
+    /// The clauses at a query's end.
+    pub(super) fn of(query: &'q ast::Query) -> SqlResult<Tail<'q>> {
+        let ties = query.limit.as_ref().is_some_and(|limit| limit.with_ties);
+        if ties && query.order_by.is_empty() {
+            return Err(SqlError::syntax("WITH TIES cannot be specified without ORDER BY clause"));
+        }
+        let limit = query.limit.as_ref().and_then(|limit| limit.count.as_ref());
+        Ok(Tail { order: &query.order_by, limit, offset: query.offset.as_deref(), ties, open: false })
+    }
+}
+
+impl Binder<'_> {
+    pub(super) fn select(
+        &mut self,
+        select: &ast::Select,
+        tail: &Tail<'_>,
+        locks: &Locks<'_>,
+    ) -> SqlResult<BoundQuery> {
+        refuse_rare(select)?;
+        let locks = &locks.naming_places(self.names_places);
+        let (mut rel, scope) = self.from(&select.from, locks)?;
+        locks.check_names(&scope)?;
+        let outer = self.aggregates.take();
+        if let Some(condition) = &select.filter {
+            let why =
+                std::mem::replace(&mut self.no_aggregate, "aggregate functions are not allowed in WHERE");
+            let no_sets = "set-returning functions are not allowed in WHERE";
+            let typed = self.without_sets(no_sets, |binder| binder.expr(condition, &scope))?;
+            self.no_aggregate = why;
+            rel = Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?);
+        }
+        self.aggregates = Some(Vec::new());
+        self.sets = Some(Vec::new());
+        self.windows = Some(self.named_windows(&select.windows, &scope)?);
+        let mut targets = Cow::from(&select.targets[..]);
+        if scope.columns.is_empty() && !select.from.is_empty() {
+            // `*` of tables without columns stands for nothing.
+            targets
+                .to_mut()
+                .retain(|target| !matches!(&target.value.kind, ExprKind::Star(of) if of.is_empty()));
+        }
+        let mut outputs = match tail.open && select.distinct.is_none() {
+            true => self.open_outputs(&targets, &scope)?,
+            false => self.outputs(&targets, &scope)?,
+        };
+        let mut having = match &select.having {
+            Some(condition) => {
+                let typed =
+                    self.without_sets("set-returning functions are not allowed in HAVING", |binder| {
+                        let why = "window functions are not allowed in HAVING";
+                        binder.without_windows(why, |binder| binder.expr(condition, &scope))
+                    })?;
+                Some(self.condition(typed, "HAVING")?)
+            }
+            None => None,
+        };
+        let shown = outputs.len();
+        let mut order = self.order(tail.order, &mut outputs, &scope)?;
+        let on = match &select.distinct {
+            Some(Distinct::On(keys)) => self.distinct_on(keys, &mut outputs, &scope)?,
+            _ => Vec::new(),
+        };
+        let calls = std::mem::replace(&mut self.aggregates, outer).unwrap_or_default();
+        let grouping = self.grouping(select.group_by.as_ref(), &outputs[..shown], &scope)?;
+        outputs.iter_mut().for_each(|output| self.name_record(&mut output.typed));
+        let mut windows = self.windows.take().unwrap_or_default();
+        let mut sets = Sets::new(self.sets.take().unwrap_or_default());
+        let is_grouping = |output: &Output| output.typed.expr.any(&mut |e| matches!(e, Expr::Grouping(_)));
+        let is_grouped = select.group_by.is_some()
+            || !calls.is_empty()
+            || having.is_some()
+            || outputs.iter().any(is_grouping);
+        for (there, what) in [
+            (is_grouped, "aggregate functions"),
+            (!windows.is_empty(), "window functions"),
+            (!sets.is_empty(), "set-returning functions in the target list"),
+        ] {
+            if there && !locks.is_empty() {
+                let message = format!("{} is not allowed with {what}", locks.spelled());
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+        }
+        if is_grouped {
+            let exprs = exprs_of(&mut outputs).chain(&mut having).chain(windows.exprs_mut()).collect();
+            rel = self.group(rel, (grouping, calls), exprs, &mut sets, &scope)?;
+            if let Some(condition) = having {
+                rel = Rel::Filter(Box::new(rel), condition);
+            }
+        }
+        if !windows.is_empty() {
+            // Functions that give rows run behind window functions, but for those that windows look at.
+            rel = sets.run_for(rel, windows.exprs());
+            exprs_of(&mut outputs).chain(windows.exprs_mut()).for_each(|expr| sets.settle(expr));
+            rel = windows.apply(rel, exprs_of(&mut outputs).chain(sets.args_mut()));
+        }
+        if !sets.is_empty() {
+            rel = sets.run_all(rel);
+            exprs_of(&mut outputs).for_each(|expr| sets.settle(expr));
+        }
+        let columns = columns(&outputs[..shown], &scope, is_grouped);
+        let is_distinct = select.distinct == Some(Distinct::Rows);
+        if is_distinct && outputs.len() > shown {
+            return Err(SqlError::new(
+                sqlstate::INVALID_COLUMN_REFERENCE,
+                "for SELECT DISTINCT, ORDER BY expressions must appear in select list",
+            ));
+        }
+        let (marks, behind) = self.lock_marks(&scope, locks, outputs.len())?;
+        let first_id = outputs.len();
+        // What is grouped or told apart is no single row any more.
+        let is_row = !is_grouped && select.distinct.is_none() && locks.gives_places();
+        let ids = scope.columns.iter().enumerate().filter(|(_, column)| is_row && is_id(column));
+        // A cursor finds rows of one table again, not of several.
+        let table_of = |id: &ScopeColumn| if scope.is_spread(&id.table) { 0 } else { id.table_oid };
+        let places = locks.wants_places().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
+        let hidden = ids.map(|(n, _)| n).chain(behind);
+        outputs.extend(hidden.map(|n| Output { typed: scope.typed(n), name: String::new() }));
+        let types: Vec<SqlType> = outputs.iter().map(|o| o.typed.ty).collect();
+        rel = Rel::Project(Box::new(rel), outputs.into_iter().map(|o| o.typed.expr).collect());
+        if is_distinct {
+            rel = Rel::Distinct(Box::new(rel), self.all_told_apart(&types)?);
+        }
+        // The rows of one key of DISTINCT ON must come together; what else ORDER BY says decides among them.
+        let sorts = |key: &SortKey, (n, ty): &(usize, SqlType)| {
+            key.expr == Expr::Column(*n) && key.ty.tells_apart_as(*ty)
+        };
+        let mut leading = order.iter().take_while(|key| on.iter().any(|one| sorts(key, one))).count();
+        for one in &on {
+            if !order[..leading].iter().any(|key| sorts(key, one)) {
+                order.insert(leading, sort_key(one.0, one.1, KeyOrder::default()));
+                leading += 1;
+            }
+        }
+        if !order.is_empty() {
+            rel = Rel::Sort(Box::new(rel), order);
+        }
+        if !on.is_empty() {
+            let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.told_apart())).collect();
+            rel = Rel::DistinctOn(Box::new(rel), keys);
+        }
+        if !marks.is_empty() {
+            rel = Rel::Lock(Box::new(rel), marks);
+        }
+        rel = self.limit(rel, tail)?;
+        if types.len() > shown {
+            let places = places.as_ref().map_or(0, Vec::len);
+            let kept = (0..shown).chain(first_id..first_id + places);
+            rel = Rel::Project(Box::new(rel), kept.map(Expr::Column).collect());
+        }
+        self.places = places.unwrap_or_default();
+        Ok(BoundQuery { rel, columns })
+    }
+
+    /// A select list. Literals and parameters that nothing gave a type are text.
+    pub(super) fn outputs(&mut self, items: &[Target], scope: &Scope) -> SqlResult<Vec<Output>> {
+        let outputs = self.open_outputs(items, scope)?;
+        let known = |output: Output| Ok(Output { typed: self.known(output.typed)?, name: output.name });
+        outputs.into_iter().map(known).collect()
+    }
+
+    /// A select list whose literals and parameters may still be given types.
+    fn open_outputs(&mut self, items: &[Target], scope: &Scope) -> SqlResult<Vec<Output>> {
+        let mut outputs = Vec::with_capacity(items.len());
+        for Target { value, alias } in items {
+            if let ExprKind::AllFields(row) = &value.kind {
+                let row = self.expr(row, scope)?;
+                let fields = self.all_fields(&row).map_err(|error| self.placed(error, value.at))?;
+                self.note_in(|notes| {
+                    notes.fields.insert(value.at.0, fields.iter().map(|(name, _)| name.clone()).collect());
+                });
+                outputs.extend(fields.into_iter().map(|(name, typed)| Output { typed, name }));
+                continue;
+            }
+            let ExprKind::Star(table) = &value.kind else {
+                let name = alias.clone().unwrap_or_else(|| output_name(value));
+                outputs.push(Output { typed: self.expr(value, scope)?, name });
+                continue;
+            };
+            let before = outputs.len();
+            all_columns(scope, table.last().map(String::as_str), &mut outputs);
+            if outputs.len() == before
+                && let Some(row) = self.variable(table)
+            {
+                let fields = self.all_fields(&row?).map_err(|error| self.placed(error, value.at))?;
+                outputs.extend(fields.into_iter().map(|(name, typed)| Output { typed, name }));
+                continue;
+            }
+            if outputs.len() == before
+                && let Some(table) = table.last()
+            {
+                outputs.extend(self.all_around(table));
+            }
+            if outputs.len() == before {
+                let error = match table.last() {
+                    None if !scope.columns.is_empty() => continue,
+                    None => SqlError::syntax("SELECT * with no tables specified is not valid"),
+                    Some(table) => {
+                        let message = format!("missing FROM-clause entry for table \"{table}\"");
+                        SqlError::new(sqlstate::UNDEFINED_TABLE, message)
+                    }
+                };
+                return Err(self.placed(error, value.at));
+            }
+        }
+        let of_scope = outputs.iter().filter_map(|output| match output.typed.expr {
+            Expr::Column(n) => scope.columns.get(n),
+            _ => None,
+        });
+        of_scope.for_each(|column| self.note_column(column));
+        Ok(outputs)
+    }
+
+    /// ORDER BY over the select list; expressions that are not in it are added at its end.
+    fn order(
+        &mut self,
+        order: &[SortBy],
+        outputs: &mut Vec<Output>,
+        scope: &Scope,
+    ) -> SqlResult<Vec<SortKey>> {
+        let shown = outputs.len();
+        let mut keys = Vec::with_capacity(order.len());
+        for item in order {
+            let (n, ty) = match self.output_reference(&item.value, &outputs[..shown], "ORDER BY")? {
+                Some(n) => {
+                    // What is sorted has a type.
+                    outputs[n].typed = self.known(outputs[n].typed.clone())?;
+                    (n, outputs[n].typed.ty)
+                }
+                None => {
+                    let typed = self.expr(&item.value, scope)?;
+                    let typed = self.known(typed)?;
+                    let ty = typed.ty;
+                    // The same column may be shown in another collation than it is sorted by.
+                    (place(typed, outputs), ty)
+                }
+            };
+            if !ty.is_comparable() {
+                let message = format!("could not identify an ordering operator for type {}", self.shown(ty));
+                let error = SqlError::new(sqlstate::UNDEFINED_FUNCTION, message)
+                    .hint("Use an explicit ordering operator or modify the query.");
+                return Err(self.placed(error, item.value.at));
+            }
+            let ty = self.arranged(ty).map_err(|error| self.placed(error, item.value.at))?;
+            keys.push(sort_key(n, ordered_by(item, ty), key_order(item)?));
+        }
+        Ok(keys)
+    }
+
+    /// The keys of DISTINCT ON: their places in the select list, and the types that they are compared as.
+    fn distinct_on(
+        &mut self,
+        keys: &[ast::Expr],
+        outputs: &mut Vec<Output>,
+        scope: &Scope,
+    ) -> SqlResult<Vec<(usize, SqlType)>> {
+        let shown = outputs.len();
+        keys.iter()
+            .map(|key| match self.output_reference(key, &outputs[..shown], "DISTINCT ON")? {
+                Some(n) => Ok((n, self.arranged(outputs[n].typed.ty)?)),
+                None => {
+                    let typed = self.expr(key, scope)?;
+                    let typed = self.known(typed)?;
+                    let ty = self.arranged(typed.ty)?;
+                    Ok((place(typed, outputs), ty))
+                }
+            })
+            .collect()
+    }
+
+    /// A number or name that refers to the select list.
+    pub(super) fn output_reference(
+        &self,
+        expr: &ast::Expr,
+        outputs: &[Output],
+        clause: &str,
+    ) -> SqlResult<Option<usize>> {
+        match &expr.kind {
+            ExprKind::Literal(Literal::Integer(n)) => {
+                let position = usize::try_from(*n).ok().filter(|n| (1..=outputs.len()).contains(n));
+                position.map(|n| Some(n - 1)).ok_or_else(|| {
+                    let message = format!("{clause} position {n} is not in select list");
+                    self.placed(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message), expr.at)
+                })
+            }
+            ExprKind::Literal(literal) if !matches!(literal, Literal::Bool(_)) => {
+                Err(self.placed(SqlError::syntax(format!("non-integer constant in {clause}")), expr.at))
+            }
+            ExprKind::Column(names) => {
+                let [name] = &names[..] else { return Ok(None) };
+                let mut found = outputs.iter().enumerate().filter(|(_, o)| o.name == *name);
+                let Some((n, first)) = found.next() else { return Ok(None) };
+                if found.any(|(_, other)| other.typed.expr != first.typed.expr) {
+                    let message = format!("{clause} \"{name}\" is ambiguous");
+                    return Err(self.placed(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message), expr.at));
+                }
+                Ok(Some(n))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// LIMIT and OFFSET: bigint, without columns.
+    pub(super) fn limit(&mut self, rel: Rel, tail: &Tail<'_>) -> SqlResult<Rel> {
+        if tail.limit.is_none() && tail.offset.is_none() {
+            return Ok(rel);
+        }
+        let no_sets = "set-returning functions are not allowed in LIMIT";
+        let mut bind = |e: &ast::Expr, clause: &str| {
+            let typed = self.without_sets(no_sets, |binder| binder.expr(e, &Scope::default()));
+            let typed = typed.map_err(|e| match e.sqlstate {
+                sqlstate::UNDEFINED_COLUMN => SqlError::new(
+                    sqlstate::INVALID_COLUMN_REFERENCE,
+                    format!("argument of {clause} must not contain variables"),
+                ),
+                _ => e,
+            })?;
+            let typed = self.coerce(typed, SqlType::INT8, crate::expr::cast::Context::Assignment)?;
+            SqlResult::Ok(self.fold(typed).expr)
+        };
+        let limit = tail.limit.map(|e| bind(e, "LIMIT")).transpose()?;
+        let offset = tail.offset.map(|e| bind(e, "OFFSET")).transpose()?;
+        match (order_of(&rel), limit) {
+            (Some(keys), Some(limit)) if tail.ties => {
+                Ok(Rel::Ties { keys: keys.to_vec(), input: Box::new(rel), limit, offset })
+            }
+            (_, limit) => Ok(Rel::Limit { input: Box::new(rel), limit, offset }),
+        }
+    }
+}
+
+/// What a query is sorted by.
+fn order_of(rel: &Rel) -> Option<&[SortKey]> {
+    match rel {
+        Rel::Sort(_, keys) => Some(keys),
+        Rel::DistinctOn(input, _) | Rel::Lock(input, _) => order_of(input),
+        _ => None,
+    }
+}
+
+/// The type that something is sorted as: `USING ~<~` goes by bytes.
+pub(super) fn ordered_by(item: &SortBy, ty: SqlType) -> SqlType {
+    match item.using.as_ref().map(symbol_of) {
+        Some(Ok("~<~" | "~>~")) => ty.with_collation(Collation::C),
+        _ => ty,
+    }
+}
+
+/// ASC, DESC, NULLS FIRST, NULLS LAST.
+pub(super) fn key_order(item: &SortBy) -> SqlResult<KeyOrder> {
+    let descending = match item.using.as_ref().map(symbol_of).transpose()? {
+        None => item.descending,
+        Some("<" | "~<~") => false,
+        Some(">" | "~>~") => true,
+        Some(symbol) => {
+            let message = format!("operator {symbol} is not a valid ordering operator");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+                .hint("Ordering operators must be \"<\" or \">\" members of btree operator families."));
+        }
+    };
+    Ok(KeyOrder { descending, nulls_first: item.nulls_first.unwrap_or(descending) })
+}
+
+pub(super) fn sort_key(n: usize, ty: SqlType, order: KeyOrder) -> SortKey {
+    SortKey { expr: Expr::Column(n), ty, order }
+}
+
+fn exprs_of(outputs: &mut [Output]) -> impl Iterator<Item = &mut Expr> {
+    outputs.iter_mut().map(|output| &mut output.typed.expr)
+}
+
+/// Where an expression is in the select list; added at its end if need be.
+pub(super) fn place(typed: Typed, outputs: &mut Vec<Output>) -> usize {
+    outputs.iter().position(|o| o.typed.expr == typed.expr).unwrap_or_else(|| {
+        outputs.push(Output { typed, name: String::new() });
+        outputs.len() - 1
+    })
+}
+
+pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<Output>) {
+    let of_table = |table: &str| {
+        // Dropped columns have no name.
+        let is_its = |c: &ScopeColumn| c.table == table && !c.name.is_empty() && !is_hidden(c);
+        (0..scope.columns.len()).filter(|n| is_its(&scope.columns[*n])).collect()
+    };
+    for n in table.map_or_else(|| scope.shown(), of_table) {
+        outputs.push(Output { typed: scope.typed(n), name: scope.columns[n].name.clone() });
+    }
+}
+
+/// The description of a result's columns; a column of a table says so, unless it was grouped.
+fn columns(outputs: &[Output], scope: &Scope, grouped: bool) -> Vec<Column> {
+    let describe = |output: &Output| {
+        let origin = match output.typed.expr {
+            Expr::Column(n) if !grouped => scope.columns.get(n).map(|c| (c.table_oid, c.attnum)),
+            _ => None,
+        };
+        let (table_oid, attnum) = origin.unwrap_or((0, 0));
+        Column { table_oid, attnum, ..Column::new(output.name.clone(), output.typed.ty) }
+    };
+    outputs.iter().map(describe).collect()
+}
+
+/// RETURNING's columns.
+pub(super) fn returning_columns(outputs: &[Output], scope: &Scope) -> Vec<Column> {
+    columns(outputs, scope, false)
+}
+
+fn refuse_rare(select: &ast::Select) -> SqlResult<()> {
+    match select.into {
+        Some(_) => Err(SqlError::unsupported("SELECT INTO")),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,182 @@
+//! UNION, INTERSECT, EXCEPT, and VALUES.
+
+use sextant_catalog::limits;
+use sextant_parser::ast;
+use sextant_parser::ast::{QueryBody, SetOperator};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::locking::Locks;
+use super::rel::{Rel, SetOperation};
+use super::select::Tail;
+use super::{Binder, BoundQuery, Scope, Typed};
+use crate::Column;
+use crate::expr::cast::Context;
+use crate::expr::{Cast, Expr};
+
+pub(super) const NO_SETS: &str = "set-returning functions are not allowed in VALUES";
+
+impl Binder<'_> {
+    /// A query without the clauses around its body. `part`: it is a part of a set operation, so its literals are given types
+    /// by the other parts.
+    pub(super) fn bare_body(&mut self, query: &ast::Query, part: bool) -> SqlResult<BoundQuery> {
+        match &query.body {
+            QueryBody::Select(select) => {
+                let tail = Tail { order: &[], limit: None, offset: None, ties: false, open: part };
+                self.select(select, &tail, &Locks::none())
+            }
+            QueryBody::Values(rows) => self.values(rows),
+            QueryBody::SetOperations { first, rest } => {
+                let count = rest.len();
+                limits::check(count, limits::SET_OPERATIONS_MAX, "too many set operations in one query")?;
+                let mut bound = self.part(first)?;
+                for operation in rest {
+                    let right = self.part(&operation.right)?;
+                    bound = self.set_operation(operation.op, operation.all, bound, right)?;
+                }
+                Ok(bound)
+            }
+        }
+    }
+
+    pub(super) fn part(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+        self.nested(|binder| match is_bare(query) {
+            true => binder.bare_body(query, true),
+            false => binder.query(query),
+        })
+    }
+
+    fn values(&mut self, values: &[Vec<ast::Expr>]) -> SqlResult<BoundQuery> {
+        let mut by_column: Vec<Vec<Typed>> = Vec::new();
+        for (n, row) in values.iter().enumerate() {
+            let fields = self.without_sets(NO_SETS, |binder| binder.fields(row, &Scope::default()))?;
+            if n == 0 {
+                by_column.resize_with(fields.len(), Vec::new);
+            } else if fields.len() != by_column.len() {
+                return Err(self.uneven(row));
+            }
+            by_column.iter_mut().zip(fields).for_each(|(column, field)| column.push(field));
+        }
+        let width = by_column.len();
+        let mut columns = Vec::with_capacity(width);
+        let mut rows: Vec<Vec<Expr>> = values.iter().map(|_| Vec::with_capacity(width)).collect();
+        for (n, column) in by_column.into_iter().enumerate() {
+            let (exprs, ty) = self.unify(column, "VALUES")?;
+            columns.push(Column::new(format!("column{}", n + 1), ty));
+            for (row, expr) in rows.iter_mut().zip(exprs) {
+                row.push(expr);
+            }
+        }
+        Ok(BoundQuery { rel: Rel::Values { rows, width }, columns })
+    }
+
+    /// The error for a row that is not as long as the first.
+    pub(super) fn uneven(&self, row: &[ast::Expr]) -> SqlError {
+        self.placed(
+            SqlError::syntax("VALUES lists must all be the same length"),
+            row.first().map(ast::Expr::leftmost),
+        )
+    }
+
+    pub(super) fn set_operation(
+        &mut self,
+        op: SetOperator,
+        all: bool,
+        left: BoundQuery,
+        right: BoundQuery,
+    ) -> SqlResult<BoundQuery> {
+        let (operation, word) = match op {
+            SetOperator::Union => (SetOperation::Union, "UNION"),
+            SetOperator::Intersect => (SetOperation::Intersect, "INTERSECT"),
+            SetOperator::Except => (SetOperation::Except, "EXCEPT"),
+        };
+        if left.columns.len() != right.columns.len() {
+            return Err(SqlError::syntax(format!("each {word} query must have the same number of columns")));
+        }
+        let mut types = Vec::new();
+        for (a, b) in left.columns.iter().zip(&right.columns) {
+            let ty = crate::functions::common_type(&[a.ty, b.ty]).ok_or_else(|| {
+                SqlError::new(
+                    sqlstate::DATATYPE_MISMATCH,
+                    format!("{word} types {} and {} cannot be matched", self.shown(a.ty), self.shown(b.ty)),
+                )
+            })?;
+            let compares = !(all && operation == SetOperation::Union);
+            types.push(ty.with_collation(self.collation_of_columns(a.ty, b.ty, compares)?));
+        }
+        let columns = left.columns.iter().zip(&types).map(|(c, ty)| Column::new(&c.name, *ty)).collect();
+        let (left, right) = (self.settled(left, &types)?, self.settled(right, &types)?);
+        let (left, right) = (converted(left, &types), converted(right, &types));
+        let types =
+            if all && operation == SetOperation::Union { types } else { self.all_told_apart(&types)? };
+        let rel = match operation {
+            SetOperation::Union if all => append(left, right),
+            SetOperation::Union => Rel::Distinct(Box::new(append(undistinct(left, &types), right)), types),
+            _ => Rel::SetOp { operation, all, left: Box::new(left), right: Box::new(right), types },
+        };
+        Ok(BoundQuery { rel, columns })
+    }
+
+    /// The query with types for those of its literals and parameters that have none.
+    fn settled(&mut self, mut query: BoundQuery, types: &[SqlType]) -> SqlResult<BoundQuery> {
+        let Rel::Project(_, exprs) = &mut query.rel else { return Ok(query) };
+        for ((column, expr), ty) in query.columns.iter_mut().zip(exprs).zip(types) {
+            if column.ty.oid == oids::UNKNOWN {
+                let literal = Typed::new(std::mem::replace(expr, Expr::Const(Datum::Null)), column.ty);
+                *expr = self.coerce(literal, *ty, Context::Implicit)?.expr;
+                column.ty = *ty;
+            }
+        }
+        Ok(query)
+    }
+}
+
+/// True for a query that is no more than its body.
+pub(super) fn is_bare(query: &ast::Query) -> bool {
+    let ast::Query { with, body: _, order_by, limit, offset, locking, at: _ } = query;
+    with.is_none() && order_by.is_empty() && limit.is_none() && offset.is_none() && locking.is_empty()
+}
+
+/// One list of all that is appended.
+fn append(left: Rel, right: Rel) -> Rel {
+    match left {
+        Rel::Append(mut inputs) => {
+            inputs.push(right);
+            Rel::Append(inputs)
+        }
+        left => Rel::Append(vec![left, right]),
+    }
+}
+
+/// Duplicates that are removed later need not be removed now.
+fn undistinct(rel: Rel, types: &[SqlType]) -> Rel {
+    match rel {
+        Rel::Distinct(input, of) if of == types => *input,
+        other => other,
+    }
+}
+
+/// The query with its columns converted.
+fn converted(query: BoundQuery, types: &[SqlType]) -> Rel {
+    if query.columns.iter().zip(types).all(|(c, ty)| c.ty.oid == ty.oid) {
+        return query.rel;
+    }
+    let exprs = query
+        .columns
+        .iter()
+        .zip(types)
+        .enumerate()
+        .map(|(n, (c, ty))| {
+            if c.ty.oid == ty.oid {
+                return Expr::Column(n);
+            }
+            Expr::Cast(Box::new(Cast {
+                expr: Expr::Column(n),
+                from: c.ty,
+                to: *ty,
+                explicit: false,
+                of: None,
+            }))
+        })
+        .collect();
+    Rel::Project(Box::new(query.rel), exprs)
+}

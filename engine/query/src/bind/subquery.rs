@@ -1,0 +1,273 @@
+//! Sub-queries in expressions, and comparisons of rows, which they give, too.
+
+use std::sync::Arc;
+
+use sextant_parser::ast;
+use sextant_parser::ast::ExprKind;
+use sextant_values::{RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::rel::Rel;
+use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, Typed};
+use crate::expr::cast::Context;
+use crate::expr::{Comparison, Expr, ListId, Quantified};
+use crate::subquery::{OuterSubquery, SubPlan};
+
+impl Binder<'_> {
+    /// Binds a sub-query over the row that it stands in; and what it looks at there.
+    pub(super) fn subquery(
+        &mut self,
+        query: &ast::Query,
+        scope: &Scope,
+    ) -> SqlResult<(BoundQuery, Vec<Expr>)> {
+        self.within_expressions += 1;
+        let bound = self.looking_at(scope, |binder| binder.nested(|binder| binder.query(query)));
+        self.within_expressions -= 1;
+        bound
+    }
+
+    /// What stands for a sub-query in an expression. One that looks at nothing is run before the statement.
+    pub(super) fn place_subquery(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
+        let is_list = subquery.kind == SubqueryKind::List;
+        let waits =
+            || !subquery.rel.working_tables().is_empty() || self.is_conditional && subquery.rel.is_volatile();
+        if args.is_empty() && (is_list || !waits()) {
+            self.subqueries.push(subquery);
+            return Expr::Subquery(self.subqueries.len() - 1);
+        }
+        let query = Arc::new(OuterSubquery::new(subquery, self.ctx.paths().rewrites));
+        Expr::SubPlan(Box::new(SubPlan { query, args }))
+    }
+
+    /// Binds what may never be evaluated.
+    pub(super) fn conditionally<T>(&mut self, bind: impl FnOnce(&mut Self) -> T) -> T {
+        let before = std::mem::replace(&mut self.is_conditional, true);
+        let bound = bind(self);
+        self.is_conditional = before;
+        bound
+    }
+
+    /// `(SELECT ...)`.
+    pub(super) fn scalar_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Typed> {
+        let (bound, args) = self.subquery(query, scope)?;
+        let [column] = &bound.columns[..] else {
+            return Err(SqlError::syntax("subquery must return only one column"));
+        };
+        let ty = column.ty;
+        let scalar = Subquery { rel: bound.rel, kind: SubqueryKind::Scalar, ty };
+        Ok(Typed::new(self.place_subquery(scalar, args), ty))
+    }
+
+    /// `ARRAY(SELECT ...)`.
+    pub(super) fn array_of_query(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Typed> {
+        let (bound, args) = self.subquery(query, scope)?;
+        let [column] = &bound.columns[..] else {
+            return Err(SqlError::syntax("subquery must return only one column"));
+        };
+        let ty = column.ty;
+        let result = if ty.is_array() { Some(ty) } else { ty.plain().array() };
+        let result = result.ok_or_else(|| {
+            let message = format!("could not find array type for data type {}", self.shown(ty));
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+        })?;
+        let array = Subquery { rel: bound.rel, kind: SubqueryKind::Array, ty };
+        Ok(Typed::new(self.place_subquery(array, args), result))
+    }
+
+    /// The columns of a sub-query that gives one row; it is run once for all of them.
+    pub(super) fn row_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Vec<Typed>> {
+        let (bound, args) = self.subquery(query, scope)?;
+        let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
+        let subquery = Subquery { rel: as_rows(bound), kind: SubqueryKind::Scalar, ty: SqlType::RECORD };
+        let row = self.place_subquery(subquery, args);
+        Ok(fields_of(&row, &types))
+    }
+
+    /// `value IN (SELECT ...)`, of one column or several.
+    pub(super) fn in_subquery(
+        &mut self,
+        needle: &ast::Expr,
+        query: &ast::Query,
+        not: bool,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        if let ExprKind::Row { fields, .. } = &needle.kind {
+            let op = if not { Comparison::Ne } else { Comparison::Eq };
+            return self.row_quantified(fields, op, not, query, scope);
+        }
+        let needle = self.expr(needle, scope)?;
+        let (bound, args) = self.subquery(query, scope)?;
+        let [column] = &bound.columns[..] else {
+            return Err(SqlError::syntax("subquery has too many columns"));
+        };
+        let element = Typed::new(Expr::Column(0), column.ty);
+        let (needle, element, ty) = self.comparable("=", needle, element)?;
+        // Its values are found by what the needle is compared by.
+        let column = SqlType { collation: ty.collation, ..column.ty };
+        // A conversion of its values is part of the query.
+        let (rel, column) = match element {
+            Expr::Column(0) => (bound.rel, column),
+            element => (Rel::Project(Box::new(bound.rel), vec![element]), ty),
+        };
+        if args.is_empty() {
+            self.subqueries.push(Subquery { rel, kind: SubqueryKind::List, ty: column });
+            let list = self.subqueries.len() - 1;
+            return Ok(condition(Expr::InSubquery(Box::new(needle), list, ty, not)));
+        }
+        let elements = Subquery { rel, kind: SubqueryKind::Elements, ty: column };
+        let array = self.place_subquery(elements, args);
+        let test = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1))));
+        let any = Expr::Quantified(Box::new(Quantified {
+            id: ListId::new(),
+            all: false,
+            left: needle,
+            array,
+            test,
+        }));
+        Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
+    }
+
+    /// `left op ANY (SELECT ...)`, `left op ALL (SELECT ...)`.
+    pub(super) fn of_query(
+        &mut self,
+        (symbol, all): (&str, bool),
+        left: &ast::Expr,
+        query: &ast::Query,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        if let (ExprKind::Row { fields, .. }, Some(op)) = (&left.kind, Comparison::of_symbol(symbol)) {
+            return self.row_quantified(fields, op, all, query, scope);
+        }
+        let left = self.expr(left, scope)?;
+        let (bound, args) = self.subquery(query, scope)?;
+        let [column] = &bound.columns[..] else {
+            return Err(SqlError::syntax("subquery has too many columns"));
+        };
+        let ty = column.ty;
+        let left = match left.ty.oid {
+            oids::UNKNOWN => self.coerce(left, ty.plain(), Context::Implicit)?,
+            _ => left,
+        };
+        let test =
+            self.binary(symbol, Typed::new(Expr::Column(0), left.ty), Typed::new(Expr::Column(1), ty))?;
+        let test = self.condition(test, "ANY/ALL")?;
+        let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };
+        let array = self.place_subquery(elements, args);
+        Ok(condition(Expr::Quantified(Box::new(Quantified {
+            id: ListId::new(),
+            all,
+            left: left.expr,
+            array,
+            test,
+        }))))
+    }
+
+    /// The same of rows. The sub-query is asked for its rows while the expression runs, so a condition of this kind can be a join.
+    fn row_quantified(
+        &mut self,
+        fields: &[ast::Expr],
+        op: Comparison,
+        all: bool,
+        query: &ast::Query,
+        scope: &Scope,
+    ) -> SqlResult<Typed> {
+        let left = self.exprs(fields, scope)?;
+        let (bound, args) = self.subquery(query, scope)?;
+        if left.len() != bound.columns.len() {
+            let what = if left.len() > bound.columns.len() { "few" } else { "many" };
+            return Err(SqlError::syntax(format!("subquery has too {what} columns")));
+        }
+        let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
+        let settle = |(value, ty): (Typed, &SqlType)| match value.ty.oid {
+            oids::UNKNOWN => self.coerce(value, ty.plain(), Context::Implicit),
+            _ => Ok(value),
+        };
+        let left = left.into_iter().zip(&types).map(settle).collect::<SqlResult<Vec<Typed>>>()?;
+        let left_types: Vec<SqlType> = left.iter().map(|value| value.ty).collect();
+        let test = self.compare_rows(
+            op,
+            fields_of(&Expr::Column(0), &left_types),
+            fields_of(&Expr::Column(1), &types),
+        )?;
+        let elements = Subquery { rel: as_rows(bound), kind: SubqueryKind::Elements, ty: SqlType::RECORD };
+        let query = Arc::new(OuterSubquery::new(elements, self.ctx.paths().rewrites));
+        let left = Expr::Row(
+            Arc::new(RowShape::anonymous(&left_types)),
+            left.into_iter().map(|value| value.expr).collect(),
+        );
+        let array = Expr::SubPlan(Box::new(SubPlan { query, args }));
+        let test = test.expr;
+        Ok(condition(Expr::Quantified(Box::new(Quantified { id: ListId::new(), all, left, array, test }))))
+    }
+
+    /// The fields of a row that is compared: of `(a, b)`, or of a sub-query.
+    pub(super) fn row_fields(&mut self, row: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
+        match &row.kind {
+            ExprKind::Row { fields, .. } => self.fields(fields, scope).map(Some),
+            ExprKind::Subquery(query) => self.row_subquery(query, scope).map(Some),
+            _ => Ok(None),
+        }
+    }
+
+    /// `(a, b) op (c, d)`: as the first pair that differs.
+    pub(super) fn compare_rows(
+        &mut self,
+        op: Comparison,
+        left: Vec<Typed>,
+        right: Vec<Typed>,
+    ) -> SqlResult<Typed> {
+        if left.len() != right.len() {
+            return Err(SqlError::syntax("unequal number of entries in row expressions"));
+        }
+        if left.is_empty() {
+            let message = "cannot compare rows of zero length";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let pairs: Vec<(Typed, Typed)> = left.into_iter().zip(right).collect();
+        if matches!(op, Comparison::Eq | Comparison::Ne) {
+            let parts = pairs.into_iter().map(|(a, b)| self.compare(op, a, b).map(|typed| typed.expr));
+            let mut parts = parts.collect::<SqlResult<Vec<Expr>>>()?;
+            return Ok(condition(match (parts.len(), op) {
+                (1, _) => parts.remove(0),
+                (_, Comparison::Eq) => Expr::And(parts),
+                _ => Expr::Or(parts),
+            }));
+        }
+        // a < c OR a = c AND (b < d OR ...)
+        let strict = match op {
+            Comparison::Le => Comparison::Lt,
+            Comparison::Ge => Comparison::Gt,
+            strict => strict,
+        };
+        let mut result: Option<Expr> = None;
+        for (a, b) in pairs.into_iter().rev() {
+            result = Some(match result {
+                None => self.compare(op, a, b)?.expr,
+                Some(rest) => {
+                    let first = self.compare(strict, a.clone(), b.clone())?.expr;
+                    let same = self.compare(Comparison::Eq, a, b)?.expr;
+                    let mut both = vec![same];
+                    rest.conjuncts(&mut both);
+                    Expr::Or(vec![first, Expr::And(both)])
+                }
+            });
+        }
+        result.map(condition).ok_or_else(|| SqlError::internal("rows without fields"))
+    }
+}
+
+fn condition(expr: Expr) -> Typed {
+    Typed::new(expr, SqlType::BOOL)
+}
+
+/// The query with each of its rows as one value.
+fn as_rows(bound: BoundQuery) -> Rel {
+    let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
+    let fields = (0..types.len()).map(Expr::Column).collect();
+    let row = Expr::Row(Arc::new(RowShape::anonymous(&types)), fields);
+    Rel::Project(Box::new(bound.rel), vec![row])
+}
+
+fn fields_of(row: &Expr, types: &[SqlType]) -> Vec<Typed> {
+    let field = |(n, ty): (usize, &SqlType)| Typed::new(Expr::Field(Box::new(row.clone()), n), *ty);
+    types.iter().enumerate().map(field).collect()
+}

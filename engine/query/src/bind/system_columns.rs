@@ -1,0 +1,83 @@
+//! System columns: what every row of a table has beside its own columns. Clients tell by `xmin` whether somebody changed a row.
+
+use sextant_values::{Datum, SqlResult, SqlType};
+
+use super::locking::{is_id, is_table};
+use super::{Binder, Scope, Typed};
+use crate::expr::Expr;
+use crate::expr::cast::Context;
+
+const NAMES: [&str; 6] = ["ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"];
+
+/// Whether it is called so: no column of a table may be.
+pub fn is_system_column(name: &str) -> bool {
+    NAMES.contains(&name)
+}
+
+/// Whether a statement's text may name one of them.
+pub(super) fn are_named(source: &str) -> bool {
+    let ends = [b"ctid", b"eoid", b"xmin", b"xmax", b"cmin", b"cmax"];
+    source.as_bytes().windows(4).any(|word| ends.iter().any(|end| word.eq_ignore_ascii_case(*end)))
+}
+
+impl Binder<'_> {
+    /// A system column of a table in `scope`; `None` where the name means none.
+    pub(super) fn system_column(
+        &mut self,
+        (table, name): (Option<&str>, &str),
+        scope: &Scope,
+    ) -> Option<SqlResult<Typed>> {
+        if !NAMES.contains(&name) {
+            return None;
+        }
+        // Where an outer join has found no row, the row's id is NULL, and so are these.
+        let nullable_id =
+            scope.hidden(table, is_id).filter(|n| scope.left_out.contains(&scope.columns[*n].table));
+        let constant = |datum, ty| {
+            let Some(id) = nullable_id else { return Some(Ok(Typed::new(Expr::Const(datum), ty))) };
+            let when = (Expr::IsNull(true, Box::new(Expr::Column(id))), Expr::Const(datum));
+            Some(Ok(Typed::new(Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))), ty)))
+        };
+        let owner = scope.table_oid(table);
+        if let (Some(owner), true) = (owner, self.sees_inserted) {
+            match name {
+                "xmin" => return Some(self.call("_xmin_of_new_row", Vec::new())),
+                "xmax" => return Some(self.call("_xmax_of_new_row", Vec::new())),
+                "tableoid" => return Some(self.table_of_new_row(owner)),
+                "ctid" => return Some(self.call("_ctid_of_new_row", Vec::new())),
+                _ => {}
+            }
+        }
+        if name == "tableoid" {
+            return match (scope.hidden(table, is_table), owner) {
+                (Some(n), _) => Some(self.coerce(scope.typed(n), SqlType::OID, Context::Explicit)),
+                (None, Some(oid)) => constant(Datum::Oid(oid), SqlType::OID),
+                (None, None) => None,
+            };
+        }
+        let place = scope.hidden(table, is_id)?;
+        let of = match scope.hidden(table, is_table) {
+            Some(n) => match self.coerce(scope.typed(n), SqlType::OID, Context::Explicit) {
+                Ok(typed) => typed,
+                Err(error) => return Some(Err(error)),
+            },
+            None => Typed::new(Expr::Const(Datum::Oid(scope.columns[place].table_oid)), SqlType::OID),
+        };
+        match name {
+            "ctid" => Some(Ok(Typed::new(Expr::Column(place), SqlType::TID))),
+            "xmin" => Some(self.call("_xmin_of_row", vec![of, scope.typed(place)])),
+            "cmin" | "cmax" => Some(self.call("_cmin_of_row", vec![of, scope.typed(place)])),
+            _ => constant(Datum::Oid(0), SqlType::XID),
+        }
+    }
+
+    /// Of the partition that the row goes to, if its table has such.
+    fn table_of_new_row(&mut self, owner: u32) -> SqlResult<Typed> {
+        let table = Typed::new(Expr::Const(Datum::Oid(owner)), SqlType::OID);
+        let Some(divided) = self.view.table(owner).filter(|table| table.partitioning.is_some()) else {
+            return Ok(table);
+        };
+        let values = divided.columns.iter().enumerate().map(|(n, c)| Typed::new(Expr::Column(n), c.ty));
+        self.call("_table_of_new_row", [table].into_iter().chain(values).collect())
+    }
+}

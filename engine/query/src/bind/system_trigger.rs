@@ -1,0 +1,102 @@
+//! Trigger functions that are part of the system, with PostgreSQL's OIDs. Dumps are full of the one that keeps a tsvector.
+
+use sextant_catalog::{Firing, TableInfo, TriggerInfo, quoted, stored_expr};
+use sextant_parser::ast;
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::{Binder, Does, Scope};
+use crate::expr::cast::Context;
+
+/// One of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SystemTrigger {
+    /// Makes a tsvector of other columns, with the configuration that its second argument names.
+    Words,
+    /// The same with the configuration that a column names.
+    WordsByColumn,
+    /// Drops updates that change nothing.
+    Redundant,
+}
+
+/// With their OIDs and names.
+pub(crate) const ALL: [(SystemTrigger, u32, &str); 3] = [
+    (SystemTrigger::Redundant, 1291, "suppress_redundant_updates_trigger"),
+    (SystemTrigger::Words, 3752, "tsvector_update_trigger"),
+    (SystemTrigger::WordsByColumn, 3753, "tsvector_update_trigger_column"),
+];
+
+impl SystemTrigger {
+    /// The OID of the one that a name means.
+    pub fn named(name: &ast::ObjectName) -> Option<u32> {
+        let is_systems = matches!(name.schema(), None | Some("pg_catalog"));
+        ALL.iter().find(|(.., known)| is_systems && *known == name.name()).map(|(_, oid, _)| *oid)
+    }
+
+    pub(super) fn of_oid(oid: u32) -> Option<SystemTrigger> {
+        ALL.iter().find(|(_, known, _)| *known == oid).map(|(of, ..)| *of)
+    }
+
+    /// Its name.
+    pub fn name_of(oid: u32) -> Option<&'static str> {
+        ALL.iter().find(|(_, known, _)| *known == oid).map(|(.., name)| *name)
+    }
+}
+
+impl Binder<'_> {
+    /// What one of them does with the rows of a table.
+    pub(super) fn system_trigger(
+        &mut self,
+        of: SystemTrigger,
+        info: &TriggerInfo,
+        table: &TableInfo,
+    ) -> SqlResult<Does> {
+        if of == SystemTrigger::Redundant {
+            return Ok(Does::SkipRedundant);
+        }
+        let refused = |code, message: String| Err(SqlError::new(code, message));
+        if !info.each_row || info.time != Firing::Before {
+            let message = "tsvector_update_trigger: must be fired BEFORE event, for each row";
+            return refused(sqlstate::FEATURE_NOT_SUPPORTED, message.to_owned());
+        }
+        let [vector, configuration, texts @ ..] = &info.args[..] else {
+            let message =
+                "tsvector_update_trigger: arguments must be tsvector_field, ts_config, text_field1, ...)";
+            return refused(sqlstate::FEATURE_NOT_SUPPORTED, message.to_owned());
+        };
+        let Some(n) = table.column(vector) else {
+            return refused(
+                sqlstate::UNDEFINED_COLUMN,
+                format!("tsvector column \"{vector}\" does not exist"),
+            );
+        };
+        if table.columns[n].ty.oid != oids::TSVECTOR {
+            let message = format!("column \"{vector}\" is not of tsvector type");
+            return refused(sqlstate::DATATYPE_MISMATCH, message);
+        }
+        for text in texts {
+            match table.column(text).map(|n| table.columns[n].ty) {
+                None => {
+                    return refused(sqlstate::UNDEFINED_COLUMN, format!("column \"{text}\" does not exist"));
+                }
+                Some(ty) if !ty.is_string() => {
+                    let message = format!("column \"{text}\" is not of a character type");
+                    return refused(sqlstate::DATATYPE_MISMATCH, message);
+                }
+                Some(_) => {}
+            }
+        }
+        let configuration = match of {
+            SystemTrigger::WordsByColumn => quoted(configuration),
+            _ => format!("'{}'::regconfig", configuration.replace('\'', "''")),
+        };
+        let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();
+        let made = format!("to_tsvector({configuration}, concat_ws(' ', {}))", texts.join(", "));
+        let tree = stored_expr::expression(&made)?;
+        let scope = Scope::of_table(table, &table.name);
+        let value = self.stored(|binder| {
+            let typed = binder.expr(&tree, &scope)?;
+            binder.coerce(typed, SqlType::TSVECTOR, Context::Assignment)
+        })?;
+        Ok(Does::Set(n, value.expr))
+    }
+}

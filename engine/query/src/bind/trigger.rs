@@ -1,0 +1,242 @@
+//! The triggers of a table, with their conditions bound.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    CatalogView, ColumnInfo, Events, Firing, IndexInfo, Names, RoutineInfo, TableInfo, TriggerInfo, ViewInfo,
+    fires, stored_expr,
+};
+use sextant_parser::ast;
+use sextant_values::types::ROW_OF;
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, TypeCatalog, sqlstate};
+
+use super::{Binder, Scope, SystemTrigger};
+use crate::expr::Expr;
+
+/// What fires when rows of a table change.
+#[derive(Debug)]
+pub struct Triggers {
+    /// Schema, name and OID of the relation.
+    pub relation: (String, String, u32),
+    /// How many columns its rows have, and the places of those that are there.
+    pub width: usize,
+    live: Vec<usize>,
+    /// What functions see of its rows.
+    pub shape: Arc<RowShape>,
+    /// By name, the order in which they fire.
+    pub all: Vec<BoundTrigger>,
+}
+
+/// What a trigger does.
+#[derive(Debug)]
+pub enum Does {
+    Call(Arc<RoutineInfo>),
+    /// Asks an EXCLUDE constraint, which has the trigger's OID.
+    Exclude,
+    /// Gives a column of the new row a value that it makes of this.
+    Set(usize, Expr),
+    /// Drops updates that change nothing.
+    SkipRedundant,
+}
+
+/// The trigger that asks an EXCLUDE constraint.
+fn asking(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
+    let info = TriggerInfo {
+        oid: index.oid,
+        name: index.name.clone(),
+        relation: table.oid,
+        routine: 0,
+        time: Firing::After,
+        each_row: true,
+        events: Events(Events::INSERT.0 | Events::UPDATE.0),
+        columns: Vec::new(),
+        args: Vec::new(),
+        condition: None,
+        old_table: None,
+        new_table: None,
+        constraint: Some((index.timing.is_deferrable(), index.timing.is_deferred())),
+        state: "A".to_owned(),
+    };
+    BoundTrigger { info: Arc::new(info), does: Does::Exclude, condition: None, columns: Vec::new() }
+}
+
+pub(super) fn function_of(info: &TriggerInfo, view: &CatalogView) -> SqlResult<Arc<RoutineInfo>> {
+    let missing = || SqlError::corrupt(format!("trigger \"{}\" has no function", info.name));
+    view.routine(info.routine).cloned().ok_or_else(missing)
+}
+
+/// One of them.
+#[derive(Debug)]
+pub struct BoundTrigger {
+    pub info: Arc<TriggerInfo>,
+    pub does: Does,
+    /// WHEN, over the old row and the new one behind it.
+    pub condition: Option<Expr>,
+    /// UPDATE OF these columns of the table.
+    columns: Vec<usize>,
+}
+
+impl Triggers {
+    /// Those that fire then, for rows or for the statement. `set` are the columns that an UPDATE sets.
+    pub fn firing<'t>(
+        &'t self,
+        time: Firing,
+        each_row: bool,
+        event: Events,
+        set: Option<&'t [usize]>,
+    ) -> impl Iterator<Item = &'t BoundTrigger> {
+        self.all.iter().filter(move |one| {
+            let is_meant = one.columns.is_empty()
+                || event != Events::UPDATE
+                || set.is_none_or(|set| one.columns.iter().any(|n| set.contains(n)));
+            one.info.time == time && one.info.each_row == each_row && one.info.events.has(event) && is_meant
+        })
+    }
+
+    /// Whether any wants the rows of a whole statement.
+    pub fn want_tables(&self) -> bool {
+        self.all.iter().any(|one| one.info.old_table.is_some() || one.info.new_table.is_some())
+    }
+
+    /// Whether any is for rows.
+    pub fn looks_at_rows(&self) -> bool {
+        self.all.iter().any(|one| one.info.each_row)
+    }
+
+    /// A row without what was dropped of it.
+    pub fn shown(&self, row: &[Datum]) -> Vec<Datum> {
+        self.live.iter().map(|n| row[*n].clone()).collect()
+    }
+
+    /// A row of the table of one that a function gave.
+    pub fn whole(&self, shown: Vec<Datum>) -> Vec<Datum> {
+        let mut row = vec![Datum::Null; self.width];
+        self.live.iter().zip(shown).for_each(|(n, value)| row[*n] = value);
+        row
+    }
+}
+
+impl Binder<'_> {
+    /// Whether a trigger, rule or foreign key in this state fires. The plan is one for the session's replication role from now on.
+    pub fn fires(&self, state: &str) -> bool {
+        fires(state, *self.is_replica.get_or_init(|| self.ctx.is_replica()))
+    }
+
+    /// The triggers of a table that fire, and those of the tables that it is a partition of, for rows.
+    pub fn triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
+        let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
+        let mut asking: Vec<BoundTrigger> = exclusions.map(|index| asking(table, index)).collect();
+        if !self.view.has_triggers() && asking.is_empty() {
+            return Ok(None);
+        }
+        let view = self.view.clone();
+        let (mut all, mut of, mut is_own) = (Vec::new(), Some(table.clone()), true);
+        while let Some(from) = of {
+            for info in view.triggers_on(from.oid) {
+                if !self.fires(view.trigger_state(info, table.oid)) {
+                    continue;
+                }
+                if !is_own && !info.each_row || is_own && table.partitioning.is_some() && info.each_row {
+                    continue;
+                }
+                let does = match SystemTrigger::of_oid(info.routine) {
+                    Some(of) => self.system_trigger(of, info, table)?,
+                    None => Does::Call(function_of(info, &view)?),
+                };
+                let named = |n: &usize| table.column(&from.columns.get(*n)?.name);
+                let condition = match &info.condition {
+                    Some(text) => {
+                        let tree = stored_expr::expression(text)?;
+                        Some(self.stored(|binder| binder.trigger_condition(&table.columns, &tree))?)
+                    }
+                    None => None,
+                };
+                let columns = info.columns.iter().filter_map(named).collect();
+                all.push(BoundTrigger { info: info.clone(), does, condition, columns });
+            }
+            of = from.partition_of.as_ref().and_then(|of| view.table(of.parent)).cloned();
+            is_own = false;
+        }
+        all.sort_by(|a, b| a.info.name.cmp(&b.info.name));
+        // What a constraint forbids no trigger sees.
+        asking.append(&mut all);
+        if asking.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(Arc::new(Triggers {
+            relation: (table.schema.clone(), table.name.clone(), table.oid),
+            width: table.columns.len(),
+            live: table.live_columns().map(|(n, _)| n).collect(),
+            shape: Arc::new(sextant_catalog::row_shape(table)),
+            all: asking,
+        })))
+    }
+
+    /// The triggers of a view that fire.
+    pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
+        let view = self.view.clone();
+        let mut all = Vec::new();
+        for info in view.triggers_on(of.oid).iter().filter(|info| self.fires(&info.state)) {
+            let does = Does::Call(function_of(info, &view)?);
+            all.push(BoundTrigger { info: info.clone(), does, condition: None, columns: Vec::new() });
+        }
+        if all.is_empty() {
+            return Ok(None);
+        }
+        let shape = self.names().row_shape(of.oid + ROW_OF);
+        let shape = shape.ok_or_else(|| SqlError::internal("a view without columns"))?;
+        Ok(Some(Arc::new(Triggers {
+            relation: (of.schema.clone(), of.name.clone(), of.oid),
+            width: of.columns.len(),
+            live: (0..of.columns.len()).collect(),
+            shape,
+            all,
+        })))
+    }
+
+    /// A condition over OLD and NEW.
+    pub fn trigger_condition(&mut self, columns: &[ColumnInfo], condition: &ast::Expr) -> SqlResult<Expr> {
+        let subqueries = self.subqueries.len();
+        let scope = Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0));
+        let typed = self.expr(condition, &scope)?;
+        let condition = self.condition(typed, "WHEN")?;
+        if self.subqueries.len() > subqueries || condition.has_subquery() {
+            let message = "cannot use subquery in trigger WHEN condition";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        Ok(condition)
+    }
+
+    /// The function that a trigger is made for.
+    pub fn trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
+        let found = self.routines_called(name).into_iter().find(|routine| routine.inputs().count() == 0);
+        let shown = sextant_catalog::identifiers::shown(name);
+        let routine = found.ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function {shown}() does not exist"))
+        })?;
+        if !routine.is_of_triggers() {
+            let message = format!("function {shown} must return type trigger");
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        Ok(routine)
+    }
+
+    /// The function that an event trigger is made for.
+    pub fn event_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
+        let found = self.routines_called(name).into_iter().find(|routine| routine.inputs().count() == 0);
+        let shown = sextant_catalog::identifiers::shown(name);
+        let routine = found.ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function {shown}() does not exist"))
+        })?;
+        if !routine.is_of_events() {
+            let message = format!("function {shown} must return type event_trigger");
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        Ok(routine)
+    }
+
+    /// What the catalog calls things along the session's path.
+    pub fn names(&self) -> Names<'_> {
+        Names::new(Some(&self.view), &self.ctx.session().search_path)
+    }
+}

@@ -1,0 +1,272 @@
+//! Type names, and types that users made.
+
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{Meanings, type_of_name};
+use sextant_catalog::{
+    CatalogView, ColumnInfo, FIRST_USER_OID, Names, PG_CATALOG, TypeInfo, identifiers, stored_expr,
+};
+use sextant_parser::ast::{Expr as Tree, ObjectName, Query, Statement, TypeName, With};
+use sextant_values::types::ROW_OF;
+use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
+
+use super::collation::find_collation;
+use super::{Binder, SqlError, SqlResult, SqlType, Typed};
+use crate::SessionContext;
+use crate::expr::Expr;
+
+/// What a type name means.
+#[derive(Debug, Clone)]
+pub struct Declared {
+    /// The type of the values.
+    pub ty: SqlType,
+    /// The type itself, if a user made it.
+    pub user: Option<Arc<TypeInfo>>,
+}
+
+/// A type that a user made, by name: in its schema, else along the search path.
+pub fn find_type(
+    view: &CatalogView,
+    ctx: &SessionContext,
+    schema: Option<&str>,
+    name: &str,
+) -> SqlResult<Option<Arc<TypeInfo>>> {
+    if let Some(schema) = schema {
+        let namespace = ctx.schema_named(view, schema)?.ok_or_else(|| {
+            SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
+        })?;
+        return Ok(view.find_type(namespace, name).cloned());
+    }
+    let mut path = std::iter::once(PG_CATALOG).chain(ctx.path(view));
+    Ok(path.find_map(|namespace| view.find_type(namespace, name)).cloned())
+}
+
+pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
+    let shown = schema.map_or_else(|| name.to_owned(), |schema| format!("{schema}.{name}"));
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{shown}\" does not exist"))
+}
+
+impl Binder<'_> {
+    /// What a type name means.
+    pub fn type_named(&self, name: &TypeName) -> SqlResult<Declared> {
+        self.declared_type(name).map_err(|error| self.placed(error, name.name.at))
+    }
+
+    /// The same for a name that does not stand in the statement's text.
+    pub(super) fn declared_type(&self, name: &TypeName) -> SqlResult<Declared> {
+        if let Some(oid) = type_of_name(&name.name) {
+            if let Some(info) = self.row_type(oid) {
+                return Ok(Declared {
+                    ty: identifiers::array_of(info.value_type(), name)?,
+                    user: Some(info),
+                });
+            }
+            let user = self.view.type_info(oid).cloned();
+            let user = user.ok_or_else(|| SqlError::corrupt("a definition uses a type that is gone"))?;
+            return Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) });
+        }
+        if let Some(ty) = identifiers::system_type(name)? {
+            return Ok(Declared { ty, user: None });
+        }
+        let (schema, bare) = (name.name.schema(), name.name.name());
+        if let Some(schema) = schema
+            && matches!(bare, "citext" | "_citext" | "hstore" | "_hstore")
+            && self.view.namespace(self.ctx.schema(schema)).is_some()
+        {
+            // It is an extension's, which was made in some schema.
+            let mut own = name.clone();
+            own.name.parts.drain(..own.name.parts.len() - 1);
+            return Ok(Declared {
+                ty: identifiers::system_type(&own)?.unwrap_or(SqlType::CITEXT),
+                user: None,
+            });
+        }
+        let find = |name: &str| find_type(&self.view, self.ctx, schema, name);
+        if let Some(info) = self.row_type_named(schema, bare)? {
+            self.note_type(schema, bare, info.oid);
+            return Ok(Declared { ty: identifiers::array_of(info.value_type(), name)?, user: Some(info) });
+        }
+        let user = match self.meant_type(schema, bare) {
+            Some(meant) => meant,
+            None => match find(bare)? {
+                Some(found) => found,
+                // Arrays have a type with a name, too.
+                None => {
+                    let element = match bare.strip_prefix('_') {
+                        Some(element) => match find(element)? {
+                            Some(found) => Some(found),
+                            None => self.row_type_named(schema, element)?,
+                        },
+                        None => None,
+                    };
+                    let user = element.ok_or_else(|| undefined_type(schema, bare))?;
+                    self.note_type(schema, &user.name, user.oid);
+                    let ty = user.value_type().array().ok_or_else(|| undefined_type(schema, bare))?;
+                    return Ok(Declared { ty, user: Some(user) });
+                }
+            },
+        };
+        if !name.modifiers.is_empty() {
+            return Err(identifiers::no_modifiers(bare));
+        }
+        self.note_type(schema, bare, user.oid);
+        Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) })
+    }
+
+    /// The type of a relation's rows, by its OID.
+    fn row_type(&self, oid: u32) -> Option<Arc<TypeInfo>> {
+        self.view.row_type(oid.checked_sub(ROW_OF)?)
+    }
+
+    /// The same by its name, where that is no other type's.
+    fn row_type_named(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Arc<TypeInfo>>> {
+        if let Some(info) = self.meant_rows(schema, name).and_then(|oid| self.row_type(oid)) {
+            return Ok(Some(info));
+        }
+        if self.meant_type(schema, name).is_some() || find_type(&self.view, self.ctx, schema, name)?.is_some()
+        {
+            return Ok(None);
+        }
+        let found = super::find_relation(&self.view, self.ctx, schema, name)?;
+        Ok(found.and_then(|of| self.row_type(of.oid() + ROW_OF)))
+    }
+
+    /// As errors spell a type.
+    pub fn shown(&self, ty: SqlType) -> String {
+        let of_user = |ty: &SqlType| ty.is_enum() || ty.is_composite();
+        let of = ty.element().filter(of_user).unwrap_or(ty);
+        let brackets = if of == ty { "" } else { "[]" };
+        match self.view.type_of_values(of) {
+            Some(info) => self.type_shown(info) + brackets,
+            None => match of.oid.checked_sub(ROW_OF).and_then(|relation| self.view.row_type(relation)) {
+                Some(info) => self.type_shown(&info) + brackets,
+                None => ty.name().to_owned(),
+            },
+        }
+    }
+
+    /// The same of one that a user made.
+    pub(super) fn type_shown(&self, info: &TypeInfo) -> String {
+        let names = Names::new(Some(&self.view), &self.ctx.session().search_path);
+        let name = names.object_name(SqlType::REGTYPE, info.oid);
+        name.unwrap_or_else(|| TypeInfo::spelled(&info.schema, &info.name))
+    }
+
+    /// The same of a column's.
+    pub(super) fn column_shown(&self, column: &ColumnInfo) -> String {
+        match &column.declared {
+            Some(info) if info.is_element_of(column.ty) => self.type_shown(info) + "[]",
+            Some(info) => self.type_shown(info),
+            None => column.ty.name().to_owned(),
+        }
+    }
+
+    /// An enum type that values are of.
+    pub(crate) fn enum_type(&self, ty: SqlType) -> SqlResult<Arc<EnumType>> {
+        let of = self.view.type_info(ty.oid).and_then(|info| info.enum_type()).cloned();
+        of.ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type with OID {} does not exist", ty.oid))
+        })
+    }
+
+    /// An expression as the catalog keeps it: what users made is named by what does not change.
+    pub fn kept_text(&self, expr: &Tree) -> SqlResult<String> {
+        self.with_meanings(&|_| None, |meanings| stored_expr::text_of(expr, meanings))
+    }
+
+    /// The same of a query, with its relations.
+    pub fn kept_query(&self, query: &Query) -> SqlResult<String> {
+        let relation = |name: &ObjectName| self.relation_kept(name, query.with.as_ref());
+        self.with_meanings(&relation, |meanings| stored_expr::query_text_of(query, meanings))
+    }
+
+    /// The same of a statement that changes rows.
+    pub fn kept_statement(&self, statement: &Statement) -> SqlResult<String> {
+        let with = match statement {
+            Statement::Query(query) => query.with.as_ref(),
+            Statement::Insert(insert) => insert.with.as_ref(),
+            Statement::Update(update) => update.with.as_ref(),
+            Statement::Delete(delete) => delete.with.as_ref(),
+            _ => None,
+        };
+        let relation = |name: &ObjectName| self.relation_kept(name, with);
+        self.with_meanings(&relation, |meanings| stored_expr::statement_text_of(statement, meanings))
+    }
+
+    /// A relation that users made, unless a query of WITH has the name.
+    fn relation_kept(&self, name: &ObjectName, with: Option<&With>) -> Option<u32> {
+        let mut common = with.into_iter().flat_map(|with| &with.queries);
+        let is_common = name.schema().is_none() && common.any(|one| one.name == name.name());
+        let found = self.find(name).ok().flatten().filter(|found| found.oid() >= FIRST_USER_OID)?;
+        (!is_common).then(|| found.oid())
+    }
+
+    fn with_meanings<T>(
+        &self,
+        relation: &dyn Fn(&ObjectName) -> Option<u32>,
+        f: impl FnOnce(&Meanings<'_>) -> T,
+    ) -> T {
+        let literal = |name: &str| match &identifiers::split(name)?[..] {
+            [name] => self.find_parts(None, name).ok()?.map(|found| found.oid()),
+            [schema, name] => self.find_parts(Some(schema), name).ok()?.map(|found| found.oid()),
+            _ => None,
+        };
+        f(&Meanings {
+            ty: &|name| Ok(self.type_or_row(name)?.user.map(|user| user.oid)),
+            literal: &literal,
+            routine: &|call| self.routine_kept(call),
+            relation,
+            spellings: self.spellings.as_ref(),
+            collation: &|name| {
+                let found = find_collation(&self.view, self.ctx, name).ok();
+                found.map(|found| found.oid).filter(|oid| *oid >= FIRST_USER_OID)
+            },
+        })
+    }
+
+    /// enum_first(e) and enum_last(e): of the type of `e`.
+    pub(super) fn enum_end(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
+        let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let [ty] = types[..] else { return Err(self.undefined_function(name, &types)) };
+        if !ty.is_enum() {
+            return Err(self.undefined_function(name, &types));
+        }
+        let of = self.enum_type(ty)?;
+        let label = if name == "enum_first" { of.labels().first() } else { of.labels().last() };
+        let label = label.ok_or_else(|| {
+            let message = format!("enum {} contains no values", of.name());
+            SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+        })?;
+        Ok(Typed::new(Expr::Const(of.usable(label)?), ty))
+    }
+
+    /// enum_range(e) and enum_range(from, to): labels of a type, which the arguments say, and the ends, which have to be known.
+    pub(super) fn enum_range(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
+        let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let ty = types.iter().copied().find(|ty| ty.is_enum());
+        let ty = ty.filter(|ty| {
+            let fits = |other: &SqlType| other.oid == ty.oid || *other == SqlType::UNKNOWN;
+            types.iter().all(fits) && types.len() <= 2
+        });
+        let ty = ty.ok_or_else(|| self.undefined_function("enum_range", &types))?;
+        let of = self.enum_type(ty)?;
+        let mut ends = Vec::new();
+        for arg in &args {
+            ends.push(match &arg.expr {
+                Expr::Const(Datum::Null) => None,
+                Expr::Const(Datum::Enum(label)) => of.labels().iter().position(|one| one.oid == label.oid),
+                // Of one it is the type that counts.
+                _ if args.len() == 1 => None,
+                _ => return Err(SqlError::unsupported("enum_range() between values that are not literals")),
+            });
+        }
+        let (first, last) = match ends[..] {
+            [first, last] => (first.unwrap_or(0), last.map_or(of.labels().len(), |last| last + 1)),
+            _ => (0, of.labels().len()),
+        };
+        let labels = of.labels().get(first..last).unwrap_or_default();
+        let labels = labels.iter().map(|label| of.usable(label)).collect::<SqlResult<Vec<Datum>>>()?;
+        let array = ty.array().ok_or_else(|| self.undefined_function("enum_range", &types))?;
+        Ok(Typed::new(Expr::Const(Datum::array(Array::of(ty, labels))), array))
+    }
+}

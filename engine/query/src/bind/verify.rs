@@ -1,0 +1,71 @@
+//! Binds stored definitions for `sextant check`, one at a time and without running them.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    Body, ColumnInfo, DomainInfo, FIRST_USER_OID, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind,
+    stored_expr,
+};
+use sextant_values::{SqlResult, SqlType};
+
+use super::{Binder, Check, Rules, Scope, is_polymorphic};
+
+impl Binder<'_> {
+    /// The rules that every stored row of a table must satisfy: without constraints that are NOT VALID, and without those that cannot
+    /// be bound, which the check of definitions reports.
+    pub fn rules_to_verify(&mut self, table: &TableInfo) -> Rules {
+        let mut rules = Rules { partition: self.membership(table), ..Rules::default() };
+        for (n, column) in table.live_columns() {
+            if column.generated {
+                rules.generated.extend(self.stored_generation(table, column).ok().map(|value| (n, value)));
+            }
+            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
+            let domain = declared.and_then(|declared| self.domain_rules(&validated(declared)).ok()?);
+            rules.domains.extend(domain.map(|domain| (n, domain)));
+        }
+        for check in table.checks.iter().filter(|check| check.valid) {
+            let condition = self.stored_check(table, check).ok();
+            rules.checks.extend(condition.map(|condition| Check { name: check.name.clone(), condition }));
+        }
+        rules
+    }
+
+    /// Binds the function and the WHEN condition of a trigger.
+    pub fn check_stored_trigger(&mut self, columns: &[ColumnInfo], trigger: &TriggerInfo) -> SqlResult<()> {
+        if trigger.routine >= FIRST_USER_OID {
+            super::trigger::function_of(trigger, &self.view)?;
+        }
+        match &trigger.condition {
+            Some(condition) => {
+                self.trigger_condition(columns, &stored_expr::expression(condition)?).map(drop)
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Binds the defaults of a routine's parameters, and the functions behind an aggregate, an operator or a cast.
+    pub fn check_stored_routine(&mut self, routine: &Arc<RoutineInfo>) -> SqlResult<()> {
+        for default in routine.parameters.iter().filter_map(|parameter| parameter.default.as_deref()) {
+            self.expr(&stored_expr::expression(default)?, &Scope::default())?;
+        }
+        let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
+        let call = match &routine.body {
+            // Only a call says which types these stand for.
+            _ if types.iter().any(|ty| is_polymorphic(*ty) || *ty == SqlType::ANY) => None,
+            Body::Aggregate(_) => return self.made(routine, &types).map(drop),
+            Body::Operator(operator) => Some(&operator.call),
+            Body::Cast(cast) => cast.call.as_ref(),
+            _ => None,
+        };
+        call.map_or(Ok(()), |call| self.step(&stored_expr::expression(call)?, &types).map(drop))
+    }
+}
+
+/// A type without those constraints of its domains that are NOT VALID.
+fn validated(info: &TypeInfo) -> TypeInfo {
+    let Some(domain) = info.domain() else { return info.clone() };
+    let below = domain.below.as_ref().map(|below| validated(below).into());
+    let checks = domain.checks.iter().filter(|check| check.valid).cloned().collect();
+    let domain = DomainInfo { below, checks, ..DomainInfo::clone(domain) };
+    TypeInfo { kind: TypeKind::Domain(domain.into()), ..info.clone() }
+}

@@ -1,0 +1,603 @@
+//! Views that are made, and those that are written through: these are unfolded to the table behind them.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use sextant_catalog::{
+    FIRST_USER_OID, Meant, Partitions, Relation, Rights, RoutineInfo, TableInfo, TypeInfo, ViewInfo, quoted,
+};
+use sextant_parser::ast;
+use sextant_parser::ast::{Alias, FromItem, QueryBody};
+use sextant_tables::txn::TableLock;
+use sextant_values::types::ROW_OF;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::locking::{id_column, table_column};
+use super::rel::Rel;
+use super::system_columns::are_named;
+use super::uses::{WayThrough, Whose};
+use super::{Binder, BoundQuery, Check, Scope, ScopeColumn, undefined_table};
+use crate::expr::Expr;
+
+/// What the names of a query meant, kept while a view is made of it.
+#[derive(Debug, Default)]
+pub(super) struct Recorder {
+    relations: RefCell<Vec<(String, u32)>>,
+    columns: RefCell<BTreeSet<(u32, usize)>>,
+    functions: RefCell<Vec<GivenField>>,
+}
+
+/// A column of a function in FROM that is a field of a relation's rows.
+#[derive(Debug)]
+pub(super) struct GivenField {
+    /// The function's name there.
+    pub(super) table: String,
+    /// The column's.
+    pub(super) name: String,
+    /// The relation, and its column from 0.
+    pub(super) origin: (u32, usize),
+}
+
+/// How a statement changes rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verb {
+    Insert,
+    Update,
+    Delete,
+}
+
+impl Verb {
+    /// What it takes to do that.
+    fn needs(self) -> Rights {
+        match self {
+            Verb::Insert => Rights::INSERT,
+            Verb::Update => Rights::UPDATE,
+            Verb::Delete => Rights::DELETE,
+        }
+    }
+}
+
+/// What a statement changes: a table, or one behind views.
+pub(super) struct Target {
+    pub(super) table: Arc<TableInfo>,
+    /// The table's name in plans.
+    pub(super) alias: String,
+    /// The name that the statement knows it by.
+    pub(super) name: String,
+    /// The columns that the statement sees.
+    pub(super) scope: Scope,
+    /// What is between it and the statement.
+    through: Option<Through>,
+    /// The relations on the way to it, as they are used.
+    pub(super) way: WayThrough,
+    /// Whose rights count on the table: the session's, or those of the owner of the innermost view.
+    pub(super) whose: Whose,
+    /// What policies choose its rows by.
+    pub(super) seen: Vec<Expr>,
+    /// The tables that its rows lie in, if there are several.
+    pub(super) parts: Option<Arc<Partitions>>,
+    verb: Verb,
+}
+
+/// What views make of a table.
+#[derive(Debug, Default)]
+struct Through {
+    /// The columns of the outermost over the table's row.
+    exprs: Vec<Expr>,
+    /// What they choose its rows by.
+    filter: Option<Expr>,
+    /// One of them is a `security_barrier`.
+    is_barrier: bool,
+    /// What their check options want of new rows, the innermost first.
+    checks: Vec<Check>,
+    /// What is behind the outermost.
+    way: WayThrough,
+    whose: Whose,
+    /// What they give the table's columns, where they say something else.
+    defaults: Vec<(usize, Expr)>,
+}
+
+fn written(schema: Option<&str>, name: &str) -> String {
+    match schema {
+        Some(schema) => format!("{}.{}", quoted(schema), quoted(name)),
+        None => quoted(name),
+    }
+}
+
+impl Target {
+    /// What the views that it goes through give the table's columns.
+    pub(super) fn defaults(&self) -> &[(usize, Expr)] {
+        self.through.as_ref().map_or(&[], |through| &through.defaults)
+    }
+
+    pub(super) fn is_view(&self) -> bool {
+        self.through.is_some()
+    }
+
+    /// An expression over `scope` as one over the table's row.
+    pub(super) fn over_table(&self, mut expr: Expr) -> Expr {
+        if let Some(through) = &self.through {
+            expr.substitute(&through.exprs);
+        }
+        expr
+    }
+
+    /// The same of one that looks at others' columns, too; `behind` says where those are in the row that there is when it runs.
+    pub(super) fn over_row(&self, mut expr: Expr, behind: &[Expr]) -> Expr {
+        if behind.is_empty() {
+            return self.over_table(expr);
+        }
+        let own = match &self.through {
+            Some(through) => through.exprs.clone(),
+            None => (0..self.scope.columns.len()).map(Expr::Column).collect(),
+        };
+        expr.substitute(&[own, behind.to_vec()].concat());
+        expr
+    }
+
+    /// What comes before the statement's own condition: policies', then those of the views that the table is behind.
+    pub(super) fn conditions(&self) -> Option<Expr> {
+        Expr::and(self.seen.iter().cloned().chain(self.of_views()).collect())
+    }
+
+    /// What the views that it is behind choose its rows by.
+    pub(super) fn of_views(&self) -> Option<Expr> {
+        self.through.as_ref()?.filter.clone()
+    }
+
+    /// Whether what they leave out has to stay as hidden as what policies do.
+    pub(super) fn is_behind_barrier(&self) -> bool {
+        self.through.as_ref().is_some_and(|through| through.is_barrier)
+    }
+
+    /// What WITH CHECK OPTION wants of the table's new rows.
+    pub(super) fn view_checks(&mut self) -> Vec<Check> {
+        self.through.as_mut().map(|through| std::mem::take(&mut through.checks)).unwrap_or_default()
+    }
+
+    /// The condition that a row to be changed meets: the views' and the statement's.
+    pub(super) fn filter(&self, own: Option<Expr>) -> Option<Expr> {
+        let own = own.map(|expr| self.over_table(expr));
+        Expr::and(self.conditions().into_iter().chain(own).collect())
+    }
+
+    /// The table's column behind a column of `scope`; 0A000 where the view computes it.
+    pub(super) fn column(&self, n: usize) -> SqlResult<usize> {
+        let Some(through) = &self.through else { return Ok(n) };
+        let why = match through.exprs[n] {
+            Expr::Column(column) if column < self.table.columns.len() => return Ok(column),
+            Expr::Column(_) => "View columns that refer to system columns are not updatable.",
+            _ => "View columns that are not columns of their base relation are not updatable.",
+        };
+        let what = if self.verb == Verb::Insert { "insert into" } else { "update" };
+        let message =
+            format!("cannot {what} column \"{}\" of view \"{}\"", self.scope.columns[n].name, self.name);
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(why))
+    }
+
+    /// Whether the views that it is behind look at where a row is, which then stands behind its columns.
+    pub(super) fn names_places(&self) -> bool {
+        let is_behind = |part: &Expr| matches!(part, Expr::Column(n) if *n >= self.table.columns.len());
+        let mut exprs = self.through.iter().flat_map(|through| through.exprs.iter().chain(&through.filter));
+        exprs.any(|expr| expr.any(&mut |part| is_behind(part)))
+    }
+
+    /// ONLY: the rows of tables that inherit it are left out.
+    pub(super) fn alone(&mut self, only: bool) {
+        self.parts.take_if(|parts| only && parts.inherited);
+    }
+
+    /// A column of `scope` by its name.
+    pub(super) fn find(&self, name: &str) -> Option<usize> {
+        self.scope.columns.iter().position(|c| c.name == name && !c.merged)
+    }
+}
+
+impl Binder<'_> {
+    /// What a name of the view that is being bound meant when it was made.
+    pub(super) fn meant(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
+        let view = self.within.last()?;
+        let written = written(schema, name);
+        let mut meant = view.definition.meant().iter().filter(|m| m.written == written);
+        meant.find_map(|meant| self.view.relation(meant.oid)).cloned()
+    }
+
+    /// The same of a type.
+    pub(super) fn meant_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
+        let view = self.within.last()?;
+        let written = written(schema, name);
+        let mut meant = view.definition.meant().iter().filter(|m| m.written == written);
+        meant.find_map(|meant| self.view.type_info(meant.oid)).cloned()
+    }
+
+    /// The same of a relation whose rows are meant, by the OID of their type.
+    pub(super) fn meant_rows(&self, schema: Option<&str>, name: &str) -> Option<u32> {
+        let written = written(schema, name);
+        let mut meant = self.within.last()?.definition.meant().iter().filter(|m| m.written == written);
+        meant.find(|meant| meant.oid >= ROW_OF).map(|meant| meant.oid)
+    }
+
+    /// The same of a collation.
+    pub(super) fn meant_collation(&self, name: &ast::ObjectName) -> Option<u32> {
+        let view = self.within.last()?;
+        let written = written(name.schema(), name.name());
+        let mut meant = view.definition.meant().iter().filter(|m| m.written == written).map(|m| m.oid);
+        meant.find(|oid| *oid >= FIRST_USER_OID && self.view.collation_name(*oid).is_some())
+    }
+
+    /// The same of routines; `None` where nothing says what was meant.
+    pub(super) fn meant_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
+        let view = self.within.last()?;
+        let written = written(name.schema(), name.name()) + "()";
+        let meant = view.definition.meant().iter().filter(|m| m.written == written);
+        let found: Vec<_> = meant.filter_map(|meant| self.view.routine(meant.oid)).cloned().collect();
+        (!found.is_empty()).then_some(found)
+    }
+
+    /// Notes which routine a name means, while a view is made.
+    pub(super) fn note_routine(&self, name: &ast::ObjectName, routine: &RoutineInfo) {
+        self.note_in(|notes| {
+            notes.routines.insert(name.at.0, routine.oid);
+        });
+        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            spellings.note_call(name, routine.oid);
+        }
+        self.note(written(name.schema(), name.name()) + "()", routine.oid);
+    }
+
+    /// Notes what a name means, while a view is made.
+    pub(super) fn note_relation(&self, schema: Option<&str>, name: &str, found: &Relation) {
+        self.note(written(schema, name), found.oid());
+    }
+
+    /// The same of a type.
+    pub(super) fn note_type(&self, schema: Option<&str>, name: &str, oid: u32) {
+        self.note(written(schema, name), oid);
+    }
+
+    /// Notes that there is a value of a type, which is not named.
+    pub(super) fn note_value_type(&self, oid: u32) {
+        self.note(String::new(), oid);
+    }
+
+    /// Notes what a text means, which is empty for what is not named.
+    pub(super) fn note(&self, written: String, oid: u32) {
+        if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
+            let one = (written, oid);
+            let mut relations = recorder.relations.borrow_mut();
+            if !relations.contains(&one) {
+                relations.push(one);
+            }
+        }
+    }
+
+    /// Notes that a column is looked at: for the rights that this takes, and while a view is made.
+    pub(super) fn note_column(&self, column: &ScopeColumn) {
+        self.use_column(column);
+        if let Ok(n) = usize::try_from(column.attnum - 1) {
+            return self.note_used(column.table_oid, n);
+        }
+        if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
+            let functions = recorder.functions.borrow();
+            let is_it = |given: &&GivenField| (&given.table, &given.name) == (&column.table, &column.name);
+            recorder.columns.borrow_mut().extend(functions.iter().filter(is_it).map(|given| given.origin));
+        }
+    }
+
+    /// Notes that a column of a relation is looked at, while a view is made.
+    pub(super) fn note_used(&self, oid: u32, column: usize) {
+        if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
+            recorder.columns.borrow_mut().insert((oid, column));
+        }
+    }
+
+    /// Notes columns of functions in FROM, while a view is made.
+    pub(super) fn note_given(&self, fields: impl Iterator<Item = GivenField>) {
+        let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) else { return };
+        for field in fields {
+            self.note(String::new(), field.origin.0);
+            recorder.functions.borrow_mut().push(field);
+        }
+    }
+
+    /// Binds the query of a view that is being made; what its names mean.
+    pub fn view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<Meant>)> {
+        self.noting_meant(|binder| binder.query(query))
+    }
+
+    /// Binds what the catalog is to keep; and what the names in it mean.
+    pub(super) fn noting_meant<T>(
+        &mut self,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<(T, Vec<Meant>)> {
+        self.recorder = Some(Recorder::default());
+        let bound = f(self)?;
+        let recorder = self.recorder.take().unwrap_or_default();
+        if !self.params.is_empty() {
+            return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1"));
+        }
+        let (relations, columns) = (recorder.relations.into_inner(), recorder.columns.into_inner());
+        let meant = relations.into_iter().map(|(written, oid)| {
+            let names = self.columns_of_rows(oid).map_or_else(Vec::new, names_of);
+            let used = columns.range((oid, 0)..=(oid, usize::MAX)).map(|(_, n)| *n).collect();
+            Meant { written, oid, columns: names, used }
+        });
+        Ok((bound, meant.collect()))
+    }
+
+    /// Gives the columns of a relation the names that the view being bound knows them by; others it does not see.
+    pub(super) fn freeze(&self, oid: u32, scope: &mut Scope) {
+        let Some(view) = self.within.last() else { return };
+        let Some(meant) = view.definition.meant().iter().find(|m| m.oid == oid) else { return };
+        for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
+            match meant.columns.get(column.attnum as usize - 1) {
+                Some(name) if !column.merged => column.name.clone_from(name),
+                _ => (column.name, column.merged) = (String::new(), true),
+            }
+        }
+    }
+
+    /// Binds with the names of a view.
+    pub(super) fn inside<T>(
+        &mut self,
+        view: &Arc<ViewInfo>,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        if self.within.iter().any(|outer| outer.oid == view.oid) {
+            let message = format!("infinite recursion detected in rules for relation \"{}\"", view.name);
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        self.as_owner(view, |binder| binder.by_definition(view, f))
+    }
+
+    /// Binds with the names that something meant when it was made, and nothing around it.
+    pub(super) fn by_definition<T>(
+        &mut self,
+        view: &Arc<ViewInfo>,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        let names_places = self.names_places;
+        self.names_places |= are_named(view.definition.text());
+        let common = std::mem::take(&mut self.common);
+        let around = (std::mem::take(&mut self.around), std::mem::take(&mut self.from_base));
+        let aggregates = self.aggregates.take();
+        self.within.push(view.clone());
+        let result = self.nested(|binder| binder.apart_from_text(f));
+        self.within.pop();
+        (self.common, self.aggregates) = (common, aggregates);
+        (self.around, self.from_base) = around;
+        self.names_places = names_places;
+        result
+    }
+
+    /// What a statement changes rows of.
+    pub(super) fn target(
+        &mut self,
+        name: &ast::ObjectName,
+        alias: Option<&str>,
+        verb: Verb,
+    ) -> SqlResult<Target> {
+        self.target_for(name, alias, verb, verb.needs())
+    }
+
+    /// The same of a statement that needs other rights.
+    pub(super) fn target_for(
+        &mut self,
+        name: &ast::ObjectName,
+        alias: Option<&str>,
+        verb: Verb,
+        needs: Rights,
+    ) -> SqlResult<Target> {
+        let shown = |name: &str| alias.unwrap_or(name).to_owned();
+        if let Some(Relation::View(view)) = self.find(name)? {
+            let used = self.use_relation(view.oid, needs);
+            let (table, mut through) = self.unfold(&view, verb, false, (used, needs))?;
+            let mut way = WayThrough(vec![(used, None)]);
+            way.0.append(&mut through.way.0);
+            let scope = Scope::of_columns(&view.columns, &shown(&view.name), view.oid);
+            let (whose, through) = (through.whose, Some(through));
+            let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
+            let parts = self.parts_for(&table, verb);
+            return Ok(Target { table, alias, name, scope, through, way, whose, seen, parts, verb });
+        }
+        let table = self.table(name, TableLock::RowExclusive)?;
+        let way = WayThrough(vec![(self.use_relation(table.oid, needs), None)]);
+        let alias = shown(&table.name);
+        let scope = Scope::of_table(&table, &alias);
+        let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
+        let parts = self.parts_for(&table, verb);
+        Ok(Target { name, table, alias, scope, through: None, way, whose, seen, parts, verb })
+    }
+
+    /// Where a statement finds rows: what is inserted into a table that others inherit is in itself.
+    fn parts_for(&self, table: &Arc<TableInfo>, verb: Verb) -> Option<Arc<Partitions>> {
+        if verb == Verb::Insert { self.view.partitions(table) } else { self.view.spread(table) }
+    }
+
+    /// Which of a view's columns can be changed through it; none where its rows cannot be.
+    pub(crate) fn changeable(&mut self, view: &Arc<ViewInfo>) -> Vec<bool> {
+        let found = self.unfold(view, Verb::Delete, false, (None, Rights::NONE));
+        found.map_or_else(
+            |_| Vec::new(),
+            |(table, through)| through.exprs.iter().map(|expr| is_own_column(expr, &table)).collect(),
+        )
+    }
+
+    /// Whether rows can be changed through a view; else why not.
+    pub fn changes_through(&mut self, view: &Arc<ViewInfo>) -> SqlResult<()> {
+        self.unfold(view, Verb::Update, false, (None, Rights::NONE)).map(|_| ())
+    }
+
+    /// The table behind a view. With `cascaded` the check option of a view above counts for this one. `used` is the view's use, and what
+    /// the statement needs of it.
+    fn unfold(
+        &mut self,
+        view: &Arc<ViewInfo>,
+        verb: Verb,
+        cascaded: bool,
+        used: (Option<usize>, Rights),
+    ) -> SqlResult<(Arc<TableInfo>, Through)> {
+        if view.oid < FIRST_USER_OID {
+            let message = format!("permission denied for view {}", view.name);
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        let query = view.definition.query()?;
+        let (select, name, alias) = simple(query).map_err(|why| not_updatable(view, verb, why))?;
+        self.tables.push((view.oid, TableLock::RowExclusive));
+        let cascaded = cascaded || view.check_option() == Some("cascaded");
+        let is_checked = cascaded || view.check_option().is_some();
+        let (table, through) = self.inside(view, |binder| {
+            let found = binder.find(name)?.ok_or_else(|| undefined_table(name))?;
+            let shown = alias.map_or(name.name(), |alias| &alias.name).to_owned();
+            let base = binder.use_behind(found.oid(), used.1, used.0);
+            let (table, mut below, mut scope) = match &found {
+                Relation::View(inner) => {
+                    let (table, through) = binder.unfold(inner, verb, cascaded, (base, used.1))?;
+                    (table, Some(through), Scope::of_columns(&inner.columns, &shown, inner.oid))
+                }
+                _ => {
+                    let table = binder.table(name, TableLock::RowExclusive)?;
+                    let mut scope = Scope::of_table(&table, &shown);
+                    if binder.names_places && verb != Verb::Insert {
+                        scope.columns.push(id_column(&table, &shown));
+                        if binder.parts_for(&table, verb).is_some() {
+                            scope.columns.push(table_column(&table, &shown));
+                        }
+                    }
+                    (table, None, scope)
+                }
+            };
+            binder.freeze(found.oid(), &mut scope);
+            let scope = super::from::aliased((Rel::One, scope), alias)?.1;
+            binder.aggregates = Some(Vec::new());
+            binder.windows = Some(super::window::Windows::default());
+            let sees_inserted = std::mem::replace(&mut binder.sees_inserted, verb == Verb::Insert);
+            let outputs = binder.outputs(&select.targets, &scope);
+            let own = select.filter.as_ref().map(|condition| {
+                let typed = binder.expr(condition, &scope)?;
+                binder.condition(typed, "WHERE")
+            });
+            binder.sees_inserted = sees_inserted;
+            let (outputs, own) = (outputs?, own.transpose()?);
+            if binder.aggregates.take().is_some_and(|calls| !calls.is_empty()) {
+                let why = "Views that return aggregate functions are not automatically updatable.";
+                return Err(not_updatable(view, verb, why));
+            }
+            if binder.windows.take().is_some_and(|windows| !windows.is_empty()) {
+                let why = "Views that return window functions are not automatically updatable.";
+                return Err(not_updatable(view, verb, why));
+            }
+            let behind = |output: &super::select::Output| match output.typed.expr {
+                Expr::Column(n) => Some(n).filter(|n| scope.columns[*n].attnum > 0),
+                _ => None,
+            };
+            let mut way = WayThrough(vec![(base, Some(outputs.iter().map(behind).collect()))]);
+            way.0.extend(below.iter_mut().flat_map(|below| std::mem::take(&mut below.way.0)));
+            let (alias, name) = (shown, view.name.clone());
+            let none = WayThrough::default();
+            let whose = below.as_ref().map_or(binder.whose, |below| below.whose);
+            let mut defaults =
+                below.as_mut().map_or_else(Vec::new, |below| std::mem::take(&mut below.defaults));
+            let seen = Vec::new();
+            let mut target = Target {
+                table,
+                alias,
+                name,
+                scope,
+                through: below,
+                way: none,
+                whose,
+                seen,
+                parts: None,
+                verb,
+            };
+            let exprs: Vec<Expr> = outputs.into_iter().map(|o| target.over_table(o.typed.expr)).collect();
+            let mut checks = target.view_checks();
+            if let Some(own) = own.clone().filter(|_| is_checked) {
+                let condition = target.over_table(own);
+                let width = target.table.columns.len();
+                if condition.any(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
+                    return Err(SqlError::unsupported(
+                        "WITH CHECK OPTION of a view that chooses rows by ctid",
+                    ));
+                }
+                checks.push(Check { name: view.name.clone(), condition });
+            }
+            let filter = target.filter(own);
+            for (column, expr) in
+                view.columns.iter().zip(&exprs).filter(|(column, _)| column.default.is_some())
+            {
+                let Expr::Column(n) = expr else { continue };
+                defaults.retain(|(known, _)| known != n);
+                defaults.push((*n, binder.unused(|binder| binder.default_of(column))?));
+            }
+            let is_barrier = view.is_barrier() || target.is_behind_barrier();
+            Ok((target.table, Through { exprs, filter, is_barrier, checks, way, whose, defaults }))
+        })?;
+        if verb != Verb::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
+            let why = "Views that have no updatable columns are not automatically updatable.";
+            return Err(not_updatable(view, verb, why));
+        }
+        Ok((table, through))
+    }
+}
+
+/// Whether it is a column of the table, not where its rows are.
+fn is_own_column(expr: &Expr, table: &TableInfo) -> bool {
+    matches!(expr, Expr::Column(n) if *n < table.columns.len())
+}
+
+fn names_of(columns: &[sextant_catalog::ColumnInfo]) -> Vec<String> {
+    columns.iter().map(|c| if c.dropped { String::new() } else { c.name.clone() }).collect()
+}
+
+type Simple<'q> = (&'q ast::Select, &'q ast::ObjectName, Option<&'q Alias>);
+
+/// The parts of a query whose rows are rows of one relation; else why they are not.
+pub(super) fn simple(query: &ast::Query) -> Result<Simple<'_>, &'static str> {
+    const NOT_ONE: &str =
+        "Views that do not select from a single table or view are not automatically updatable.";
+    let select = match &query.body {
+        QueryBody::Select(select) => Some(&**select),
+        QueryBody::SetOperations { .. } => {
+            return Err("Views containing UNION, INTERSECT, or EXCEPT are not automatically updatable.");
+        }
+        QueryBody::Values(_) => None,
+    };
+    match () {
+        () if select.is_some_and(|s| s.distinct.is_some()) => {
+            return Err("Views containing DISTINCT are not automatically updatable.");
+        }
+        () if select.is_some_and(|s| s.group_by.is_some()) => {
+            return Err("Views containing GROUP BY are not automatically updatable.");
+        }
+        () if select.is_some_and(|s| s.having.is_some()) => {
+            return Err("Views containing HAVING are not automatically updatable.");
+        }
+        () if query.with.is_some() => return Err("Views containing WITH are not automatically updatable."),
+        () if query.limit.is_some() || query.offset.is_some() => {
+            return Err("Views containing LIMIT or OFFSET are not automatically updatable.");
+        }
+        () => {}
+    }
+    let select = select.ok_or(NOT_ONE)?;
+    match &select.from[..] {
+        [FromItem::Table { relation, alias, sample: None }] => Ok((select, &relation.name, alias.as_ref())),
+        _ => Err(NOT_ONE),
+    }
+}
+
+fn not_updatable(view: &ViewInfo, verb: Verb, why: &str) -> SqlError {
+    let (what, doing, event) = match verb {
+        Verb::Insert => ("insert into", "inserting into", "INSERT"),
+        Verb::Update => ("update", "updating", "UPDATE"),
+        Verb::Delete => ("delete from", "deleting from", "DELETE"),
+    };
+    let hint = format!(
+        "To enable {doing} the view, provide an INSTEAD OF {event} trigger or an unconditional ON {event} DO INSTEAD rule."
+    );
+    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, format!("cannot {what} view \"{}\"", view.name))
+        .detail(why.to_owned())
+        .hint(hint)
+}

@@ -1,0 +1,174 @@
+//! Views that are read: bound as sub-queries under their own names. Where their rows are to be locked, the rows of the table behind
+//! them are.
+
+use std::sync::Arc;
+
+use sextant_catalog::{ColumnInfo, Relation, ViewInfo};
+use sextant_parser::ast;
+use sextant_parser::ast::Alias;
+use sextant_tables::txn::TableLock;
+use sextant_values::{Collation, Datum, SqlError, SqlResult, sqlstate};
+
+use super::from::{aliased, of_columns};
+use super::locking::{Locks, is_hidden};
+use super::rel::Rel;
+use super::select::returning_columns;
+use super::uses::to_read;
+use super::view::simple;
+use super::{Binder, BoundQuery, Scope, undefined_table};
+use crate::Column;
+use crate::expr::Expr;
+use crate::expr::cast::Context;
+
+impl Binder<'_> {
+    /// A view in FROM.
+    pub(super) fn read_view(
+        &mut self,
+        view: &Arc<ViewInfo>,
+        alias: String,
+        locks: &Locks<'_>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let is_locked = locks.of(&alias).is_some();
+        let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
+        self.tables.push((view.oid, lock));
+        self.use_relation(view.oid, to_read(is_locked));
+        let (rel, found) =
+            self.inside(view, |binder| binder.rows_to_lock(view.definition.query()?, &alias, locks))?;
+        let mut scope = Scope::of_columns(&view.columns, &alias, view.oid);
+        let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
+        scope.columns.extend(ids);
+        if rel.width() != scope.columns.len() {
+            let message = format!("view \"{}\" has other columns than its query gives now", view.name);
+            let hint =
+                "A type or function that it uses was changed. Make the view again: CREATE OR REPLACE VIEW.";
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message).hint(hint));
+        }
+        let rel = self.with_column_types(rel, &found, &scope);
+        let shown = Expr::Const(Datum::Bool(true));
+        Ok((if view.is_barrier() { Rel::Secured(Box::new(rel), shown) } else { rel }, scope))
+    }
+
+    /// Converts a view's rows to the types that its columns were created with. An earlier release may have inferred other types.
+    fn with_column_types(&mut self, rel: Rel, found: &Scope, declared: &Scope) -> Rel {
+        let differs =
+            |n: usize| found.columns.get(n).is_some_and(|column| column.ty.oid != declared.columns[n].ty.oid);
+        if !(0..declared.columns.len()).any(differs) {
+            return rel;
+        }
+        let column = |n: usize| {
+            let converted = differs(n)
+                .then(|| self.coerce(found.typed(n), declared.columns[n].ty, Context::Assignment).ok());
+            converted.flatten().map_or(Expr::Column(n), |typed| typed.expr)
+        };
+        Rel::Project(Box::new(rel), (0..declared.columns.len()).map(column).collect())
+    }
+
+    /// The rows of a view, as they are now.
+    pub fn rows_of_view(&mut self, view: &Arc<ViewInfo>) -> SqlResult<BoundQuery> {
+        let (rel, _) = self.read_view(view, view.name.clone(), &Locks::none())?;
+        let column = |column: &sextant_catalog::ColumnInfo| Column::new(&*column.name, column.ty);
+        Ok(BoundQuery { rel, columns: view.columns.iter().map(column).collect() })
+    }
+
+    /// A query in FROM. Where `locks` want rows of `alias`, those of the tables in it are locked: of a single one with the rows that
+    /// the statement gives, so that its conditions count, else with the query's own.
+    pub(super) fn rows_to_lock(
+        &mut self,
+        query: &ast::Query,
+        alias: &str,
+        locks: &Locks<'_>,
+    ) -> SqlResult<(Rel, Scope)> {
+        let plain = |bound: BoundQuery| (bound.rel, of_columns(&bound.columns, alias));
+        if locks.is_nothing() {
+            return self.query(query).map(plain);
+        }
+        if let Ok(parts) = simple(query)
+            && query.order_by.is_empty()
+            && query.locking.is_empty()
+            && let Some(found) = self.rows_of_one(parts, alias, locks)?
+        {
+            return Ok(found);
+        }
+        if locks.is_empty() {
+            return self.query(query).map(plain);
+        }
+        let is_list = matches!(query.body, ast::QueryBody::Values(_));
+        let found = match locks.clause_for(alias).filter(|_| !is_list) {
+            None => self.query(query),
+            Some(clause) => {
+                let mut query = query.clone();
+                query.locking.push(clause);
+                self.query(&query)
+            }
+        };
+        found.map(plain).map(|found| locks.copied(found, alias))
+    }
+
+    /// The rows of a query that are rows of one table; `None` when they turn out to be something else.
+    fn rows_of_one(
+        &mut self,
+        (select, name, own_alias): (&ast::Select, &ast::ObjectName, Option<&Alias>),
+        alias: &str,
+        locks: &Locks<'_>,
+    ) -> SqlResult<Option<(Rel, Scope)>> {
+        let found = self.find(name)?;
+        let common = name.schema().is_none() && self.is_common(name.name());
+        let is_system = self.meant(name.schema(), name.name()).is_none()
+            && crate::system::find(name.schema(), name.name()).is_some();
+        if common || is_system || matches!(found, Some(Relation::Sequence(_))) {
+            return Ok(None);
+        }
+        let found = found.ok_or_else(|| self.placed(undefined_table(name), name.at))?;
+        // The name of the outermost is told from all others in FROM.
+        let (rel, mut scope) = match &found {
+            Relation::View(view) => self.read_view(view, alias.to_owned(), locks)?,
+            _ => self.rows_of_table((name, false), alias, locks)?,
+        };
+        self.freeze(found.oid(), &mut scope);
+        let ids: Vec<_> = scope.columns.extract_if(.., |column| is_hidden(column)).collect();
+        let inner = own_alias.map_or(name.name(), |alias| &alias.name);
+        scope.columns.iter_mut().for_each(|column| inner.clone_into(&mut column.table));
+        let (mut rel, scope) = aliased((rel, scope), own_alias)?;
+        let (aggregates, windows) = (self.aggregates.replace(Vec::new()), self.windows.take());
+        self.windows = Some(super::window::Windows::default());
+        let outputs = self.outputs(&select.targets, &scope)?;
+        let grouped =
+            std::mem::replace(&mut self.aggregates, aggregates).is_some_and(|calls| !calls.is_empty());
+        let windowed = std::mem::replace(&mut self.windows, windows).is_some_and(|found| !found.is_empty());
+        if grouped || windowed {
+            return Ok(None);
+        }
+        if let Some(condition) = &select.filter {
+            let typed = self.expr(condition, &scope)?;
+            rel = Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?);
+        }
+        let columns = returning_columns(&outputs, &scope);
+        let mut exprs: Vec<Expr> = outputs.into_iter().map(|output| output.typed.expr).collect();
+        exprs.extend((0..ids.len()).map(|n| Expr::Column(scope.columns.len() + n)));
+        let mut shown = of_columns(&columns, alias);
+        shown.columns.extend(ids);
+        Ok(Some((Rel::Project(Box::new(rel), exprs), shown)))
+    }
+}
+
+/// The columns of a view by its query and the list of names behind its own.
+pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnInfo>> {
+    if named.len() > bound.len() {
+        return Err(SqlError::syntax("CREATE VIEW specifies more column names than columns"));
+    }
+    let mut columns: Vec<ColumnInfo> = Vec::with_capacity(bound.len());
+    for (n, column) in bound.iter().enumerate() {
+        let name = named.get(n).unwrap_or(&column.name).clone();
+        if columns.iter().any(|c| c.name == name) {
+            let message = format!("column \"{name}\" specified more than once");
+            return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
+        }
+        if column.ty.collation == Collation::INDETERMINATE {
+            let message = format!("could not determine which collation to use for view column \"{name}\"");
+            return Err(SqlError::new("42P22", message)
+                .hint("Use the COLLATE clause to set the collation explicitly."));
+        }
+        columns.push(ColumnInfo::of_type(&name, column.ty));
+    }
+    Ok(columns)
+}

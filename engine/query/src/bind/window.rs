@@ -1,0 +1,421 @@
+//! Window functions: OVER and WINDOW. Calls are collected while the select list is bound, as those of aggregates are; then the
+//! query's relation gets a column more for each.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use sextant_parser::ast;
+use sextant_parser::ast::{FunctionCall, Over};
+use sextant_values::functions::resolve::Resolved;
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+
+use super::frame::{Edge, Frame};
+use super::rel::{Rel, SortKey};
+use super::select::{key_order, ordered_by};
+use super::{AggregateCall, Binder, Scope, Typed};
+use crate::aggregates::WindowFunction;
+use crate::expr::Expr;
+use crate::{aggregates, functions};
+
+/// `42P20`: window functions or windows where they cannot be.
+pub(super) const WINDOWING_ERROR: &str = "42P20";
+
+/// What is computed over a window.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Windowed {
+    Aggregate(AggregateCall),
+    Function(WindowFunction, Vec<Expr>),
+}
+
+impl Windowed {
+    /// Whether it looks at the frame, and not at the partition.
+    pub fn is_of_frame(&self) -> bool {
+        match self {
+            Windowed::Aggregate(_) => true,
+            Windowed::Function(function, _) => function.is_of_frame(),
+        }
+    }
+
+    /// The same where rows leave the frame: an aggregate that a user made may take them out again, unless its arguments change.
+    fn moving(self) -> Windowed {
+        match self {
+            Windowed::Aggregate(call) if !call.exprs().any(Expr::is_volatile) => {
+                let made = call.made.as_ref().map(|made| Arc::new(made.moving()));
+                Windowed::Aggregate(AggregateCall { made, ..call })
+            }
+            other => other,
+        }
+    }
+
+    /// The expressions over the rows.
+    pub fn exprs(&self) -> Vec<&Expr> {
+        match self {
+            Windowed::Aggregate(call) => call.exprs().collect(),
+            Windowed::Function(_, args) => args.iter().collect(),
+        }
+    }
+
+    pub(crate) fn exprs_mut(&mut self) -> Vec<&mut Expr> {
+        match self {
+            Windowed::Aggregate(call) => call.exprs_mut().collect(),
+            Windowed::Function(_, args) => args.iter_mut().collect(),
+        }
+    }
+}
+
+/// A window, over the input's columns.
+#[derive(Debug, Clone, PartialEq)]
+struct Window {
+    partition: Vec<(Expr, SqlType)>,
+    order: Vec<SortKey>,
+    frame: Frame,
+    /// The frame was written.
+    has_frame: bool,
+}
+
+/// The windows of a query that is being bound, and what is computed over them.
+#[derive(Debug, Default)]
+pub(super) struct Windows {
+    named: Vec<(String, Window)>,
+    /// What is computed, and over which of the windows.
+    calls: Vec<(Windowed, usize)>,
+    used: Vec<Window>,
+}
+
+/// Windows with the same partitions and order, as the executor sees them.
+#[derive(Debug, Clone)]
+pub struct Windowing {
+    /// The columns that partition the rows, and those that order them then.
+    pub partition: Vec<(usize, SqlType)>,
+    pub order: Vec<(usize, SortKey)>,
+    pub frames: Vec<Frame>,
+    /// What is computed, and over which of the frames.
+    pub calls: Vec<(Windowed, usize)>,
+}
+
+impl Binder<'_> {
+    /// Binds a part in which window functions may not stand.
+    pub(super) fn without_windows<T>(
+        &mut self,
+        why: &'static str,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        let (windows, outer) = (self.windows.take(), std::mem::replace(&mut self.no_window, why));
+        let result = f(self);
+        (self.windows, self.no_window) = (windows, outer);
+        result
+    }
+
+    /// Why there are no window functions here.
+    pub(super) fn no_window_here(&self) -> SqlError {
+        match self.no_window {
+            "" => {
+                let message = self.no_aggregate.replace("aggregate functions", "window functions");
+                SqlError::new(WINDOWING_ERROR, message)
+            }
+            why if why.starts_with("aggregate") => SqlError::new(sqlstate::GROUPING_ERROR, why),
+            why => SqlError::new(WINDOWING_ERROR, why),
+        }
+    }
+
+    /// The windows that WINDOW names. Each may refine those before it.
+    pub(super) fn named_windows(
+        &mut self,
+        windows: &[(String, Box<ast::Window>)],
+        scope: &Scope,
+    ) -> SqlResult<Windows> {
+        let mut named: Vec<(String, Window)> = Vec::with_capacity(windows.len());
+        for (name, window) in windows {
+            if named.iter().any(|(other, _)| other == name) {
+                let error = SqlError::new(WINDOWING_ERROR, format!("window \"{name}\" is already defined"));
+                return Err(self.placed(error, window.at));
+            }
+            let bound = self.window(window, &named, false, scope)?;
+            named.push((name.clone(), bound));
+        }
+        Ok(Windows { named, ..Windows::default() })
+    }
+
+    /// A call with OVER.
+    pub(super) fn windowed(&mut self, call: &FunctionCall, over: &Over, scope: &Scope) -> SqlResult<Typed> {
+        let Some(mut windows) = self.windows.take() else { return Err(self.no_window_here()) };
+        let bound = self.without_windows("window function calls cannot be nested", |binder| {
+            let why = "window function calls cannot contain set-returning function calls";
+            let (windowed, result) = binder.without_sets(why, |binder| binder.window_call(call, scope))?;
+            let window = match over {
+                Over::Name(name) => find(&windows.named, name)?.clone(),
+                Over::Window(window) => binder.window(window, &windows.named, true, scope)?,
+            };
+            let windowed = if window.frame.start == Edge::Unbounded { windowed } else { windowed.moving() };
+            Ok((windowed, window, result))
+        });
+        let typed = bound.map(|(windowed, window, result)| {
+            let window = place(&mut windows.used, window);
+            if windowed.exprs().into_iter().any(Expr::is_volatile) {
+                windows.calls.push((windowed, window));
+                return Typed::new(Expr::Window(windows.calls.len() - 1), result);
+            }
+            Typed::new(Expr::Window(place(&mut windows.calls, (windowed, window))), result)
+        });
+        self.windows = Some(windows);
+        typed
+    }
+
+    fn window_call(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<(Windowed, SqlType)> {
+        let name = call.name.name();
+        let refused = [
+            (call.distinct, "DISTINCT is not implemented for window functions".to_owned()),
+            (
+                !call.order_by.is_empty(),
+                "aggregate ORDER BY is not implemented for window functions".to_owned(),
+            ),
+            (
+                !call.within_group.is_empty(),
+                format!("OVER is not supported for ordered-set aggregate {name}"),
+            ),
+        ];
+        if let Some((_, message)) = refused.into_iter().find(|(there, _)| *there) {
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        if !WindowFunction::exists(name) {
+            if aggregates::named(name).is_empty() && self.made_meant(call).is_empty() {
+                return Err(self.not_for_windows(call, scope));
+            }
+            let call = self.aggregate_call(call, scope)?;
+            let result = call.result;
+            return Ok((Windowed::Aggregate(call), result));
+        }
+        if call.filter.is_some() {
+            let message = "FILTER is not implemented for non-aggregate window functions";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let mut args = Vec::with_capacity(call.args.len());
+        for arg in &call.args {
+            args.push(self.expr(&arg.value, scope)?);
+        }
+        let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
+        let found = WindowFunction::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
+        let Resolved { function, types, result } = found;
+        let result = result.with_collation(self.together(&args)?.collation);
+        Ok((Windowed::Function(function.run, self.coerce_all(args, &types)?), result))
+    }
+
+    fn not_for_windows(&mut self, call: &FunctionCall, scope: &Scope) -> SqlError {
+        let name = call.name.name();
+        if functions::exists(name) {
+            let message =
+                format!("OVER specified, but {name} is not a window function nor an aggregate function");
+            return SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message);
+        }
+        let types = call.args.iter().map(|arg| self.expr(&arg.value, scope).map(|typed| typed.ty));
+        match types.collect::<SqlResult<Vec<SqlType>>>() {
+            Ok(types) => self.undefined_function(name, &types),
+            Err(error) => error,
+        }
+    }
+
+    /// A window as it is written; `over`: behind OVER, not in WINDOW.
+    fn window(
+        &mut self,
+        window: &ast::Window,
+        named: &[(String, Window)],
+        over: bool,
+        scope: &Scope,
+    ) -> SqlResult<Window> {
+        let why = "window functions are not allowed in window definitions";
+        let bound = self.without_windows(why, |binder| binder.window_of(window, named, over, scope));
+        bound.map_err(|error| self.placed(error, window.at))
+    }
+
+    fn window_of(
+        &mut self,
+        window: &ast::Window,
+        named: &[(String, Window)],
+        over: bool,
+        scope: &Scope,
+    ) -> SqlResult<Window> {
+        let (mut partition, mut order) = (Vec::new(), Vec::new());
+        for item in &window.order_by {
+            let typed = self.expr(&item.value, scope)?;
+            let Typed { expr, ty, .. } = self.known(typed)?;
+            let ty = ordered_by(item, self.arranged(ty)?);
+            order.push(SortKey { expr, ty, order: key_order(item)? });
+        }
+        for expr in &window.partition_by {
+            let typed = self.expr(expr, scope)?;
+            let Typed { expr, ty, .. } = self.known(typed)?;
+            partition.push((expr, self.arranged(ty)?));
+        }
+        if let Some(name) = &window.base {
+            let base = find(named, name)?;
+            let refuse = |what: &str| Err(SqlError::new(WINDOWING_ERROR, format!("cannot {what}")));
+            if !partition.is_empty() {
+                return refuse(&format!("override PARTITION BY clause of window \"{name}\""));
+            }
+            if !order.is_empty() && !base.order.is_empty() {
+                return refuse(&format!("override ORDER BY clause of window \"{name}\""));
+            }
+            if base.has_frame {
+                let refused = refuse(&format!("copy window \"{name}\" because it has a frame clause"));
+                let is_bare = over && order.is_empty() && window.frame.is_none();
+                let hint = "Omit the parentheses in this OVER clause.";
+                return refused.map_err(|error| if is_bare { error.hint(hint) } else { error });
+            }
+            partition.clone_from(&base.partition);
+            if order.is_empty() {
+                order.clone_from(&base.order);
+            }
+        }
+        let frame = match &window.frame {
+            Some(frame) => self.frame(frame, &order)?,
+            None => Frame::default(),
+        };
+        Ok(Window { partition, order, frame, has_frame: window.frame.is_some() })
+    }
+}
+
+fn find<'w>(named: &'w [(String, Window)], name: &str) -> SqlResult<&'w Window> {
+    let found = named.iter().find(|(other, _)| other == name).map(|(_, window)| window);
+    found
+        .ok_or_else(|| SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("window \"{name}\" does not exist")))
+}
+
+/// Where something is in a list; added at its end if need be.
+fn place<T: PartialEq>(list: &mut Vec<T>, item: T) -> usize {
+    list.iter().position(|other| *other == item).unwrap_or_else(|| {
+        list.push(item);
+        list.len() - 1
+    })
+}
+
+impl Windows {
+    /// True when nothing is computed over a window.
+    pub(super) fn is_empty(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    /// All expressions over the query's rows, to change them.
+    pub(super) fn exprs_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
+        let of_windows = self.used.iter_mut().flat_map(|window| {
+            let order = window.order.iter_mut().map(|by| &mut by.expr);
+            window.partition.iter_mut().map(|(expr, _)| expr).chain(order)
+        });
+        of_windows.chain(self.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()))
+    }
+
+    /// The same to look at.
+    pub(super) fn exprs(&self) -> impl Iterator<Item = &Expr> {
+        let of_windows = self.used.iter().flat_map(|window| {
+            let order = window.order.iter().map(|by| &by.expr);
+            window.partition.iter().map(|(expr, _)| expr).chain(order)
+        });
+        of_windows.chain(self.calls.iter().flat_map(|(call, _)| call.exprs()))
+    }
+
+    /// Adds a column for each call behind those of the relation, and puts these columns into expressions over it.
+    pub(super) fn apply<'e>(self, mut rel: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
+        let width = rel.width();
+        // What partitions and orders is a column, too: so it is computed once, and sorts of the same are seen to be.
+        let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
+        let mut steps: Vec<Windowing> = Vec::new();
+        let mut places = Vec::with_capacity(self.calls.len());
+        for (call, window) in self.calls {
+            let Window { partition, order, frame, .. } = self.used[window].clone();
+            let partition = partition.into_iter().map(|(expr, ty)| (place(&mut columns, expr), ty));
+            let partition: Vec<(usize, SqlType)> = partition.collect();
+            let order = order.into_iter().map(|by| {
+                let n = place(&mut columns, by.expr.clone());
+                (n, SortKey { expr: Expr::Column(n), ..by })
+            });
+            let wanted =
+                Windowing { partition, order: order.collect(), frames: Vec::new(), calls: Vec::new() };
+            let step = steps.iter().position(|step| step.has_rows_of(&wanted)).unwrap_or_else(|| {
+                steps.push(wanted);
+                steps.len() - 1
+            });
+            let frame = place(&mut steps[step].frames, frame);
+            steps[step].calls.push((call, frame));
+            places.push((step, steps[step].calls.len() - 1));
+        }
+        let mut end = columns.len();
+        if end > width {
+            rel = Rel::Project(Box::new(rel), columns);
+        }
+        let mut starts = vec![0; steps.len()];
+        for n in in_turn(&steps) {
+            let step = steps[n].clone();
+            starts[n] = end;
+            end += step.calls.len();
+            let keys = step.sort_keys();
+            if !keys.is_empty() {
+                rel = Rel::Sort(Box::new(rel), keys);
+            }
+            rel = Rel::Window { input: Box::new(rel), windowing: step };
+        }
+        let column = |call: usize| {
+            let (step, n) = places[call];
+            starts[step] + n
+        };
+        exprs.for_each(|expr| put_columns(expr, &column));
+        rel
+    }
+}
+
+fn put_columns(expr: &mut Expr, column: &dyn Fn(usize) -> usize) {
+    if let Expr::Window(n) = expr {
+        *expr = Expr::Column(column(*n));
+        return;
+    }
+    expr.each_part_mut(&mut |part| put_columns(part, column));
+}
+
+/// The steps in PostgreSQL's order: what was written last first, and behind each those that its order suffices for.
+fn in_turn(steps: &[Windowing]) -> Vec<usize> {
+    let keys: Vec<Vec<SortKey>> = steps.iter().map(Windowing::sort_keys).collect();
+    let mut known: Vec<usize> = Vec::new();
+    for step in steps {
+        let order = step.order.iter().map(|(n, _)| *n);
+        for n in order.chain(step.partition.iter().map(|(n, _)| *n)) {
+            if !known.contains(&n) {
+                known.push(n);
+            }
+        }
+    }
+    let rank = |key: &SortKey| {
+        let place = known.iter().position(|n| key.expr == Expr::Column(*n));
+        (place, key.order.descending, key.order.nulls_first)
+    };
+    let mut turn: Vec<usize> = (0..steps.len()).collect();
+    turn.sort_by(|a, b| {
+        let (a, b) = (&keys[*a], &keys[*b]);
+        let pairs = a.iter().zip(b).map(|(a, b)| rank(b).cmp(&rank(a)));
+        pairs.fold(Ordering::Equal, Ordering::then).then(b.len().cmp(&a.len()))
+    });
+    turn
+}
+
+impl Windowing {
+    /// Whether another one has the same partitions in the same order.
+    fn has_rows_of(&self, other: &Windowing) -> bool {
+        let all_in =
+            |a: &Windowing, b: &Windowing| a.partition.iter().all(|column| b.partition.contains(column));
+        self.order == other.order && all_in(self, other) && all_in(other, self)
+    }
+
+    /// What brings the rows of a partition together, in their order.
+    fn sort_keys(&self) -> Vec<SortKey> {
+        let partition = self.partition.iter().map(|(n, ty)| SortKey {
+            expr: Expr::Column(*n),
+            ty: *ty,
+            order: Default::default(),
+        });
+        let mut keys: Vec<SortKey> = Vec::new();
+        for key in partition.chain(self.order.iter().map(|(_, by)| by.clone())) {
+            // A column that is the same in all rows orders nothing.
+            if !keys.iter().any(|known| known.expr == key.expr) {
+                keys.push(key);
+            }
+        }
+        keys
+    }
+}

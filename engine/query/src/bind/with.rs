@@ -1,0 +1,236 @@
+//! WITH: each query is bound once, where it stands, and sees those before it; with RECURSIVE also those behind it, and itself.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use sextant_parser::ast::{CommonTable, Statement, With};
+use sextant_parser::{Node, walk_query};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::common::CommonQuery;
+use super::from::{of_columns, renamed};
+use super::rel::{Rel, WorkingTable};
+use super::{Binder, BoundDelete, BoundInsert, BoundQuery, BoundUpdate, Scope};
+use crate::Column;
+use crate::expr::Expr;
+
+/// A change of rows in WITH.
+#[derive(Debug)]
+pub enum BoundChange {
+    Insert(BoundInsert),
+    Update(BoundUpdate),
+    Delete(BoundDelete),
+}
+
+/// A query of WITH.
+pub(super) struct Common {
+    name: String,
+    source: Source,
+    scope: Scope,
+    /// Its sub-queries among the statement's.
+    subqueries: Range<usize>,
+    used: bool,
+}
+
+enum Source {
+    /// What it looks at of the queries around, over what is at that level.
+    Query { query: Arc<CommonQuery>, args: Vec<Expr>, level: usize },
+    /// The query itself, in its recursive part; and how many sub-queries of expressions are around that.
+    Itself { table: Arc<WorkingTable>, within_expressions: usize },
+    /// The query itself, in its first part.
+    Early,
+    /// A change without RETURNING.
+    Nothing,
+}
+
+impl Binder<'_> {
+    /// Binds with the queries of a WITH clause.
+    pub(super) fn with<T>(
+        &mut self,
+        with: Option<&With>,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        let Some(with) = with else { return f(self) };
+        let known = self.common.len();
+        let result = self.common_tables(with).and_then(|()| f(self));
+        for unused in self.common.drain(known..).filter(|common| !common.used) {
+            if matches!(&unused.source, Source::Query { query, .. } if !query.changes_rows) {
+                // Nothing asks for what they come to.
+                for subquery in &mut self.subqueries[unused.subqueries] {
+                    subquery.rel = Rel::Values { rows: Vec::new(), width: subquery.rel.width() };
+                }
+            }
+        }
+        result
+    }
+
+    fn common_tables(&mut self, with: &With) -> SqlResult<()> {
+        for (n, table) in with.queries.iter().enumerate() {
+            if with.queries[..n].iter().any(|other| other.name == table.name) {
+                let message = format!("WITH query name \"{}\" specified more than once", table.name);
+                return Err(self.placed(SqlError::new(sqlstate::DUPLICATE_ALIAS, message), table.at));
+            }
+        }
+        if !with.recursive {
+            for table in &with.queries {
+                let common = self.common_table(table, false)?;
+                self.common.push(common);
+            }
+            return Ok(());
+        }
+        let named: Vec<Vec<usize>> = with.queries.iter().map(|table| names_of(table, with)).collect();
+        let mut done = Vec::with_capacity(with.queries.len());
+        while done.len() < with.queries.len() {
+            let is_ready = |n: &usize| {
+                !done.contains(n) && named[*n].iter().all(|other| other == n || done.contains(other))
+            };
+            let Some(n) = (0..with.queries.len()).find(is_ready) else {
+                let message = "mutual recursion between WITH items is not implemented";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            };
+            let common = self.common_table(&with.queries[n], named[n].contains(&n))?;
+            self.common.push(common);
+            done.push(n);
+        }
+        Ok(())
+    }
+
+    fn common_table(&mut self, table: &CommonTable, is_recursive: bool) -> SqlResult<Common> {
+        if !is_recursive && (table.search.is_some() || table.cycle.is_some()) {
+            return Err(SqlError::syntax("WITH query is not recursive"));
+        }
+        let (first, level) = (self.subqueries.len(), self.around.len());
+        let outer = self.aggregates.take();
+        // What it looks at is known by itself: it may be read from further within.
+        let bound = self.looking_at(&Scope::default(), |binder| match &*table.statement {
+            Statement::Query(query) if is_recursive => {
+                binder.nested(|binder| binder.recursive(table, query)).map(|bound| (bound, true, None))
+            }
+            Statement::Query(query) => {
+                binder.nested(|binder| binder.query(query)).map(|bound| (bound, false, None))
+            }
+            change => binder.common_change(change).map(|(bound, change)| (bound, true, Some(change))),
+        });
+        self.aggregates = outer;
+        let ((BoundQuery { rel, columns }, runs_once, change), args) = bound?;
+        let scope = of_columns(&columns, &table.name);
+        let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
+        let subqueries = first..self.subqueries.len();
+        let mut query =
+            CommonQuery::new(&table.name, rel, table.materialized, runs_once, self.ctx.paths().rewrites);
+        query.changes_rows = change.is_some();
+        let query = Arc::new(query);
+        let is_silent = change.is_some() && columns.is_empty();
+        if let Some(change) = change {
+            self.changes.push((query.clone(), change, self.subqueries.len()));
+        }
+        let source = if is_silent { Source::Nothing } else { Source::Query { query, args, level } };
+        Ok(Common { name: table.name.clone(), source, scope, subqueries, used: false })
+    }
+
+    /// INSERT, UPDATE or DELETE: its rows are there when the query is read.
+    fn common_change(&mut self, change: &Statement) -> SqlResult<(BoundQuery, BoundChange)> {
+        if self.depth > 0 {
+            let message = "WITH clause containing a data-modifying statement must be at the top level";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let rewritten = match crate::rewrite::rewrite(self, change, None)? {
+            Some(made) => Some(made.alone("data-modifying statements in WITH")?),
+            None => None,
+        };
+        let change = rewritten.as_ref().unwrap_or(change);
+        let (change, columns): (BoundChange, Vec<Column>) = match change {
+            Statement::Insert(insert) => {
+                let mut bound = self.insert(insert)?;
+                let columns = std::mem::take(&mut bound.returning.columns);
+                (BoundChange::Insert(bound), columns)
+            }
+            Statement::Update(update) => {
+                let mut bound = self.update(update)?;
+                let columns = std::mem::take(&mut bound.returning.columns);
+                (BoundChange::Update(bound), columns)
+            }
+            Statement::Delete(delete) => {
+                let mut bound = self.delete(delete)?;
+                let columns = std::mem::take(&mut bound.returning.columns);
+                (BoundChange::Delete(bound), columns)
+            }
+            _ => return Err(SqlError::unsupported("this statement in WITH")),
+        };
+        let rel = Rel::Values { rows: Vec::new(), width: columns.len() };
+        Ok((BoundQuery { rel, columns }, change))
+    }
+
+    /// Binds with the name of a recursive query meaning what it made last; nothing yet in its first part.
+    pub(super) fn within_recursion<T>(
+        &mut self,
+        name: &str,
+        last: Option<(Arc<WorkingTable>, Scope)>,
+        f: impl FnOnce(&mut Self) -> SqlResult<T>,
+    ) -> SqlResult<T> {
+        let (source, scope) = match last {
+            Some((table, scope)) => {
+                (Source::Itself { table, within_expressions: self.within_expressions }, scope)
+            }
+            None => (Source::Early, Scope::default()),
+        };
+        self.common.push(Common { name: name.to_owned(), source, scope, subqueries: 0..0, used: true });
+        let result = f(self);
+        self.common.pop();
+        result
+    }
+
+    /// Whether a name in FROM means a query of WITH.
+    pub(super) fn is_common(&self, name: &str) -> bool {
+        self.common.iter().any(|common| common.name == name)
+    }
+
+    /// The query of WITH that a name in FROM means.
+    pub(super) fn common(&mut self, name: &str) -> SqlResult<Option<(Rel, Scope)>> {
+        let Some(n) = self.common.iter().rposition(|common| common.name == name) else { return Ok(None) };
+        self.common[n].used = true;
+        let scope = self.common[n].scope.clone();
+        let (query, args, level) = match &self.common[n].source {
+            Source::Query { query, args, level } => (query.clone(), args.clone(), *level),
+            Source::Itself { table, within_expressions } => {
+                if self.within_expressions > *within_expressions {
+                    let message =
+                        format!("recursive reference to query \"{name}\" must not appear within a subquery");
+                    return Err(SqlError::new(INVALID_RECURSION, message));
+                }
+                return Ok(Some((Rel::Working(table.clone()), scope)));
+            }
+            Source::Early => {
+                let message = format!(
+                    "recursive reference to query \"{name}\" must not appear within its non-recursive term"
+                );
+                return Err(SqlError::new(INVALID_RECURSION, message));
+            }
+            Source::Nothing => {
+                let message = format!("WITH query \"{name}\" does not have a RETURNING clause");
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+        };
+        query.add_reader();
+        let args = args.into_iter().map(|arg| self.passed(level, arg)).collect();
+        Ok(Some((Rel::Common(query, args), scope)))
+    }
+}
+
+/// `42P19`: a recursive query that has not the form of one.
+pub(super) const INVALID_RECURSION: &str = "42P19";
+
+/// Which queries of the clause one names.
+fn names_of(table: &CommonTable, with: &With) -> Vec<usize> {
+    let mut named = Vec::new();
+    if let Statement::Query(query) = &*table.statement {
+        walk_query(&mut query.clone(), &mut |node| {
+            if let Node::Relation(name) = node
+                && name.schema().is_none()
+            {
+                named.extend(with.queries.iter().position(|other| other.name == name.name()));
+            }
+        });
+    }
+    named
+}

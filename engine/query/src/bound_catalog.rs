@@ -1,0 +1,114 @@
+//! Connects the catalog to the binder and to the built-in relations and functions.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use sextant_catalog::query_layer::{BoundRowExpr, QueryLayer, RowExpr, SystemView};
+use sextant_catalog::{Catalog, CatalogView, ColumnInfo, quoted, stored_expr};
+use sextant_parser::ast::Query;
+use sextant_redo::Lsn;
+use sextant_tables::txn::TransactionSystem;
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use crate::bind::{Binder, Scope, SystemTrigger, view_columns};
+use crate::deparse::Over;
+use crate::expr::EvalCx;
+use crate::expr::immutable::NOBODY;
+use crate::system::{privilege_views, procedures, typed_views, usage_views, views};
+use crate::{deparse, system};
+
+/// The catalog of one database, with its stored expressions bound by this crate's binder.
+pub struct BoundCatalog(pub Catalog);
+
+impl BoundCatalog {
+    /// Opens the catalog, or creates it in a new volume.
+    pub async fn open(system: Arc<TransactionSystem>) -> SqlResult<BoundCatalog> {
+        Catalog::open(system, &Builtins).await.map(BoundCatalog)
+    }
+
+    /// Opens the catalog of a replica as of `at`.
+    pub async fn follow(system: Arc<TransactionSystem>, at: Lsn) -> SqlResult<BoundCatalog> {
+        Catalog::follow(system, at, &Builtins).await.map(BoundCatalog)
+    }
+}
+
+impl Deref for BoundCatalog {
+    type Target = Catalog;
+
+    fn deref(&self) -> &Catalog {
+        &self.0
+    }
+}
+
+#[derive(Debug)]
+struct Builtins;
+
+impl QueryLayer for Builtins {
+    fn bind_row_expr(
+        &self,
+        text: &str,
+        table: &str,
+        columns: &[ColumnInfo],
+        view: &Arc<CatalogView>,
+    ) -> SqlResult<BoundRowExpr> {
+        let types = Arc::new(view.types_alone());
+        let mut binder = Binder::detached(&NOBODY, types.clone());
+        let (expr, ty) =
+            binder.over_row(&stored_expr::expression(text)?, &Scope::of_columns(columns, table, 0))?;
+        let ty = binder.with_default_collation(ty)?;
+        let mut inputs = Vec::new();
+        expr.columns(&mut inputs);
+        inputs.sort_unstable();
+        inputs.dedup();
+        let cx = EvalCx::detached(&NOBODY).with_view(&types);
+        let shown = deparse::key(&cx, &types, Over::Columns(0, table, columns), text, true)?;
+        Ok(BoundRowExpr { expr: Box::new(expr), ty, inputs, shown })
+    }
+
+    fn bind_operator(
+        &self,
+        symbol: &str,
+        ty: SqlType,
+        view: &Arc<CatalogView>,
+    ) -> SqlResult<Box<dyn RowExpr>> {
+        let call = stored_expr::expression(&format!("$1 {symbol} $2"))?;
+        let mut binder = Binder::detached(&NOBODY, Arc::new(view.types_alone()));
+        let (step, result) = binder.step(&call, &[ty, ty])?;
+        match result.oid {
+            oids::BOOL => Ok(Box::new(step.expr)),
+            _ => {
+                let message = format!("operator {symbol} does not say whether rows exclude each other");
+                Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+            }
+        }
+    }
+
+    fn view_columns(&self, query: &Query, view: &Arc<CatalogView>) -> SqlResult<Vec<ColumnInfo>> {
+        view_columns(&Binder::detached(&NOBODY, view.clone()).query(query)?.columns, &[])
+    }
+
+    fn system_views(&self) -> Vec<&'static SystemView> {
+        [views::ALL, typed_views::ALL, privilege_views::ALL, usage_views::ALL].into_iter().flatten().collect()
+    }
+
+    fn relation_name(&self, oid: u32) -> Option<&'static str> {
+        system::all().find(|relation| relation.oid == oid).map(|relation| relation.name)
+    }
+
+    fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32> {
+        system::find(schema, name).map(|relation| relation.oid)
+    }
+
+    fn function_name(&self, oid: u32) -> Option<String> {
+        let trigger = SystemTrigger::name_of(oid).map(str::to_owned);
+        trigger.or_else(|| procedures::by_oid(oid).map(|procedure| quoted(&procedure.name)))
+    }
+
+    fn function_signature(&self, oid: u32) -> Option<String> {
+        procedures::by_oid(oid).map(|procedure| procedure.signature())
+    }
+
+    fn functions_named(&self, name: &str) -> Vec<u32> {
+        procedures::named(name).iter().map(|procedure| procedure.oid).collect()
+    }
+}

@@ -1,0 +1,231 @@
+//! `pg_stat_statements`: how often statements ran and how long they took, by their text without its constants.
+
+use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+/// As many texts as PostgreSQL keeps by default; beyond them those go that ran least often.
+const TEXTS_MAX: usize = 5000;
+/// Of a long text this much is kept.
+const TEXT_BYTES_MAX: usize = 4096;
+
+/// What is known of a text.
+#[derive(Debug)]
+pub struct Tally {
+    pub id: i64,
+    pub text: String,
+    counts: Mutex<Counts>,
+}
+
+/// Times are in milliseconds.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Counts {
+    pub calls: u64,
+    pub rows: u64,
+    pub total: f64,
+    pub least: f64,
+    pub most: f64,
+    /// Of the squares of what each is off the mean.
+    squares: f64,
+}
+
+impl Counts {
+    fn add(&mut self, time: f64, rows: u64) {
+        let before = self.mean();
+        self.least = if self.calls == 0 { time } else { self.least.min(time) };
+        self.most = self.most.max(time);
+        self.calls += 1;
+        self.rows += rows;
+        self.total += time;
+        self.squares += (time - before) * (time - self.mean());
+    }
+
+    pub(crate) fn mean(&self) -> f64 {
+        if self.calls == 0 { 0.0 } else { self.total / self.calls as f64 }
+    }
+
+    pub(crate) fn deviation(&self) -> f64 {
+        if self.calls == 0 { 0.0 } else { (self.squares / self.calls as f64).sqrt() }
+    }
+}
+
+impl Tally {
+    /// It ran once more.
+    pub fn add(&self, time: Duration, rows: u64) {
+        self.counts.lock().add(time.as_secs_f64() * 1e3, rows);
+    }
+
+    pub fn counts(&self) -> Counts {
+        *self.counts.lock()
+    }
+}
+
+/// See the module.
+#[derive(Debug, Default)]
+pub struct Statements(Mutex<HashMap<i64, Arc<Tally>>>);
+
+impl Statements {
+    /// The tally of a statement's text.
+    pub fn of(&self, text: &str) -> Arc<Tally> {
+        let mut text = without_constants(text);
+        let mut hasher = DefaultHasher::new();
+        text.hash(&mut hasher);
+        let id = hasher.finish() as i64;
+        let mut all = self.0.lock();
+        if let Some(known) = all.get(&id) {
+            return known.clone();
+        }
+        if all.len() >= TEXTS_MAX {
+            let mut calls: Vec<u64> = all.values().map(|tally| tally.counts().calls).collect();
+            let (_, least, _) = calls.select_nth_unstable(TEXTS_MAX / 20);
+            let least = *least;
+            all.retain(|_, tally| tally.counts().calls > least);
+        }
+        let end = (0..=TEXT_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
+        text.truncate(end.unwrap_or_default());
+        let tally = Arc::new(Tally { id, text, counts: Mutex::default() });
+        all.insert(id, tally.clone());
+        tally
+    }
+
+    /// All that have run.
+    pub fn all(&self) -> Vec<Arc<Tally>> {
+        self.0.lock().values().filter(|tally| tally.counts().calls > 0).cloned().collect()
+    }
+
+    /// Forgets all. Plans that were made before count on where nobody looks.
+    pub fn reset(&self) {
+        let all = std::mem::take(&mut *self.0.lock());
+        let mut again = self.0.lock();
+        for (id, tally) in all {
+            *tally.counts.lock() = Counts::default();
+            again.insert(id, tally);
+        }
+    }
+}
+
+/// A statement with `$n` in the place of strings and numbers, counted on behind its parameters.
+fn without_constants(text: &str) -> String {
+    let bytes = text.as_bytes();
+    let is_word = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_' || byte >= 0x80;
+    let (mut out, mut at, mut copied, mut next) =
+        (String::with_capacity(text.len()), 0, 0, parameters(bytes) + 1);
+    while at < bytes.len() {
+        let rest = &bytes[at..];
+        let constant = match rest {
+            [b'\'', ..] => string(rest, false),
+            [b'e' | b'E', b'\'', ..] => 1 + string(&rest[1..], true),
+            [b'b' | b'B' | b'x' | b'X' | b'n' | b'N', b'\'', ..] => 1 + string(&rest[1..], false),
+            [b'$', ..] => dollars(rest),
+            [b'.', digit, ..] | [digit, ..] if digit.is_ascii_digit() => number(rest),
+            _ => 0,
+        };
+        if constant > 0 {
+            out.push_str(&text[copied..at]);
+            out.push_str(&format!("${next}"));
+            next += 1;
+            at += constant;
+            copied = at;
+            continue;
+        }
+        at += match rest {
+            [b'"', ..] => string(rest, false),
+            [b'-', b'-', ..] => rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len()),
+            [b'/', b'*', ..] => {
+                rest.windows(2).position(|two| two == b"*/").map_or(rest.len(), |end| end + 2)
+            }
+            [b'$', ..] => 1 + rest[1..].iter().take_while(|byte| is_word(**byte)).count(),
+            [first, ..] if is_word(*first) => rest.iter().take_while(|byte| is_word(**byte)).count(),
+            _ => 1,
+        };
+    }
+    out.push_str(&text[copied..]);
+    out
+}
+
+/// The highest number of a parameter.
+fn parameters(bytes: &[u8]) -> usize {
+    let after = bytes.split(|byte| *byte == b'$').skip(1);
+    let number = |part: &[u8]| {
+        let digits = part.iter().take(5).take_while(|byte| byte.is_ascii_digit());
+        digits.fold(0, |n, digit| n * 10 + usize::from(digit - b'0'))
+    };
+    after.map(number).max().unwrap_or_default()
+}
+
+/// How long what begins with a quote is, that included.
+fn string(rest: &[u8], escapes: bool) -> usize {
+    let quote = rest[0];
+    let mut at = 1;
+    while at < rest.len() {
+        match rest[at] {
+            b'\\' if escapes => at += 2,
+            byte if byte == quote && rest.get(at + 1) == Some(&quote) => at += 2,
+            byte if byte == quote => return at + 1,
+            _ => at += 1,
+        }
+    }
+    rest.len()
+}
+
+/// The same of `$tag$...$tag$`; 0 for a parameter.
+fn dollars(rest: &[u8]) -> usize {
+    let tag = 1 + rest[1..].iter().take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_').count();
+    if rest.get(1).is_some_and(u8::is_ascii_digit) || rest.get(tag) != Some(&b'$') {
+        return 0;
+    }
+    let tag = &rest[..=tag];
+    let end = rest[tag.len()..].windows(tag.len()).position(|some| some == tag);
+    end.map_or(rest.len(), |end| end + 2 * tag.len())
+}
+
+fn number(rest: &[u8]) -> usize {
+    let is_part = |(n, byte): &(usize, &u8)| {
+        let after_e = *n > 0 && matches!(rest[n - 1], b'e' | b'E');
+        byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_') || after_e && matches!(byte, b'+' | b'-')
+    };
+    rest.iter().enumerate().take_while(is_part).count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn constants_are_counted_on_behind_parameters() {
+        for (text, wanted) in [
+            ("select 1", "select $1"),
+            ("select t1.a2 + 1.5e-3, 'it''s' from t1", "select t1.a2 + $1, $2 from t1"),
+            (
+                "select $2, E'\\'' || $$x$y$$, $a$'$a$ -- it's 5\n, 7",
+                "select $2, $3 || $4, $5 -- it's 5\n, $6",
+            ),
+            ("select \"a 1\" /* '5 */ where é = .5", "select \"a 1\" /* '5 */ where é = $1"),
+            ("select 'open", "select $1"),
+        ] {
+            assert_eq!(without_constants(text), wanted);
+        }
+    }
+
+    #[test]
+    fn texts_are_bounded_and_the_frequent_stay() {
+        let all = Statements::default();
+        let often = all.of("select often");
+        (1..=3).for_each(|time| often.add(Duration::from_millis(time), 2));
+        for n in 0..2 * TEXTS_MAX {
+            all.of(&format!("select a{n}")).add(Duration::ZERO, 0);
+        }
+        assert!(all.all().len() <= TEXTS_MAX);
+        let counts = all.of("select often").counts();
+        assert_eq!(
+            (counts.calls, counts.rows, counts.least, counts.most, counts.mean()),
+            (3, 6, 1.0, 3.0, 2.0)
+        );
+        assert!((counts.deviation() - (2.0_f64 / 3.0).sqrt()).abs() < 1e-9);
+        all.reset();
+        assert!(all.all().is_empty());
+    }
+}

@@ -1,0 +1,255 @@
+//! Writing what changes rows: actions of rules, and queries of WITH.
+
+use sextant_catalog::quoted;
+use sextant_parser::ast::{
+    Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, Insert, ObjectName,
+    OnConflict, PathStep, QueryBody, Statement, Subscript, Target, Update,
+};
+
+use super::Deparser;
+use super::layout::STEP;
+use super::relations::{Entry, Source, columns_now};
+
+impl Deparser<'_> {
+    /// What a rule does. `rows` can be named in it.
+    pub(super) fn action(&mut self, action: &Statement, rows: Vec<Entry>) {
+        match action {
+            Statement::Query(query) => {
+                self.query(query, None, rows);
+            }
+            Statement::Notify(notify) => {
+                self.line("", 0, STEP, 1);
+                self.text.push_str(&format!("NOTIFY {}", quoted(&notify.channel)));
+                if let Some(payload) = &notify.payload {
+                    self.text.push_str(&format!(", '{}'", payload.replace('\'', "''")));
+                }
+            }
+            change => self.change(change, rows),
+        }
+    }
+
+    /// INSERT, UPDATE, DELETE.
+    pub(super) fn change(&mut self, change: &Statement, rows: Vec<Entry>) {
+        let outer = (self.indent, std::mem::replace(&mut self.is_qualified, true));
+        match change {
+            Statement::Insert(insert) => self.insert(insert, rows),
+            Statement::Update(update) => self.update(update, rows),
+            Statement::Delete(delete) => self.delete(delete, rows),
+            other => self.text.push_str(&format!(" {other}")),
+        }
+        (self.indent, self.is_qualified) = outer;
+    }
+
+    /// Begins a statement that changes rows of a table; the table.
+    fn open_change(
+        &mut self,
+        (table, alias): (&ObjectName, Option<&Alias>),
+        from: &[FromItem],
+        mut rows: Vec<Entry>,
+    ) -> Option<u32> {
+        let oid = self.notes.relations.get(&table.at.0).copied();
+        let source = oid.map_or_else(|| Source::Common(table.name().to_owned()), Source::Relation);
+        let mut target = Entry::new(source, table.name().to_owned(), alias);
+        if let (Some(oid), None) = (oid, alias) {
+            target.name = Some(self.bare_name(oid));
+        }
+        if let Some(relation) = oid.and_then(|oid| self.view.relation(oid)) {
+            target.columns = super::relations::columns_of_relation(relation);
+        }
+        let place = rows.len();
+        rows.push(target);
+        self.open(from, rows);
+        if let Some(level) = self.levels.last_mut() {
+            level.visible.insert(0, place);
+        }
+        oid
+    }
+
+    /// The table as a statement names it, with the alias that it needs.
+    fn target(&mut self, alias: Option<&Alias>, word: &str) {
+        let Some(level) = self.levels.last() else { return };
+        let place = level.first - 1;
+        let name = self.source_name(place);
+        self.text.push_str(&name);
+        if let (Some(_), Some(level)) = (alias, self.levels.last()) {
+            let alias = level.entries[place].name.as_deref().unwrap_or_default();
+            self.text.push_str(&format!("{word}{}", quoted(alias)));
+        }
+    }
+
+    fn insert(&mut self, insert: &Insert, rows: Vec<Entry>) {
+        let alias = insert.alias.as_ref().map(|name| Alias { name: name.clone(), columns: Vec::new() });
+        let table = self.open_change((&insert.table, alias.as_ref()), &[], rows);
+        self.with(insert.with.as_ref());
+        self.begin();
+        self.text.push_str("INSERT INTO ");
+        self.target(alias.as_ref(), " AS ");
+        self.text.push(' ');
+        let values = match insert.source.as_deref().map(|source| &source.body) {
+            Some(QueryBody::Values(values)) => Some(&values[..]),
+            _ => None,
+        };
+        self.written_columns(
+            insert,
+            table,
+            values.and_then(|rows| rows.first()).map(|row| self.fields(row).len()),
+        );
+        match (values, &insert.source) {
+            (Some([row]), _) => {
+                self.clause("VALUES (", 2);
+                let row = self.fields(row);
+                self.all(&row, ", ", false);
+                self.text.push(')');
+            }
+            (Some(rows), _) => self.values(rows),
+            (None, Some(query)) => {
+                // Its literals become what the columns are.
+                (self.leaves_open, self.hides_names) = (true, true);
+                self.query(query, None, Vec::new());
+            }
+            (None, None) => self.text.push_str("DEFAULT VALUES"),
+        }
+        if let Some(conflict) = &insert.on_conflict {
+            self.on_conflict(conflict);
+        }
+        self.returning(&insert.returning);
+        self.levels.pop();
+    }
+
+    /// The columns that are written: those that were named, or the first ones.
+    fn written_columns(&mut self, insert: &Insert, table: Option<u32>, count: Option<usize>) {
+        if insert.source.is_none() {
+            return;
+        }
+        self.text.push('(');
+        if insert.columns.is_empty() {
+            let relation = table.and_then(|oid| self.view.relation(oid));
+            let all = relation.and_then(columns_now).unwrap_or_default().into_iter().flatten();
+            let all: Vec<String> = all.map(|name| quoted(&name)).collect();
+            let count = count.unwrap_or(all.len()).min(all.len());
+            self.text.push_str(&all[..count].join(", "));
+        }
+        for (n, column) in insert.columns.iter().enumerate() {
+            self.text.push_str(if n > 0 { ", " } else { "" });
+            self.column_target(column);
+        }
+        self.text.push_str(") ");
+    }
+
+    fn column_target(&mut self, column: &ColumnTarget) {
+        self.text.push_str(&quoted(&column.name));
+        for step in &column.path {
+            match step {
+                PathStep::Subscript(Subscript::Index(index)) => {
+                    self.text.push('[');
+                    let index = self.term(index);
+                    self.write(&index, false);
+                    self.text.push(']');
+                }
+                PathStep::Subscript(slice) => self.text.push_str(&slice.to_string()),
+                PathStep::Field(field) => self.text.push_str(&format!(".{}", quoted(field))),
+                PathStep::AllFields => self.text.push_str(".*"),
+            }
+        }
+    }
+
+    fn on_conflict(&mut self, conflict: &OnConflict) {
+        self.text.push_str(" ON CONFLICT");
+        match &conflict.target {
+            Some(ConflictTarget::Columns(columns, filter)) => {
+                // The table's columns are meant, which have no other name there.
+                let outer = std::mem::replace(&mut self.is_qualified, false);
+                self.text.push('(');
+                for (n, column) in columns.iter().enumerate() {
+                    self.text.push_str(if n > 0 { ", " } else { "" });
+                    let is_column = matches!(column.value.kind, ExprKind::Column(_) | ExprKind::Call(_));
+                    let value = self.term(&column.value);
+                    self.in_parentheses(!is_column, |this| this.write(&value, false));
+                }
+                self.text.push(')');
+                self.condition(" WHERE ", filter.as_ref(), 1);
+                self.is_qualified = outer;
+            }
+            Some(ConflictTarget::Constraint(name)) => {
+                self.text.push_str(&format!(" ON CONSTRAINT {}", quoted(name)));
+            }
+            None => {}
+        }
+        let Some(update) = &conflict.update else { return self.text.push_str(" DO NOTHING") };
+        self.text.push_str(" DO UPDATE SET ");
+        self.assignments(&update.assignments);
+        self.condition(" WHERE ", update.filter.as_ref(), 1);
+    }
+
+    fn update(&mut self, update: &Update, rows: Vec<Entry>) {
+        self.open_change((&update.table.name, update.alias.as_ref()), &update.from, rows);
+        self.with(update.with.as_ref());
+        self.begin();
+        self.text.push_str(if update.table.only { "UPDATE ONLY " } else { "UPDATE " });
+        self.target(update.alias.as_ref(), " ");
+        self.text.push_str(" SET ");
+        self.assignments(&update.assignments);
+        self.put_from(" FROM ", &update.from);
+        self.condition(" WHERE ", update.filter.as_ref(), 1);
+        self.returning(&update.returning);
+        self.levels.pop();
+    }
+
+    fn assignments(&mut self, assignments: &[Assignment]) {
+        let mut between = "";
+        let mut next = |this: &mut Self| this.text.push_str(std::mem::replace(&mut between, ", "));
+        for assignment in assignments {
+            match assignment {
+                Assignment::Column(column, value) => {
+                    next(self);
+                    self.column_target(column);
+                    self.text.push_str(" = ");
+                    let value = self.term(value);
+                    self.write(&value, false);
+                }
+                Assignment::Columns(columns, value) => match &value.kind {
+                    ExprKind::Row { fields, .. } => {
+                        let fields = self.fields(fields);
+                        for (column, value) in columns.iter().zip(&fields) {
+                            next(self);
+                            self.column_target(column);
+                            self.text.push_str(" = ");
+                            self.write(value, false);
+                        }
+                    }
+                    _ => {
+                        next(self);
+                        self.text.push('(');
+                        for (n, column) in columns.iter().enumerate() {
+                            self.text.push_str(if n > 0 { ", " } else { "" });
+                            self.column_target(column);
+                        }
+                        self.text.push_str(") = ");
+                        let value = self.term(value);
+                        self.write(&value, false);
+                    }
+                },
+            }
+        }
+    }
+
+    fn delete(&mut self, delete: &Delete, rows: Vec<Entry>) {
+        self.open_change((&delete.table.name, delete.alias.as_ref()), &delete.using, rows);
+        self.with(delete.with.as_ref());
+        self.begin();
+        self.text.push_str(if delete.table.only { "DELETE FROM ONLY " } else { "DELETE FROM " });
+        self.target(delete.alias.as_ref(), " ");
+        self.put_from(" USING ", &delete.using);
+        self.condition(" WHERE ", delete.filter.as_ref(), 1);
+        self.returning(&delete.returning);
+        self.levels.pop();
+    }
+
+    fn returning(&mut self, targets: &[Target]) {
+        if !targets.is_empty() {
+            self.clause(" RETURNING", 1);
+            let outputs = self.outputs(targets);
+            self.targets(&outputs, None);
+        }
+    }
+}

@@ -1,0 +1,535 @@
+//! Writing expressions. Parentheses are around each operator, or only where a reader needs them.
+
+use sextant_catalog::quoted;
+use sextant_parser::ast::{
+    Frame, FrameBound, FrameExclusion, FrameUnits, Over, SortBy, Spelling, Subscript, Window,
+};
+use sextant_values::{Datum, SqlType};
+
+use super::Deparser;
+use super::constant::Label;
+use super::layout::GOES_ON;
+use super::relations::{Named, Source};
+use super::term::{Asked, Call, Case, Kind, Term, To};
+
+/// What an expression stands in, as far as that decides about its parentheses.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Around<'t> {
+    /// An operator, and whether it is its left side.
+    Operator(&'t str, bool),
+    And,
+    Or,
+    Not,
+    /// A call, a list: it has separators of its own.
+    List,
+    Other,
+}
+
+fn is_sum(symbol: &str) -> bool {
+    matches!(symbol, "+" | "-")
+}
+
+fn is_product(symbol: &str) -> bool {
+    matches!(symbol, "*" | "/" | "%")
+}
+
+/// Whether something is read rightly without parentheses around it.
+fn is_simple(term: &Term<'_>, around: Around<'_>) -> bool {
+    match &term.kind {
+        Kind::Named(_) | Kind::Constant(..) | Kind::Word(_) => true,
+        Kind::Call(_) | Kind::Spelled(..) | Kind::Subscript(..) | Kind::Array(_) | Kind::Row(_) => true,
+        Kind::List(..) | Kind::Case(_) | Kind::Field(..) => true,
+        Kind::Cast(arg, to) => to.by_function || is_simple(arg, Around::Other),
+        Kind::Operator(symbol, sides) => match around {
+            Around::Operator(outer, is_left) => {
+                let (own, outer) = (symbol.as_str(), outer);
+                sides.len() == 2
+                    && (is_product(own) && is_sum(outer)
+                        || is_left && is_sum(own) && is_sum(outer)
+                        || is_left && is_product(own) && is_product(outer))
+            }
+            Around::And | Around::Or | Around::Not | Around::List => true,
+            Around::Other => false,
+        },
+        Kind::Query(..) | Kind::Is(..) | Kind::Distinct(_) => {
+            matches!(around, Around::And | Around::Or | Around::Not | Around::List)
+        }
+        Kind::And(_) | Kind::Not(_) => matches!(around, Around::And | Around::Or | Around::List),
+        Kind::Or(_) => matches!(around, Around::Or | Around::List),
+        Kind::Any(..) | Kind::Collate(..) | Kind::Rows(..) => false,
+    }
+}
+
+impl Deparser<'_> {
+    /// An expression. `implicit`: with a conversion around it that happens by itself.
+    pub(super) fn write(&mut self, term: &Term<'_>, implicit: bool) {
+        match &term.kind {
+            Kind::Named(named) => self.named_text(named, false),
+            Kind::Constant(value, _) => self.constant(value, term.ty, Label::Needed),
+            Kind::Word(word) => self.text.push_str(word),
+            Kind::Call(call) => self.called(call),
+            Kind::Spelled(spelling, args) => self.spelled(*spelling, args),
+            Kind::List(name, args) => {
+                self.text.push_str(name);
+                self.text.push('(');
+                self.all(args, ", ", true);
+                self.text.push(')');
+            }
+            Kind::Operator(symbol, sides) => self.enclosed(|this| match &sides[..] {
+                [arg] => {
+                    this.text.push_str(&format!("{symbol} "));
+                    this.write_in(arg, true, Around::Operator(symbol, false));
+                }
+                sides => {
+                    for (n, side) in sides.iter().enumerate() {
+                        if n > 0 {
+                            this.text.push_str(&format!(" {symbol} "));
+                        }
+                        this.write_in(side, true, Around::Operator(symbol, n == 0));
+                    }
+                }
+            }),
+            Kind::Any(symbol, all, sides) => self.enclosed(|this| {
+                this.write_in(&sides.0, true, Around::Other);
+                this.text.push_str(&format!(" {symbol} {} (", if *all { "ALL" } else { "ANY" }));
+                this.write_in(&sides.1, true, Around::Other);
+                if matches!(sides.1.kind, Kind::Query(Asked::Value, _)) {
+                    let ty = this.type_shown(sides.1.ty);
+                    this.text.push_str(&format!("::{ty}"));
+                }
+                this.text.push(')');
+            }),
+            Kind::And(parts) => self.junction(parts, " AND ", Around::And),
+            Kind::Or(parts) => self.junction(parts, " OR ", Around::Or),
+            Kind::Not(arg) => self.enclosed(|this| {
+                this.text.push_str("NOT ");
+                this.write_in(arg, false, Around::Not);
+            }),
+            Kind::Is(arg, words) => self.enclosed(|this| {
+                this.write_in(arg, words.ends_with("NULL"), Around::Other);
+                this.text.push_str(&format!(" IS {words}"));
+            }),
+            Kind::Distinct(sides) => self.enclosed(|this| {
+                this.write_in(&sides.0, true, Around::Other);
+                this.text.push_str(" IS DISTINCT FROM ");
+                this.write_in(&sides.1, true, Around::Other);
+            }),
+            Kind::Cast(arg, to) if to.implicit && !implicit => self.write_in(arg, false, Around::Other),
+            Kind::Cast(arg, to) => self.converted_text(arg, to, term.ty),
+            Kind::Collate(arg, collation) => self.enclosed(|this| {
+                this.write_in(arg, implicit, Around::Other);
+                this.text.push_str(&format!(" COLLATE {collation}"));
+            }),
+            Kind::Case(case) => self.case(case),
+            Kind::Array(items) => {
+                self.text.push_str("ARRAY[");
+                self.all(items, ", ", true);
+                self.text.push(']');
+                if items.is_empty() {
+                    let ty = self.type_shown(term.ty);
+                    self.text.push_str(&format!("::{ty}"));
+                }
+            }
+            Kind::Row(fields) => self.row(fields),
+            Kind::Rows(symbol, left, right) => {
+                self.text.push('(');
+                self.row(left);
+                self.text.push_str(&format!(" {symbol} "));
+                self.row(right);
+                self.text.push(')');
+            }
+            Kind::Subscript(arg, subscripts) => {
+                let is_plain = arg.is_column() || matches!(arg.kind, Kind::Field(..));
+                self.in_parentheses(!is_plain, |this| this.write(arg, implicit));
+                subscripts.iter().for_each(|subscript| self.subscript(subscript));
+            }
+            Kind::Field(arg, field) => {
+                let is_plain = matches!(arg.kind, Kind::Field(..) | Kind::Subscript(..));
+                self.in_parentheses(!is_plain, |this| this.write(arg, true));
+                self.text.push_str(&format!(".{}", quoted(field)));
+            }
+            Kind::Query(asked, query) => self.asked(asked, query),
+        }
+    }
+
+    /// The same within something that may ask for parentheses.
+    fn write_in(&mut self, term: &Term<'_>, implicit: bool, around: Around<'_>) {
+        let needs = self.style.pretty && !is_simple(term, around);
+        self.in_parentheses(needs, |this| this.write(term, implicit));
+    }
+
+    /// Where `t.*` would be read as all columns, a row says its type.
+    pub(super) fn write_top(&mut self, term: &Term<'_>, implicit: bool) {
+        match &term.kind {
+            Kind::Named(named) => self.named_text(named, true),
+            _ => self.write(term, implicit),
+        }
+    }
+
+    pub(super) fn in_parentheses(&mut self, needs: bool, f: impl FnOnce(&mut Self)) {
+        if needs {
+            self.text.push('(');
+        }
+        f(self);
+        if needs {
+            self.text.push(')');
+        }
+    }
+
+    /// In parentheses, unless only those are wanted that a reader needs.
+    fn enclosed(&mut self, f: impl FnOnce(&mut Self)) {
+        self.in_parentheses(!self.style.pretty, f);
+    }
+
+    pub(super) fn all(&mut self, terms: &[Term<'_>], between: &str, implicit: bool) {
+        for (n, term) in terms.iter().enumerate() {
+            if n > 0 {
+                self.text.push_str(between);
+            }
+            self.write(term, implicit);
+        }
+    }
+
+    fn junction(&mut self, parts: &[Term<'_>], word: &str, around: Around<'_>) {
+        self.enclosed(|this| {
+            for (n, part) in parts.iter().enumerate() {
+                if n > 0 {
+                    this.text.push_str(word);
+                }
+                this.write_in(part, false, around);
+            }
+        });
+    }
+
+    fn row(&mut self, fields: &[Term<'_>]) {
+        self.text.push_str("ROW(");
+        for (n, field) in fields.iter().enumerate() {
+            if n > 0 {
+                self.text.push_str(", ");
+            }
+            self.write_top(field, true);
+        }
+        self.text.push(')');
+    }
+
+    /// The name that a column is written with, alone.
+    pub(super) fn column_name(&self, named: &Named) -> Option<String> {
+        match named {
+            Named::Column(level, entry, column) => {
+                self.levels[*level].entries[*entry].shown.columns.get(*column).cloned().flatten()
+            }
+            Named::System(_, _, name) => Some(name.clone()),
+            Named::Row(..) => None,
+        }
+    }
+
+    fn named_text(&mut self, named: &Named, at_top: bool) {
+        let (Named::Column(level, entry, _) | Named::Row(level, entry) | Named::System(level, entry, _)) =
+            named;
+        let of = &self.levels[*level].entries[*entry];
+        let column = self.column_name(named);
+        let table = of.name.as_deref().filter(|_| self.is_qualified || column.is_none()).map(quoted);
+        let row = matches!(named, Named::Row(..)).then(|| match of.source {
+            Source::Relation(oid) => {
+                let shown = self.cx.names.finds_relation(oid).unwrap_or(true);
+                let name = quoted(&self.bare_name(oid));
+                match self.view.relation(oid).filter(|_| !shown) {
+                    Some(relation) => {
+                        let schema = self.view.namespace_name(relation.name().0).unwrap_or_default();
+                        format!("{}.{name}", quoted(schema))
+                    }
+                    None => name,
+                }
+            }
+            _ => "record".to_owned(),
+        });
+        if let Some(table) = table {
+            self.text.push_str(&format!("{table}."));
+        }
+        match (column, row) {
+            (Some(column), _) => self.text.push_str(&quoted(&column)),
+            (None, Some(ty)) if at_top => self.text.push_str(&format!("*::{ty}")),
+            (None, Some(_)) => self.text.push('*'),
+            // Of a column that is gone nothing is left but that.
+            (None, None) => self.text.push_str("\"?dropped?column?\""),
+        }
+    }
+
+    fn converted_text(&mut self, arg: &Term<'_>, to: &To, ty: SqlType) {
+        match &arg.kind {
+            Kind::Constant(value, _) if arg.ty.oid == ty.oid => self.constant(value, arg.ty, Label::None),
+            _ => self.enclosed(|this| this.write_in(arg, false, Around::Other)),
+        }
+        self.text.push_str(&format!("::{}", to.ty));
+    }
+
+    fn case(&mut self, case: &Case<'_>) {
+        self.line("CASE", 0, GOES_ON, 0);
+        if let Some(operand) = &case.operand {
+            self.text.push(' ');
+            self.write(operand, true);
+        }
+        for (when, then) in &case.whens {
+            self.line("WHEN ", 0, 0, 0);
+            self.write(when, false);
+            self.text.push_str(" THEN ");
+            self.write(then, true);
+        }
+        self.line("ELSE ", 0, 0, 0);
+        self.write(&case.otherwise, true);
+        self.line("END", -GOES_ON, 0, 0);
+    }
+
+    fn subscript(&mut self, subscript: &Subscript) {
+        self.text.push('[');
+        match subscript {
+            Subscript::Index(index) => {
+                let index = self.term(index);
+                self.write(&index, false);
+            }
+            Subscript::Slice(lower, upper) => {
+                for (n, end) in [lower, upper].into_iter().enumerate() {
+                    if n > 0 {
+                        self.text.push(':');
+                    }
+                    if let Some(end) = end {
+                        let end = self.term(end);
+                        self.write(&end, false);
+                    }
+                }
+            }
+        }
+        self.text.push(']');
+    }
+
+    fn called(&mut self, call: &Call<'_>) {
+        let source = call.source;
+        self.text.push_str(&format!("{}(", call.name));
+        self.text.push_str(if source.distinct { "DISTINCT " } else { "" });
+        self.text.push_str(if source.star { "*" } else { "" });
+        for (n, (name, arg)) in call.args.iter().enumerate() {
+            if n > 0 {
+                self.text.push_str(", ");
+            }
+            if call.variadic && n + 1 == call.args.len() {
+                self.text.push_str("VARIADIC ");
+            }
+            if let Some(name) = name {
+                self.text.push_str(&format!("{} => ", quoted(name)));
+            }
+            self.write(arg, true);
+        }
+        if !source.order_by.is_empty() {
+            self.text.push_str(" ORDER BY ");
+            self.sorted_by(&source.order_by);
+        }
+        if !source.within_group.is_empty() {
+            self.text.push_str(") WITHIN GROUP (ORDER BY ");
+            self.sorted_by(&source.within_group);
+        }
+        if let Some(filter) = &source.filter {
+            self.text.push_str(") FILTER (WHERE ");
+            let filter = self.term(filter);
+            self.write(&filter, false);
+        }
+        self.text.push(')');
+        match &source.over {
+            Some(Over::Name(name)) => self.text.push_str(&format!(" OVER {}", quoted(name))),
+            Some(Over::Window(window)) => {
+                self.text.push_str(" OVER ");
+                self.window(window);
+            }
+            None => {}
+        }
+    }
+
+    /// What is sorted by, where numbers and names mean nothing but themselves.
+    pub(super) fn sorted_by(&mut self, items: &[SortBy]) {
+        for (n, item) in items.iter().enumerate() {
+            if n > 0 {
+                self.text.push_str(", ");
+            }
+            let key = self.term(&item.value);
+            self.sort_key(&key);
+            self.direction(item);
+        }
+    }
+
+    /// A key of a sort or group: what could be taken for a number of a column, or for a list, is written so that it is not.
+    pub(super) fn sort_key(&mut self, key: &Term<'_>) {
+        match &key.kind {
+            Kind::Constant(value, _) => self.constant(value, key.ty, Label::Always),
+            Kind::Named(_) => self.write(key, true),
+            kind => {
+                let is_call = match kind {
+                    Kind::Call(_) | Kind::Spelled(..) => true,
+                    Kind::Cast(_, to) => to.by_function,
+                    _ => false,
+                };
+                self.in_parentheses(self.style.pretty || is_call, |this| this.write(key, true));
+            }
+        }
+    }
+
+    pub(super) fn direction(&mut self, item: &SortBy) {
+        let descending = match item.using.as_ref().map(|op| op.symbol.as_ref()) {
+            None => item.descending,
+            Some("<") => false,
+            Some(">") => true,
+            Some(symbol) => {
+                let nulls = if item.nulls_first == Some(true) { "FIRST" } else { "LAST" };
+                self.text.push_str(&format!(" USING {symbol} NULLS {nulls}"));
+                return;
+            }
+        };
+        self.text.push_str(match (descending, item.nulls_first) {
+            (false, Some(true)) => " NULLS FIRST",
+            (true, Some(false)) => " DESC NULLS LAST",
+            (true, _) => " DESC",
+            _ => "",
+        });
+    }
+
+    pub(super) fn window(&mut self, window: &Window) {
+        self.text.push('(');
+        let start = self.text.len();
+        let blank = |this: &mut Self| {
+            if this.text.len() > start {
+                this.text.push(' ');
+            }
+        };
+        if let Some(base) = &window.base {
+            self.text.push_str(&quoted(base));
+        }
+        if !window.partition_by.is_empty() {
+            blank(self);
+            self.text.push_str("PARTITION BY ");
+            for (n, key) in window.partition_by.iter().enumerate() {
+                if n > 0 {
+                    self.text.push_str(", ");
+                }
+                let key = self.term(key);
+                self.sort_key(&key);
+            }
+        }
+        if !window.order_by.is_empty() {
+            blank(self);
+            self.text.push_str("ORDER BY ");
+            self.sorted_by(&window.order_by);
+        }
+        if let Some(frame) = &window.frame {
+            blank(self);
+            self.frame(frame);
+        }
+        self.text.push(')');
+    }
+
+    fn frame(&mut self, frame: &Frame) {
+        self.text.push_str(match frame.units {
+            FrameUnits::Rows => "ROWS BETWEEN ",
+            FrameUnits::Range => "RANGE BETWEEN ",
+            FrameUnits::Groups => "GROUPS BETWEEN ",
+        });
+        for (n, bound) in [&frame.start, &frame.end].into_iter().enumerate() {
+            if n > 0 {
+                self.text.push_str(" AND ");
+            }
+            let (distance, words) = match bound {
+                FrameBound::UnboundedPreceding => (None, "UNBOUNDED PRECEDING"),
+                FrameBound::CurrentRow => (None, "CURRENT ROW"),
+                FrameBound::UnboundedFollowing => (None, "UNBOUNDED FOLLOWING"),
+                FrameBound::Preceding(distance) => (Some(distance), " PRECEDING"),
+                FrameBound::Following(distance) => (Some(distance), " FOLLOWING"),
+            };
+            if let Some(distance) = distance {
+                let distance = self.term(distance);
+                self.write(&distance, false);
+            }
+            self.text.push_str(words);
+        }
+        self.text.push_str(match frame.exclude {
+            FrameExclusion::NoOthers => "",
+            FrameExclusion::CurrentRow => " EXCLUDE CURRENT ROW",
+            FrameExclusion::Group => " EXCLUDE GROUP",
+            FrameExclusion::Ties => " EXCLUDE TIES",
+        });
+    }
+
+    /// Arguments with words between them.
+    fn with_words(&mut self, parts: &[(&str, Option<&Term<'_>>)]) {
+        for (words, arg) in parts {
+            let Some(arg) = arg else { continue };
+            self.text.push_str(words);
+            self.write(arg, false);
+        }
+    }
+
+    fn spelled(&mut self, spelling: Spelling, args: &[Term<'_>]) {
+        let word = |term: Option<&Term<'_>>| match term.map(|term| &term.kind) {
+            Some(Kind::Constant(Datum::Text(text), _)) => text.to_string(),
+            _ => String::new(),
+        };
+        let arg = |n: usize| args.get(n);
+        match spelling {
+            Spelling::AtTimeZone => {
+                self.text.push('(');
+                for (n, arg) in args.iter().rev().enumerate() {
+                    self.text.push_str(if n > 0 { " AT TIME ZONE " } else { "" });
+                    self.write_in(arg, false, Around::List);
+                }
+                self.text.push(')');
+            }
+            Spelling::CollationFor => self.with_words(&[("COLLATION FOR (", arg(0))]),
+            Spelling::Extract => {
+                let field = quoted(&word(arg(0)));
+                self.with_words(&[(&format!("EXTRACT({field} FROM "), arg(1))]);
+            }
+            Spelling::IsNormalized
+            | Spelling::IsNotNormalized
+            | Spelling::IsDocument
+            | Spelling::IsNotDocument => {
+                let is_not = matches!(spelling, Spelling::IsNotNormalized | Spelling::IsNotDocument);
+                self.text.push_str(if is_not { "(NOT " } else { "" });
+                self.with_words(&[("((", arg(0))]);
+                let form = word(arg(1));
+                let form = if form.is_empty() { form } else { format!(" {form}") };
+                self.text.push_str(&format!(") IS{form} NORMALIZED"));
+                self.text.push_str(if is_not { ")" } else { "" });
+            }
+            Spelling::Normalize => {
+                self.with_words(&[("NORMALIZE(", arg(0))]);
+                let form = word(arg(1));
+                self.text.push_str(&if form.is_empty() { form } else { format!(", {form}") });
+            }
+            Spelling::Overlaps => {
+                self.with_words(&[("((", arg(0)), (", ", arg(1)), (") OVERLAPS (", arg(2)), (", ", arg(3))]);
+                self.text.push(')');
+            }
+            Spelling::Overlay => self.with_words(&[
+                ("OVERLAY(", arg(0)),
+                (" PLACING ", arg(1)),
+                (" FROM ", arg(2)),
+                (" FOR ", arg(3)),
+            ]),
+            Spelling::Position => {
+                self.with_words(&[("POSITION((", arg(1)), (") IN (", arg(0))]);
+                self.text.push(')');
+            }
+            Spelling::Substring => {
+                self.with_words(&[("SUBSTRING(", arg(0)), (" FROM ", arg(1)), (" FOR ", arg(2))]);
+            }
+            Spelling::TrimBoth | Spelling::TrimLeading | Spelling::TrimTrailing => {
+                self.text.push_str(match spelling {
+                    Spelling::TrimLeading => "TRIM(LEADING",
+                    Spelling::TrimTrailing => "TRIM(TRAILING",
+                    _ => "TRIM(BOTH",
+                });
+                self.with_words(&[(" ", arg(1)), (" FROM ", arg(0))]);
+            }
+            Spelling::XmlExists => self.with_words(&[("XMLEXISTS(", arg(0)), (" PASSING ", arg(1))]),
+        }
+        if spelling != Spelling::AtTimeZone {
+            self.text.push(')');
+        }
+    }
+}

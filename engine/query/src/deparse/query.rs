@@ -1,0 +1,519 @@
+//! Writing queries.
+
+use sextant_catalog::quoted;
+use sextant_parser::ast::{
+    CommonTable, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Literal, LockStrength, LockWait, Query,
+    QueryBody, Select, SetOperation, SetOperator, Statement, Target, With,
+};
+use sextant_values::SqlType;
+
+use super::Deparser;
+use super::layout::STEP;
+use super::relations::{Entry, Named};
+use super::term::{Asked, Kind, Term};
+use crate::bind::figured_name;
+
+const UNNAMED: &str = "?column?";
+/// What PostgreSQL calls the rows of VALUES.
+pub(super) const VALUES: &str = "*VALUES*";
+
+/// An item of a select list.
+pub(super) struct Output<'q> {
+    pub(super) term: Term<'q>,
+    pub(super) name: String,
+}
+
+impl Deparser<'_> {
+    /// A query, with the names that its columns have where they are given; the names that it gives them itself. `rows` can be named in it.
+    pub(super) fn query(
+        &mut self,
+        query: &Query,
+        columns: Option<&[String]>,
+        rows: Vec<Entry>,
+    ) -> Vec<String> {
+        let outer = (self.indent, std::mem::replace(&mut self.is_qualified, true));
+        let from = match &query.body {
+            QueryBody::Select(select) => &select.from[..],
+            _ => &[],
+        };
+        self.open(from, rows);
+        if let QueryBody::Values(values) = &query.body {
+            self.read_values(values);
+        }
+        let asked = (std::mem::take(&mut self.leaves_open), std::mem::take(&mut self.hides_names));
+        self.with(query.with.as_ref());
+        (self.leaves_open, self.hides_names) = asked;
+        let outputs = match &query.body {
+            QueryBody::Select(select) => {
+                self.begin();
+                self.select(select, columns)
+            }
+            QueryBody::Values(values) => {
+                self.begin();
+                self.values_query(values, columns)
+            }
+            QueryBody::SetOperations { first, rest } => {
+                let names = self.set_operations(first, rest, columns);
+                let output =
+                    |name: String| Output { term: Term::new(Kind::Word(String::new()), SqlType::TEXT), name };
+                names.into_iter().map(output).collect()
+            }
+        };
+        self.tail(query, &outputs);
+        self.levels.pop();
+        (self.indent, self.is_qualified) = outer;
+        outputs.into_iter().map(|output| output.name).collect()
+    }
+
+    /// A query begins with a blank, and what follows stands further in.
+    pub(super) fn begin(&mut self) {
+        self.indent += STEP;
+        self.text.push(' ');
+    }
+
+    pub(super) fn with(&mut self, with: Option<&With>) {
+        let Some(with) = with else { return };
+        self.begin();
+        for (n, table) in with.queries.iter().enumerate() {
+            self.text.push_str(match n {
+                0 if with.recursive => "WITH RECURSIVE ",
+                0 => "WITH ",
+                _ => ", ",
+            });
+            self.common(table);
+            if let Some(level) = self.levels.last_mut() {
+                level.common.push(table.name.clone());
+            }
+        }
+        self.line("", -STEP, 0, 0);
+    }
+
+    fn common(&mut self, table: &CommonTable) {
+        let names = |names: &[String]| names.iter().map(|name| quoted(name)).collect::<Vec<_>>().join(", ");
+        self.text.push_str(&quoted(&table.name));
+        if !table.columns.is_empty() {
+            self.text.push_str(&format!("({})", names(&table.columns)));
+        }
+        self.text.push_str(match table.materialized {
+            None => " AS (",
+            Some(true) => " AS MATERIALIZED (",
+            Some(false) => " AS NOT MATERIALIZED (",
+        });
+        self.line("", 0, 0, 0);
+        match &*table.statement {
+            Statement::Query(query) => {
+                self.query(query, None, Vec::new());
+            }
+            change => self.change(change, Vec::new()),
+        }
+        self.line("", 0, 0, 0);
+        self.text.push(')');
+        if let Some(search) = &table.search {
+            let order = if search.breadth { "BREADTH" } else { "DEPTH" };
+            let (by, set) = (names(&search.columns), quoted(&search.sequence));
+            self.text.push_str(&format!(" SEARCH {order} FIRST BY {by} SET {set}"));
+        }
+        if let Some(cycle) = &table.cycle {
+            self.text.push_str(&format!(" CYCLE {} SET {}", names(&cycle.columns), quoted(&cycle.mark)));
+            if let Some((mark, unmarked)) = cycle.values.as_deref() {
+                for (word, value) in [(" TO ", mark), (" DEFAULT ", unmarked)] {
+                    self.text.push_str(word);
+                    let value = self.term(value);
+                    self.write(&value, false);
+                }
+            }
+            self.text.push_str(&format!(" USING {}", quoted(&cycle.path)));
+        }
+    }
+
+    fn select<'q>(&mut self, select: &'q Select, columns: Option<&[String]>) -> Vec<Output<'q>> {
+        let mut outputs = self.outputs(&select.targets);
+        if std::mem::take(&mut self.leaves_open) {
+            let open =
+                outputs.iter_mut().filter(|output| matches!(output.term.kind, Kind::Constant(_, true)));
+            open.for_each(|output| output.term.ty = SqlType::UNKNOWN);
+        }
+        self.text.push_str("SELECT");
+        match &select.distinct {
+            Some(Distinct::Rows) => self.text.push_str(" DISTINCT"),
+            Some(Distinct::On(keys)) => {
+                self.text.push_str(" DISTINCT ON (");
+                for (n, key) in keys.iter().enumerate() {
+                    self.text.push_str(if n > 0 { ", " } else { "" });
+                    let key = self.sorted(key, &outputs);
+                    self.sort_key(&key);
+                }
+                self.text.push(')');
+            }
+            None => {}
+        }
+        self.targets(&outputs, columns);
+        self.put_from(" FROM ", &select.from);
+        self.condition(" WHERE ", select.filter.as_ref(), 1);
+        if let Some(group_by) = &select.group_by {
+            self.clause(" GROUP BY ", 1);
+            self.grouped_by(group_by, &outputs);
+        }
+        self.condition(" HAVING ", select.having.as_ref(), 0);
+        for (n, (name, window)) in select.windows.iter().enumerate() {
+            if n == 0 {
+                self.clause(" WINDOW ", 1)
+            } else {
+                self.text.push_str(", ")
+            }
+            self.text.push_str(&format!("{} AS ", quoted(name)));
+            self.window(window);
+        }
+        outputs
+    }
+
+    pub(super) fn condition(&mut self, word: &str, condition: Option<&Expr>, plus: i32) {
+        let Some(condition) = condition else { return };
+        self.clause(word, plus);
+        let condition = self.term(condition);
+        self.write(&condition, false);
+    }
+
+    /// The columns of a select list, or of RETURNING.
+    pub(super) fn outputs<'q>(&self, targets: &'q [Target]) -> Vec<Output<'q>> {
+        let mut outputs = Vec::with_capacity(targets.len());
+        for Target { value, alias } in targets {
+            match &value.kind {
+                ExprKind::Star(names) => {
+                    let columns = self.spelled_out(names).into_iter();
+                    outputs.extend(columns.map(|(term, name)| Output { term, name }));
+                }
+                ExprKind::AllFields(row) => {
+                    let fields = self.notes.fields.get(&value.at.0).cloned().unwrap_or_default();
+                    let row = self.term(row);
+                    outputs.extend(fields.into_iter().map(|name| {
+                        let kind = Kind::Field(Box::new(row.clone()), name.clone());
+                        Output { term: Term::new(kind, SqlType::TEXT), name }
+                    }));
+                }
+                _ => {
+                    let name = alias.clone().or_else(|| figured_name(value));
+                    let name = name.unwrap_or_else(|| UNNAMED.to_owned());
+                    outputs.push(Output { term: self.term(value), name });
+                }
+            }
+        }
+        outputs
+    }
+
+    /// Each with the name that it gets, where that is not clear without saying.
+    pub(super) fn targets(&mut self, outputs: &[Output<'_>], columns: Option<&[String]>) {
+        let (mut breaks, hides_names) = (false, std::mem::take(&mut self.hides_names));
+        for (n, output) in outputs.iter().enumerate() {
+            self.text.push_str(if n > 0 { ", " } else { " " });
+            let item = self.apart(|this| {
+                this.write_top(&output.term, true);
+                let own = match &output.term.kind {
+                    Kind::Named(named) => this.column_name(named),
+                    _ => Some(UNNAMED.to_owned()),
+                };
+                let name = columns.and_then(|columns| columns.get(n)).unwrap_or(&output.name);
+                if own.as_ref() != Some(name) && !hides_names {
+                    this.text.push_str(&format!(" AS {}", quoted(name)));
+                }
+            });
+            match n {
+                0 if item.starts_with('\n') => {
+                    self.drop_blanks();
+                    self.text.push_str(&item);
+                }
+                0 => self.text.push_str(&item),
+                _ => self.next_item(&item, breaks),
+            }
+            breaks = item.trim_start_matches('\n').contains('\n');
+        }
+    }
+
+    /// An item of ORDER BY or DISTINCT ON: a number or name may mean one of the select list.
+    fn sorted<'q>(&self, expr: &'q Expr, outputs: &[Output<'q>]) -> Term<'q> {
+        match &expr.kind {
+            ExprKind::Column(names) if names.len() == 1 => {
+                let named = outputs.iter().find(|output| output.name == names[0]);
+                named.map_or_else(|| self.term(expr), |output| output.term.clone())
+            }
+            _ => self.numbered(expr, outputs).unwrap_or_else(|| self.term(expr)),
+        }
+    }
+
+    /// The same for GROUP BY, where columns come first.
+    fn grouped<'q>(&self, expr: &'q Expr, outputs: &[Output<'q>]) -> Term<'q> {
+        match &expr.kind {
+            ExprKind::Column(names) if names.len() == 1 => match self.named(names) {
+                Some(Named::Column(level, ..)) if level + 1 == self.levels.len() => self.term(expr),
+                _ => self.sorted(expr, outputs),
+            },
+            _ => self.sorted(expr, outputs),
+        }
+    }
+
+    fn numbered<'q>(&self, expr: &Expr, outputs: &[Output<'q>]) -> Option<Term<'q>> {
+        let ExprKind::Literal(Literal::Integer(number)) = &expr.kind else { return None };
+        let place = usize::try_from(*number).ok()?.checked_sub(1)?;
+        outputs.get(place).map(|output| output.term.clone())
+    }
+
+    fn grouped_by<'q>(&mut self, group_by: &'q GroupBy, outputs: &[Output<'q>]) {
+        self.text.push_str(if group_by.distinct { "DISTINCT " } else { "" });
+        let has_sets = group_by.items.iter().any(|item| !matches!(item, GroupingItem::Expr(_)));
+        for (n, item) in group_by.items.iter().enumerate() {
+            self.text.push_str(if n > 0 { ", " } else { "" });
+            self.grouping(item, outputs, !has_sets, true);
+        }
+    }
+
+    /// `is_flat`: several at once are like each by itself. `is_bare`: one needs no parentheses.
+    fn grouping<'q>(&mut self, item: &'q GroupingItem, outputs: &[Output<'q>], is_flat: bool, is_bare: bool) {
+        let several = |this: &mut Self, keys: &'q [Expr]| {
+            for (n, key) in keys.iter().enumerate() {
+                this.text.push_str(if n > 0 { ", " } else { "" });
+                this.grouping_key(key, outputs, is_flat, true);
+            }
+        };
+        match item {
+            GroupingItem::Empty => self.text.push_str("()"),
+            GroupingItem::Expr(key) => self.grouping_key(key, outputs, is_flat, is_bare),
+            GroupingItem::Rollup(keys) => {
+                self.text.push_str("ROLLUP(");
+                several(self, keys);
+                self.text.push(')');
+            }
+            GroupingItem::Cube(keys) => {
+                self.text.push_str("CUBE(");
+                several(self, keys);
+                self.text.push(')');
+            }
+            GroupingItem::Sets(sets) => {
+                self.text.push_str("GROUPING SETS (");
+                for (n, set) in sets.iter().enumerate() {
+                    self.text.push_str(if n > 0 { ", " } else { "" });
+                    self.grouping(set, outputs, false, false);
+                }
+                self.text.push(')');
+            }
+        }
+    }
+
+    fn grouping_key<'q>(&mut self, key: &'q Expr, outputs: &[Output<'q>], is_flat: bool, is_bare: bool) {
+        let keys = match &key.kind {
+            ExprKind::Row { fields, explicit: false } => &fields[..],
+            _ => std::slice::from_ref(key),
+        };
+        self.in_parentheses(!is_flat && (!is_bare || keys.len() > 1), |this| {
+            for (n, key) in keys.iter().enumerate() {
+                this.text.push_str(if n > 0 { ", " } else { "" });
+                let key = this.grouped(key, outputs);
+                this.sort_key(&key);
+            }
+        });
+    }
+
+    /// ORDER BY, LIMIT and what else ends a query.
+    fn tail<'q>(&mut self, query: &'q Query, outputs: &[Output<'q>]) {
+        let is_set = matches!(query.body, QueryBody::SetOperations { .. });
+        for (n, item) in query.order_by.iter().enumerate() {
+            if n == 0 {
+                self.clause(" ORDER BY ", 1)
+            } else {
+                self.text.push_str(", ")
+            }
+            let name = match &item.value.kind {
+                ExprKind::Column(names) => names.last(),
+                _ => None,
+            };
+            match outputs.iter().position(|output| is_set && Some(&output.name) == name) {
+                Some(place) => self.text.push_str(&(place + 1).to_string()),
+                None if is_set => self.text.push_str(&item.value.to_string()),
+                None => {
+                    let key = self.sorted(&item.value, outputs);
+                    self.sort_key(&key);
+                }
+            }
+            self.direction(item);
+        }
+        if let Some(offset) = &query.offset {
+            self.clause(" OFFSET ", 0);
+            let offset = self.term(offset);
+            self.write(&offset, false);
+        }
+        if let Some(limit) = &query.limit {
+            self.clause(if limit.with_ties { " FETCH FIRST " } else { " LIMIT " }, 0);
+            match &limit.count {
+                Some(count) => {
+                    let count = self.term(count);
+                    self.in_parentheses(limit.with_ties, |this| this.write(&count, false));
+                }
+                None => self.text.push_str("ALL"),
+            }
+            self.text.push_str(if limit.with_ties { " ROWS WITH TIES" } else { "" });
+        }
+        for clause in &query.locking {
+            let word = match clause.strength {
+                LockStrength::KeyShare => " FOR KEY SHARE",
+                LockStrength::Share => " FOR SHARE",
+                LockStrength::NoKeyUpdate => " FOR NO KEY UPDATE",
+                LockStrength::Update => " FOR UPDATE",
+            };
+            let level = self.levels.last();
+            let named = |name: &String| {
+                let all = level.into_iter().flat_map(|level| &level.entries);
+                let mut found = all.filter(|entry| entry.known.as_ref() == Some(name));
+                found.find_map(|entry| entry.name.clone())
+            };
+            let tables: Vec<String> = match clause.of.is_empty() {
+                true => {
+                    let all = level.into_iter().flat_map(|level| &level.visible);
+                    all.filter_map(|n| level?.entries[*n].name.clone()).collect()
+                }
+                false => clause.of.iter().filter_map(|name| named(&name.name().to_owned())).collect(),
+            };
+            for table in tables {
+                self.clause(word, 0);
+                self.text.push_str(&format!(" OF {}", quoted(&table)));
+                self.text.push_str(match clause.wait {
+                    LockWait::Block => "",
+                    LockWait::Skip => " SKIP LOCKED",
+                    LockWait::Error => " NOWAIT",
+                });
+            }
+        }
+    }
+
+    /// Makes the rows of VALUES what the query reads.
+    fn read_values(&mut self, rows: &[Vec<Expr>]) {
+        let Some(level) = self.levels.last_mut() else { return };
+        let count = rows.first().map_or(0, Vec::len);
+        let columns = (1..=count).map(|n| (format!("column{n}"), SqlType::TEXT)).collect();
+        let mut entry = Entry::row(VALUES, 0, columns);
+        entry.shown.columns = entry.columns.iter().map(|column| column.name.clone()).collect();
+        level.entries.push(entry);
+        level.visible = vec![level.entries.len() - 1];
+    }
+
+    /// VALUES as a query: alone, unless its columns have other names.
+    fn values_query<'q>(&mut self, rows: &'q [Vec<Expr>], columns: Option<&[String]>) -> Vec<Output<'q>> {
+        let all = self.spelled_out(&[]).into_iter();
+        let outputs: Vec<Output<'q>> = all.map(|(term, name)| Output { term, name }).collect();
+        let own = outputs.iter().map(|output| &output.name);
+        if columns.is_none_or(|columns| columns.iter().eq(own)) {
+            self.values(rows);
+            return outputs;
+        }
+        self.text.push_str("SELECT");
+        self.targets(&outputs, columns);
+        self.clause(" FROM ", 2);
+        self.text.push('(');
+        self.values(rows);
+        self.text.push_str(&format!(") {}", quoted(VALUES)));
+        outputs
+    }
+
+    pub(super) fn values(&mut self, rows: &[Vec<Expr>]) {
+        self.text.push_str("VALUES ");
+        for (n, row) in rows.iter().enumerate() {
+            self.text.push_str(if n > 0 { ", (" } else { "(" });
+            for (n, value) in self.fields(row).iter().enumerate() {
+                self.text.push_str(if n > 0 { "," } else { "" });
+                self.write_top(value, false);
+            }
+            self.text.push(')');
+        }
+    }
+
+    /// UNION and its kin, from left to right: parentheses are around those on the left where the word changes.
+    fn set_operations(
+        &mut self,
+        first: &Query,
+        rest: &[SetOperation],
+        columns: Option<&[String]>,
+    ) -> Vec<String> {
+        let Some((last, before)) = rest.split_last() else { return self.set_operand(first, columns) };
+        let same = |other: &SetOperation| other.op == last.op && other.all == last.all;
+        let inner = match (before.last(), plain_set(first)) {
+            (Some(other), _) => Some(other),
+            (None, Some((_, rest))) => rest.last(),
+            _ => None,
+        };
+        let encloses = inner.is_some_and(|inner| !same(inner));
+        let step = if encloses { STEP } else { 0 };
+        if encloses {
+            self.text.push('(');
+            self.line("", step, 0, 0);
+        }
+        let names = self.set_operations(first, before, columns);
+        self.line(if encloses { ") " } else { "" }, -step, 0, 0);
+        self.text.push_str(match last.op {
+            SetOperator::Union => "UNION ",
+            SetOperator::Intersect => "INTERSECT ",
+            SetOperator::Except => "EXCEPT ",
+        });
+        self.text.push_str(if last.all { "ALL " } else { "" });
+        let encloses = plain_set(&last.right).is_some();
+        let step = if encloses { STEP } else { 0 };
+        self.text.push_str(if encloses { "(" } else { "" });
+        self.line("", step, 0, 0);
+        self.set_operand(&last.right, columns);
+        self.indent -= step;
+        if encloses {
+            self.line(")", 0, 0, 0);
+        }
+        names
+    }
+
+    fn set_operand(&mut self, query: &Query, columns: Option<&[String]>) -> Vec<String> {
+        if let Some((first, rest)) = plain_set(query) {
+            return self.set_operations(first, rest, columns);
+        }
+        let is_plain = query.with.is_none()
+            && query.order_by.is_empty()
+            && query.limit.is_none()
+            && query.offset.is_none()
+            && query.locking.is_empty();
+        let mut names = Vec::new();
+        self.in_parentheses(!is_plain, |this| names = this.query(query, columns, Vec::new()));
+        names
+    }
+
+    /// A sub-query in an expression.
+    pub(super) fn asked(&mut self, asked: &Asked<'_>, query: &Query) {
+        self.text.push_str(if matches!(asked, Asked::Array) { "ARRAY(" } else { "(" });
+        let mut closes = "))";
+        match asked {
+            Asked::Value | Asked::Array => closes = ")",
+            Asked::Exists => self.text.push_str("EXISTS ("),
+            Asked::Compared(sides, symbol, quantifier) => {
+                match &sides[..] {
+                    [side] => self.write(side, true),
+                    sides => self.in_parentheses(true, |this| this.all(sides, ", ", true)),
+                }
+                self.text.push_str(&match quantifier {
+                    Some("ANY") if symbol == "=" => " IN (".to_owned(),
+                    Some(quantifier) => format!(" {symbol} {quantifier} ("),
+                    None => format!(" {symbol} ("),
+                });
+            }
+        }
+        self.query(query, None, Vec::new());
+        self.text.push_str(closes);
+    }
+}
+
+/// A set operation without clauses of its own.
+fn plain_set(query: &Query) -> Option<(&Query, &[SetOperation])> {
+    match &query.body {
+        QueryBody::SetOperations { first, rest }
+            if query.with.is_none()
+                && query.order_by.is_empty()
+                && query.limit.is_none()
+                && query.offset.is_none()
+                && query.locking.is_empty() =>
+        {
+            Some((first, rest))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,360 @@
+//! What a query reads: the items of its FROM, and the joins of these. Names are looked up here as the definition knows them, whatever
+//! things are called by now.
+
+use sextant_catalog::{ColumnInfo, Relation};
+use sextant_parser::ast::{Alias, FromItem, JoinCondition, JoinKind};
+use sextant_values::SqlType;
+
+use super::Deparser;
+use super::names::Shown;
+use crate::bind::{figured_name, is_system_column, place_of};
+use crate::functions::common_type;
+use crate::system;
+
+/// The names of one query.
+#[derive(Debug, Default)]
+pub(super) struct Level {
+    pub(super) entries: Vec<Entry>,
+    /// Where those of FROM begin: rows that can be named without it come first.
+    pub(super) first: usize,
+    /// The items of FROM that can be named where something is written now.
+    pub(super) visible: Vec<usize>,
+    /// Merged columns whose names nothing else in the query may have, where it takes that.
+    pub(super) merged: Option<Vec<String>>,
+    /// The queries of WITH.
+    pub(super) common: Vec<String>,
+}
+
+/// Something that a query reads.
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub(super) source: Source,
+    /// What the definition calls it; nothing for a join without an alias.
+    pub(super) known: Option<String>,
+    /// What it is written as.
+    pub(super) name: Option<String>,
+    pub(super) has_alias: bool,
+    /// How many columns its alias names.
+    pub(super) renamed: usize,
+    pub(super) columns: Vec<Column>,
+    pub(super) shown: Shown,
+}
+
+#[derive(Debug)]
+pub(super) enum Source {
+    Relation(u32),
+    /// A query of WITH.
+    Common(String),
+    Query,
+    Function,
+    Join(Join),
+}
+
+/// Two entries side by side.
+#[derive(Debug)]
+pub(super) struct Join {
+    pub(super) sides: [usize; 2],
+    /// The columns that USING merges: they come first.
+    pub(super) using: Vec<String>,
+    /// The alias of USING.
+    using_alias: Option<String>,
+}
+
+/// A column as the definition knows it.
+#[derive(Debug, Clone)]
+pub(super) struct Column {
+    /// None if it is gone.
+    pub(super) name: Option<String>,
+    pub(super) ty: SqlType,
+    /// Its type is a domain over that one.
+    pub(super) is_domain: bool,
+    /// Of a join: its places among the columns of the sides.
+    pub(super) sides: [Option<usize>; 2],
+    /// Of a join: the side whose column it is; none if it is made of both.
+    pub(super) of: Option<usize>,
+}
+
+/// What a name stands for, with the query and the entry.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Named {
+    Column(usize, usize, usize),
+    Row(usize, usize),
+    System(usize, usize, String),
+}
+
+impl Entry {
+    pub(super) fn new(source: Source, known: String, alias: Option<&Alias>) -> Entry {
+        let known = alias.map_or(known, |alias| alias.name.clone());
+        Entry {
+            source,
+            name: Some(known.clone()),
+            known: Some(known),
+            has_alias: alias.is_some(),
+            renamed: alias.map_or(0, |alias| alias.columns.len()),
+            columns: Vec::new(),
+            shown: Shown::default(),
+        }
+    }
+
+    /// A row that can be named without being in FROM.
+    pub(super) fn row(name: &str, relation: u32, columns: Vec<(String, SqlType)>) -> Entry {
+        let columns = columns.into_iter().map(Column::plain).collect();
+        Entry { columns, ..Entry::new(Source::Relation(relation), name.to_owned(), None) }
+    }
+
+    /// The same for the row of a table.
+    pub(super) fn table_row(name: &str, relation: u32, columns: &[ColumnInfo]) -> Entry {
+        let mut row = Entry::row(name, relation, columns_of(columns));
+        for (column, info) in row.columns.iter_mut().zip(columns) {
+            column.is_domain = info.domain().is_some();
+        }
+        row
+    }
+
+    pub(super) fn join(&self) -> Option<&Join> {
+        match &self.source {
+            Source::Join(join) => Some(join),
+            _ => None,
+        }
+    }
+
+    fn position(&self, name: &str) -> Option<usize> {
+        self.columns.iter().position(|column| column.name.as_deref() == Some(name))
+    }
+}
+
+impl Column {
+    fn plain((name, ty): (String, SqlType)) -> Column {
+        let name = Some(name).filter(|name| !name.is_empty());
+        Column { name, ty, is_domain: false, sides: [None; 2], of: None }
+    }
+}
+
+/// The columns of a table with their types.
+pub(super) fn columns_of(columns: &[ColumnInfo]) -> Vec<(String, SqlType)> {
+    let name = |dropped: bool, name: &String| if dropped { String::new() } else { name.clone() };
+    columns.iter().map(|column| (name(column.dropped, &column.name), column.ty)).collect()
+}
+
+impl Level {
+    /// What names mean here.
+    fn find(&self, n: usize, names: &[String]) -> Option<Named> {
+        let [before @ .., name] = names else { return None };
+        let Some(table) = before.last() else {
+            let column =
+                self.visible.iter().find_map(|entry| Some((*entry, self.entries[*entry].position(name)?)));
+            if let Some((entry, column)) = column {
+                let (entry, column) = self.own(entry, column);
+                return Some(Named::Column(n, entry, column));
+            }
+            let row = self.entry(name).map(|entry| Named::Row(n, entry));
+            let system = || self.visible.first().map(|entry| Named::System(n, *entry, name.clone()));
+            return row.or_else(|| system().filter(|_| is_system_column(name)));
+        };
+        if let Some(entry) = self.entry(table) {
+            return match self.entries[entry].position(name) {
+                Some(column) => {
+                    let (entry, column) = self.own(entry, column);
+                    Some(Named::Column(n, entry, column))
+                }
+                None if is_system_column(name) => Some(Named::System(n, entry, name.clone())),
+                None => None,
+            };
+        }
+        // The merged columns of a join have a name together.
+        let merges =
+            |entry: &Entry| entry.join().is_some_and(|join| join.using_alias.as_ref() == Some(table));
+        let entry = self.entries.iter().position(merges)?;
+        let (entry, column) = self.own(entry, self.entries[entry].position(name)?);
+        Some(Named::Column(n, entry, column))
+    }
+
+    /// An entry by the name that the definition gives it.
+    fn entry(&self, name: &str) -> Option<usize> {
+        let found = self.visible.iter().find_map(|entry| self.below(*entry, name));
+        // The old and the new row of a rule are not in FROM.
+        found.or_else(|| {
+            let is_apart = |entry: &Entry| entry.known.as_deref() == Some(name) && !entry.columns.is_empty();
+            let apart = self.entries.iter().take(2).position(is_apart)?;
+            matches!(name, "old" | "new").then_some(apart)
+        })
+    }
+
+    fn below(&self, entry: usize, name: &str) -> Option<usize> {
+        let of = &self.entries[entry];
+        if of.known.as_deref() == Some(name) {
+            return Some(entry);
+        }
+        let join = of.join().filter(|_| !of.has_alias)?;
+        join.sides.iter().find_map(|side| self.below(*side, name))
+    }
+
+    /// The column of a join without an alias that is one of its side's: that of the side.
+    pub(super) fn own(&self, mut entry: usize, mut column: usize) -> (usize, usize) {
+        while let Some(join) = self.entries[entry].join().filter(|_| !self.entries[entry].has_alias) {
+            let of = &self.entries[entry].columns[column];
+            match of.of.and_then(|side| Some((join.sides[side], of.sides[side]?))) {
+                Some(below) => (entry, column) = below,
+                None => break,
+            }
+        }
+        (entry, column)
+    }
+
+    /// The columns that `*` stands for, or those of one entry.
+    pub(super) fn all_columns(&self, table: Option<&str>) -> Option<Vec<(usize, usize, String)>> {
+        let entries = match table {
+            Some(table) => vec![self.entry(table)?],
+            None => self.visible.clone(),
+        };
+        let columns = entries.into_iter().flat_map(|entry| {
+            let of = self.entries[entry].columns.iter().enumerate();
+            of.filter_map(move |(n, column)| {
+                let (own, n) = self.own(entry, n);
+                Some((own, n, column.name.clone()?))
+            })
+        });
+        Some(columns.collect())
+    }
+}
+
+impl Deparser<'_> {
+    /// Begins a query that reads these. `rows` can be named, too.
+    pub(super) fn open(&mut self, from: &[FromItem], rows: Vec<Entry>) {
+        let mut level = Level { first: rows.len(), entries: rows, ..Level::default() };
+        let items = from.iter().map(|item| self.enter(item, &mut level)).collect();
+        level.visible = items;
+        self.give_names(&mut level);
+        self.levels.push(level);
+    }
+
+    /// What names in the definition mean.
+    pub(super) fn named(&self, names: &[String]) -> Option<Named> {
+        self.levels.iter().enumerate().rev().find_map(|(n, level)| level.find(n, names))
+    }
+
+    /// The name of a relation by itself.
+    pub(super) fn bare_name(&self, oid: u32) -> String {
+        let system = || system::all().find(|system| system.oid == oid).map(|system| system.name.to_owned());
+        let known = self.view.relation(oid).map(|relation| relation.name().1.to_owned());
+        known.or_else(system).unwrap_or_default()
+    }
+
+    fn enter(&self, item: &FromItem, level: &mut Level) -> usize {
+        let entry = match item {
+            FromItem::Join { kind, left, right, condition, alias, .. } => {
+                let sides = [self.enter(left, level), self.enter(right, level)];
+                joined(level, sides, *kind, condition, alias.as_ref())
+            }
+            item => {
+                let given = self.notes.columns.get(&place_of(item).0).cloned().unwrap_or_default();
+                Entry { columns: given.into_iter().map(Column::plain).collect(), ..self.read(item) }
+            }
+        };
+        level.entries.push(entry);
+        level.entries.len() - 1
+    }
+
+    fn read(&self, item: &FromItem) -> Entry {
+        match item {
+            FromItem::Table { relation, alias, .. } => {
+                let (name, alias) = (relation.name.name().to_owned(), alias.as_ref());
+                match self.notes.relations.get(&relation.name.at.0) {
+                    Some(oid) => {
+                        let mut entry = Entry::new(Source::Relation(*oid), name, alias);
+                        if alias.is_none() {
+                            entry.name = Some(self.bare_name(*oid));
+                        }
+                        entry
+                    }
+                    None => Entry::new(Source::Common(name.clone()), name, alias),
+                }
+            }
+            FromItem::Function { functions, alias, .. } => {
+                let name = functions.first().and_then(|(function, _)| figured_name(function));
+                Entry::new(Source::Function, name.unwrap_or_default(), alias.as_ref())
+            }
+            FromItem::Query { alias, .. } => Entry::new(Source::Query, String::new(), alias.as_ref()),
+            FromItem::Join { .. } | FromItem::XmlTable(_) => Entry::new(Source::Query, String::new(), None),
+        }
+    }
+}
+
+fn joined(
+    level: &Level,
+    sides: [usize; 2],
+    kind: JoinKind,
+    condition: &JoinCondition,
+    alias: Option<&Alias>,
+) -> Entry {
+    let [left, right] = sides.map(|side| &level.entries[side].columns);
+    let has = |side: &[Column], name: &String| side.iter().position(|one| one.name.as_ref() == Some(name));
+    let (using, using_alias): (Vec<String>, _) = match condition {
+        JoinCondition::Using(columns, alias) => (columns.clone(), alias.clone()),
+        JoinCondition::Natural => {
+            let names = left.iter().filter_map(|column| column.name.clone());
+            (names.filter(|name| has(right, name).is_some()).collect(), None)
+        }
+        JoinCondition::None | JoinCondition::On(_) => (Vec::new(), None),
+    };
+    let mut columns = Vec::with_capacity(left.len() + right.len());
+    for name in &using {
+        let places = [has(left, name), has(right, name)];
+        let [Some(a), Some(b)] = places else { continue };
+        let (a, b) = (left[a].ty, right[b].ty);
+        let ty = common_type(&[a, b]).unwrap_or(a);
+        let is_left = a.oid == ty.oid;
+        let is_right = b.oid == ty.oid;
+        let of = match kind {
+            JoinKind::Inner if is_left => Some(0),
+            JoinKind::Inner | JoinKind::Right if is_right => Some(1),
+            JoinKind::Left if is_left => Some(0),
+            _ => None,
+        };
+        columns.push(Column { name: Some(name.clone()), ty, is_domain: false, sides: places, of });
+    }
+    let merged = columns.len();
+    for (side, own) in [left, right].into_iter().enumerate() {
+        for (n, column) in own.iter().enumerate().filter(|(_, column)| column.name.is_some()) {
+            if columns[..merged].iter().any(|known| known.sides[side] == Some(n)) {
+                continue;
+            }
+            let mut places = [None; 2];
+            places[side] = Some(n);
+            columns.push(Column { sides: places, of: Some(side), ..column.clone() });
+        }
+    }
+    let given = alias.map_or(&[][..], |alias| &alias.columns);
+    columns.iter_mut().zip(given).for_each(|(column, name)| column.name = Some(name.clone()));
+    let name = alias.map(|alias| alias.name.clone());
+    Entry {
+        source: Source::Join(Join { sides, using, using_alias }),
+        name: name.clone(),
+        known: name,
+        has_alias: alias.is_some(),
+        renamed: given.len(),
+        columns,
+        shown: Shown::default(),
+    }
+}
+
+/// The columns of a relation that a definition changes.
+pub(super) fn columns_of_relation(relation: &Relation) -> Vec<Column> {
+    let columns = match relation {
+        Relation::Table(table) => &table.columns[..],
+        Relation::View(view) => &view.columns[..],
+        _ => &[],
+    };
+    let name = |dropped: bool, name: &String| if dropped { String::new() } else { name.clone() };
+    columns.iter().map(|column| Column::plain((name(column.dropped, &column.name), column.ty))).collect()
+}
+
+/// The columns that a relation has now.
+pub(super) fn columns_now(relation: &Relation) -> Option<Vec<Option<String>>> {
+    let columns = match relation {
+        Relation::Table(table) => &table.columns,
+        Relation::View(view) => &view.columns,
+        _ => return None,
+    };
+    Some(columns.iter().map(|column| (!column.dropped).then(|| column.name.clone())).collect())
+}

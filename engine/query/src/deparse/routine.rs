@@ -1,0 +1,81 @@
+//! Bodies of functions that were read when these were made.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Body, CatalogView, RoutineInfo, quoted, stored_expr};
+use sextant_parser::ast::{QueryBody, Statement};
+use sextant_parser::plpgsql::Conflict;
+use sextant_values::SqlResult;
+
+use super::{Deparser, Style};
+use crate::bind::{Binder, VariableNames, VariableType, Variables};
+use crate::expr::EvalCx;
+
+/// What the arguments of the function around a text are called.
+pub(super) struct Arguments {
+    routine: String,
+    names: Vec<Option<String>>,
+}
+
+impl Arguments {
+    fn of(routine: &RoutineInfo) -> Arguments {
+        let names = routine.inputs().map(|parameter| parameter.name.clone()).collect();
+        Arguments { routine: routine.name.clone(), names }
+    }
+
+    /// They can be named, first with the routine's name and then by place.
+    fn variables(&self, routine: &RoutineInfo) -> Arc<Variables> {
+        let named = self.names.iter().enumerate().filter_map(|(n, name)| Some((name.clone()?, n)));
+        let scope = VariableNames { label: Some(self.routine.clone()), all: named.collect() };
+        let types: Vec<VariableType> =
+            routine.inputs().map(|parameter| VariableType::Value(parameter.of.ty)).collect();
+        let arguments = (0..types.len()).collect();
+        let conflict = Conflict::Column;
+        Arc::new(Variables { scopes: vec![scope], types, arguments, conflict, ..Variables::default() })
+    }
+}
+
+impl Deparser<'_> {
+    /// An argument of the function around, by its name or its place; with the function's name where tables are near.
+    pub(super) fn argument(&self, names: &[String], place: Option<usize>) -> Option<String> {
+        let of = self.arguments.as_ref()?;
+        let name = match (names, place) {
+            (_, Some(place)) => of.names.get(place)?.as_ref()?,
+            ([.., name], None) => of.names.iter().flatten().find(|known| *known == name)?,
+            _ => return None,
+        };
+        let is_near = self.levels.iter().any(|level| !level.entries.is_empty());
+        Some(if is_near { format!("{}.{}", quoted(&of.routine), quoted(name)) } else { quoted(name) })
+    }
+}
+
+/// RETURN or BEGIN ATOMIC; `None` for a body that is kept as it was written.
+pub(crate) fn body(
+    cx: &EvalCx<'_>,
+    state: &Arc<CatalogView>,
+    routine: &RoutineInfo,
+) -> SqlResult<Option<String>> {
+    let Body::Statements(texts, is_return) = &routine.body else { return Ok(None) };
+    let variables = Arguments::of(routine).variables(routine);
+    let mut text = String::new();
+    for one in texts {
+        let statement = stored_expr::statement(one)?;
+        let binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
+        let notes = binder.notes_of_action(&statement, variables.clone());
+        let mut deparser = Deparser::new(cx, state, notes, Style { pretty: false, wrap: 0 });
+        deparser.arguments = Some(Arguments::of(routine));
+        if let (true, Statement::Query(query)) = (is_return, &statement)
+            && let QueryBody::Select(select) = &query.body
+            && let [target] = &select.targets[..]
+        {
+            let term = deparser.term(&target.value);
+            deparser.write(&term, true);
+            return Ok(Some(format!("RETURN {}", deparser.text)));
+        }
+        deparser.indent = 1;
+        deparser.hides_names = true;
+        deparser.action(&statement, Vec::new());
+        text.push_str(&format!("{};\n", deparser.text));
+    }
+    Ok(Some(format!("BEGIN ATOMIC\n{text}END")))
+}

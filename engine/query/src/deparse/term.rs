@@ -1,0 +1,421 @@
+//! Expressions as PostgreSQL understands them: BETWEEN is two comparisons, IN is `= ANY`, and conversions that happen by themselves are
+//! there. What is written then is read as the same thing again.
+
+use sextant_catalog::operators;
+use sextant_parser::ast::{
+    Expr, ExprKind, FunctionCall, Literal, Operation, Operator, Query, Spelling, Subscript, TypeName,
+};
+use sextant_values::functions::resolve::{Callable, resolve};
+use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
+
+use super::Deparser;
+use super::relations::Named;
+use crate::bind::Declared;
+use crate::functions::common_type;
+
+/// An expression with its type.
+#[derive(Debug, Clone)]
+pub(super) struct Term<'q> {
+    pub(super) kind: Kind<'q>,
+    pub(super) ty: SqlType,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Kind<'q> {
+    /// A column, or a whole row.
+    Named(Named),
+    /// True while it can still be read as another type.
+    Constant(Datum, bool),
+    /// What stands for itself: `CURRENT_DATE`, `$1`, DEFAULT.
+    Word(String),
+    Call(Box<Call<'q>>),
+    /// A call with a syntax of its own.
+    Spelled(Spelling, Vec<Term<'q>>),
+    /// COALESCE and its kin.
+    List(&'static str, Vec<Term<'q>>),
+    Operator(String, Vec<Term<'q>>),
+    /// `left operator ANY (array)`; true for ALL.
+    Any(String, bool, Box<(Term<'q>, Term<'q>)>),
+    And(Vec<Term<'q>>),
+    Or(Vec<Term<'q>>),
+    Not(Box<Term<'q>>),
+    /// Something that IS: the words behind that.
+    Is(Box<Term<'q>>, &'static str),
+    Distinct(Box<(Term<'q>, Term<'q>)>),
+    Cast(Box<Term<'q>>, To),
+    Collate(Box<Term<'q>>, String),
+    Case(Box<Case<'q>>),
+    Array(Vec<Term<'q>>),
+    Row(Vec<Term<'q>>),
+    /// `ROW(a, b) < ROW(c, d)`
+    Rows(String, Vec<Term<'q>>, Vec<Term<'q>>),
+    Subscript(Box<Term<'q>>, &'q [Subscript]),
+    Field(Box<Term<'q>>, String),
+    Query(Asked<'q>, &'q Query),
+}
+
+/// What a value is converted to.
+#[derive(Debug, Clone)]
+pub(super) struct To {
+    pub(super) ty: String,
+    /// It happens by itself.
+    pub(super) implicit: bool,
+    /// There is a function that does it.
+    pub(super) by_function: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Case<'q> {
+    pub(super) operand: Option<Term<'q>>,
+    pub(super) whens: Vec<(Term<'q>, Term<'q>)>,
+    pub(super) otherwise: Term<'q>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Call<'q> {
+    pub(super) name: String,
+    pub(super) args: Vec<(Option<&'q str>, Term<'q>)>,
+    pub(super) variadic: bool,
+    /// With the clauses of aggregates and window functions.
+    pub(super) source: &'q FunctionCall,
+}
+
+/// What is wanted of a sub-query.
+#[derive(Debug, Clone)]
+pub(super) enum Asked<'q> {
+    Value,
+    Array,
+    Exists,
+    /// These, the operator, and the quantifier: none where one row is compared.
+    Compared(Vec<Term<'q>>, String, Option<&'static str>),
+}
+
+/// An operator of the system's, whose literals take the type of the other side.
+struct Sided(&'static operators::Operator);
+
+impl Callable for Sided {
+    fn arg(&self, n: usize) -> Option<SqlType> {
+        self.0.arg(n)
+    }
+
+    fn takes_count(&self, count: usize) -> bool {
+        self.0.takes_count(count)
+    }
+
+    fn is_operator(&self) -> bool {
+        true
+    }
+
+    fn result(&self) -> SqlType {
+        self.0.result
+    }
+}
+
+impl<'q> Term<'q> {
+    pub(super) fn new(kind: Kind<'q>, ty: SqlType) -> Term<'q> {
+        Term { kind, ty }
+    }
+
+    pub(super) fn condition(kind: Kind<'q>) -> Term<'q> {
+        Term { kind, ty: SqlType::BOOL }
+    }
+
+    /// The type as an operator or function is chosen by it.
+    pub(super) fn given(&self) -> SqlType {
+        if matches!(self.kind, Kind::Constant(_, true)) { SqlType::UNKNOWN } else { self.ty }
+    }
+
+    pub(super) fn not(self) -> Term<'q> {
+        Term::condition(Kind::Not(Box::new(self)))
+    }
+
+    pub(super) fn is_column(&self) -> bool {
+        matches!(self.kind, Kind::Named(_))
+    }
+}
+
+/// Whether a conversion is done by a function, not by text or not at all.
+fn has_function(from: SqlType, to: SqlType) -> bool {
+    let is_text = |ty: SqlType| ty.is_string();
+    let is_same = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
+    match (is_text(from), is_text(to)) {
+        (true, true) => !(is_same(from) && is_same(to)),
+        (false, false) => !from.is_array() && !from.is_row(),
+        _ => false,
+    }
+}
+
+impl Deparser<'_> {
+    pub(super) fn term<'q>(&self, expr: &'q Expr) -> Term<'q> {
+        let ty = self.notes.types.get(&expr.at.0).copied();
+        let known = ty.filter(|ty| ty.oid != oids::UNKNOWN).unwrap_or(SqlType::TEXT);
+        match &expr.kind {
+            ExprKind::Column(_) if self.is_of_domain => Term::new(Kind::Word("VALUE".to_owned()), known),
+            ExprKind::Column(names) | ExprKind::Star(names) => {
+                let plain =
+                    || names.iter().map(|name| sextant_catalog::quoted(name)).collect::<Vec<_>>().join(".");
+                let word = || self.argument(names, None).unwrap_or_else(plain);
+                let kind = self.named(names).map_or_else(|| Kind::Word(word()), Kind::Named);
+                Term::new(kind, known)
+            }
+            ExprKind::Literal(literal) => self.literal(literal, expr.at.0),
+            ExprKind::Parameter(number) => {
+                let named = self.argument(&[], (*number as usize).checked_sub(1));
+                Term::new(Kind::Word(named.unwrap_or_else(|| format!("${number}"))), known)
+            }
+            ExprKind::Default => Term::new(Kind::Word("DEFAULT".to_owned()), known),
+            ExprKind::Keyword(value) => Term::new(Kind::Word(value.to_string()), known),
+            ExprKind::Cast { arg, ty } => self.cast(arg, ty, known),
+            ExprKind::Infix { first, rest } => self.infix(first, rest),
+            ExprKind::Unary { op, arg } => {
+                let arg = self.term(arg);
+                self.operator(op, vec![arg], known)
+            }
+            ExprKind::Call(call) => self.call(call, known),
+            ExprKind::Coalesce(args) => self.list("COALESCE", args, known),
+            ExprKind::Greatest(args) => self.list("GREATEST", args, known),
+            ExprKind::Least(args) => self.list("LEAST", args, known),
+            ExprKind::Grouping(args) => {
+                Term::new(Kind::List("GROUPING", args.iter().map(|arg| self.term(arg)).collect()), known)
+            }
+            ExprKind::NullIf(left, right) => {
+                let sides = self.sides("=", vec![self.term(left), self.term(right)]);
+                Term::new(Kind::List("NULLIF", sides), known)
+            }
+            ExprKind::Row { fields, .. } => Term::new(Kind::Row(self.fields(fields)), known),
+            ExprKind::Array(items) => {
+                let items: Vec<Term<'q>> = items.iter().map(|item| self.term(item)).collect();
+                // What ANY looks at is known by its elements.
+                let by_items = || self.together(&items).and_then(SqlType::array).unwrap_or(known);
+                let known = if known.is_array() { known } else { by_items() };
+                let of = known.element();
+                let items = items.into_iter().map(|item| match of.filter(|_| !item.ty.is_array()) {
+                    Some(of) => self.converted(item, of),
+                    None => item,
+                });
+                Term::new(Kind::Array(items.collect()), known)
+            }
+            ExprKind::ArrayQuery(query) => Term::new(Kind::Query(Asked::Array, query), known),
+            ExprKind::Exists(query) => Term::condition(Kind::Query(Asked::Exists, query)),
+            ExprKind::Subquery(query) => Term::new(Kind::Query(Asked::Value, query), known),
+            ExprKind::Subscript { arg, subscripts } => {
+                Term::new(Kind::Subscript(Box::new(self.term(arg)), subscripts), known)
+            }
+            ExprKind::Field { arg, field } => {
+                Term::new(Kind::Field(Box::new(self.term(arg)), field.clone()), known)
+            }
+            ExprKind::Collate { arg, collation } => {
+                Term::new(Kind::Collate(Box::new(self.term(arg)), self.collation(collation)), known)
+            }
+            ExprKind::Case { operand, whens, otherwise } => {
+                let operand = operand.as_ref().map(|operand| self.term(operand));
+                let result = |value: &'q Expr| self.converted(self.term(value), known);
+                let whens = whens.iter().map(|(when, then)| {
+                    let when = match &operand {
+                        Some(operand) => {
+                            let mut sides = self.sides("=", vec![operand.clone(), self.term(when)]);
+                            sides.swap_remove(1)
+                        }
+                        None => self.term(when),
+                    };
+                    (when, result(then))
+                });
+                let whens = whens.collect();
+                let null = || Term::new(Kind::Constant(Datum::Null, false), known);
+                let otherwise = otherwise.as_ref().map_or_else(null, |value| result(value));
+                Term::new(Kind::Case(Box::new(Case { operand, whens, otherwise })), known)
+            }
+            _ => self.tested(expr, known),
+        }
+    }
+
+    fn literal<'q>(&self, literal: &'q Literal, at: u32) -> Term<'q> {
+        let constant = |value: Datum, ty| Term::new(Kind::Constant(value, false), ty);
+        let bits = |bits: sextant_values::SqlResult<Bits>| bits.map_or(Datum::Null, Datum::bits);
+        match literal {
+            Literal::Integer(n) => constant(Datum::Int4(*n), SqlType::INT4),
+            Literal::Bool(value) => constant(Datum::Bool(*value), SqlType::BOOL),
+            Literal::Bits(digits) => constant(bits(Bits::from_digits(digits)), SqlType::BIT),
+            Literal::HexBits(digits) => constant(bits(Bits::from_hex(digits)), SqlType::BIT),
+            Literal::Number(digits) => match digits.parse::<i64>() {
+                Ok(n) => constant(Datum::Int8(n), SqlType::INT8),
+                Err(_) => constant(self.value_of_text(digits, SqlType::NUMERIC), SqlType::NUMERIC),
+            },
+            Literal::String(_) | Literal::Null => {
+                let written = || match literal {
+                    Literal::String(text) => Datum::text(text.as_str()),
+                    _ => Datum::Null,
+                };
+                let noted = self.notes.literals.get(&at).cloned();
+                let (value, ty) = noted.unwrap_or_else(|| (written(), SqlType::TEXT));
+                // The column's length pads it only when it is computed.
+                let value = if ty.oid == oids::BPCHAR { written() } else { value };
+                Term::new(Kind::Constant(value, true), ty)
+            }
+        }
+    }
+
+    /// A list whose items become one type.
+    fn list<'q>(&self, name: &'static str, args: &'q [Expr], ty: SqlType) -> Term<'q> {
+        let args = args.iter().map(|arg| self.converted(self.term(arg), ty)).collect();
+        Term::new(Kind::List(name, args), ty)
+    }
+
+    /// The fields of ROW and VALUES, where `t.*` is all columns.
+    pub(super) fn fields<'q>(&self, fields: &'q [Expr]) -> Vec<Term<'q>> {
+        let mut terms = Vec::with_capacity(fields.len());
+        for field in fields {
+            let ExprKind::Star(names) = &field.kind else {
+                terms.push(self.term(field));
+                continue;
+            };
+            terms.extend(self.spelled_out(names).into_iter().map(|(term, _)| term));
+        }
+        terms
+    }
+
+    /// The columns that a star stands for, with the names that the definition knows them by.
+    pub(super) fn spelled_out<'q>(&self, names: &[String]) -> Vec<(Term<'q>, String)> {
+        let table = names.last().map(String::as_str);
+        let found = self.levels.iter().enumerate().rev();
+        let found = found.filter(|(n, _)| table.is_some() || n + 1 == self.levels.len());
+        let found = found.filter_map(|(n, level)| Some((n, level.all_columns(table)?))).next();
+        let (level, columns) = found.unwrap_or_default();
+        let column = |(entry, column, name): (usize, usize, String)| {
+            let ty = self.levels[level].entries[entry].columns[column].ty;
+            (Term::new(Kind::Named(Named::Column(level, entry, column)), ty), name)
+        };
+        columns.into_iter().map(column).collect()
+    }
+
+    /// `arg::type`. What has the type already is left as it is, and literals are read as it.
+    fn cast<'q>(&self, arg: &'q Expr, name: &TypeName, known: SqlType) -> Term<'q> {
+        let declared = self.notes.declared.get(&name.name.at.0).cloned();
+        let declared = declared.unwrap_or(Declared { ty: known, user: None });
+        let to = declared.ty;
+        let is_domain = declared.user.as_ref().is_some_and(|of| of.domain().is_some());
+        let mut term = self.term(arg);
+        if let (ExprKind::Array(items), Some(of)) = (&arg.kind, to.element()) {
+            let items = items.iter().map(|item| match self.term(item) {
+                item if item.ty.is_array() => item,
+                item => self.converted(item, of.plain()),
+            });
+            term = Term::new(Kind::Array(items.collect()), to);
+        }
+        if matches!(term.kind, Kind::Constant(_, true)) {
+            term = self.converted(term, to.plain());
+            if let Kind::Constant(_, open) = &mut term.kind {
+                *open = false;
+            }
+        }
+        let is_same = term.ty.oid == to.oid && (to.typmod < 0 || term.ty.typmod == to.typmod);
+        if is_same && !is_domain && !self.is_of_domain_type(&term) {
+            return term;
+        }
+        let by_function = has_function(term.ty, to) || term.ty.oid == to.oid;
+        let to_text = self.declared_shown(&declared);
+        Term::new(Kind::Cast(Box::new(term), To { ty: to_text, implicit: false, by_function }), to)
+    }
+
+    /// Whether it is a column whose type is a domain.
+    fn is_of_domain_type(&self, term: &Term<'_>) -> bool {
+        match term.kind {
+            Kind::Named(Named::Column(level, entry, column)) => {
+                self.levels[level].entries[entry].columns[column].is_domain
+            }
+            _ => false,
+        }
+    }
+
+    /// A value as another type takes it.
+    pub(super) fn converted<'q>(&self, term: Term<'q>, to: SqlType) -> Term<'q> {
+        // A value of a domain becomes one of the type that this is over.
+        let is_own = term.ty.oid == to.oid;
+        if is_own && !self.is_of_domain_type(&term)
+            || to.class() == sextant_values::TypeClass::Pseudo
+            || to.oid == oids::UNKNOWN
+        {
+            return term;
+        }
+        if let Kind::Constant(value, true) = &term.kind {
+            let value = match value {
+                Datum::Null => Datum::Null,
+                value => self.value_of_text(&self.value_text(value, term.ty), to),
+            };
+            return Term::new(Kind::Constant(value, true), to.plain());
+        }
+        let by_function = !is_own && has_function(term.ty, to);
+        let to_text = self.type_shown(to.plain());
+        Term::new(Kind::Cast(Box::new(term), To { ty: to_text, implicit: true, by_function }), to)
+    }
+
+    fn infix<'q>(&self, first: &'q Expr, rest: &'q [Operation]) -> Term<'q> {
+        let mut left = self.term(first);
+        for Operation { op, at, right } in rest {
+            let ty = self.notes.types.get(&at.0).copied().unwrap_or(SqlType::BOOL);
+            left = match (&left.kind, &right.kind) {
+                (Kind::Row(fields), ExprKind::Row { fields: others, .. }) => {
+                    let others = self.fields(others);
+                    self.rows(&op.symbol, fields.clone(), others)
+                }
+                (Kind::Row(fields), ExprKind::Subquery(query)) => {
+                    let asked = Asked::Compared(fields.clone(), op.symbol.to_string(), None);
+                    Term::condition(Kind::Query(asked, query))
+                }
+                _ => self.operator(op, vec![left, self.term(right)], ty),
+            };
+        }
+        left
+    }
+
+    /// Rows are equal when all of their fields are.
+    fn rows<'q>(&self, symbol: &str, left: Vec<Term<'q>>, right: Vec<Term<'q>>) -> Term<'q> {
+        let pair = |(left, right)| self.compared(symbol, left, right);
+        match symbol {
+            "=" => Term::condition(Kind::And(left.into_iter().zip(right).map(pair).collect())),
+            "<>" => Term::condition(Kind::Or(left.into_iter().zip(right).map(pair).collect())),
+            _ => Term::condition(Kind::Rows(symbol.to_owned(), left, right)),
+        }
+    }
+
+    /// `left symbol right`, of an operator that says yes or no.
+    pub(super) fn compared<'q>(&self, symbol: &str, left: Term<'q>, right: Term<'q>) -> Term<'q> {
+        Term::condition(Kind::Operator(symbol.to_owned(), self.sides(symbol, vec![left, right])))
+    }
+
+    fn operator<'q>(&self, op: &Operator, sides: Vec<Term<'q>>, ty: SqlType) -> Term<'q> {
+        let given: Vec<u32> = sides.iter().map(|side| side.ty.oid).collect();
+        let made = self.view.routines_named(&op.symbol).iter().find(|one| {
+            one.operator().is_some() && one.inputs().map(|input| input.of.ty.oid).eq(given.iter().copied())
+        });
+        let Some(made) = made.filter(|_| operators::exact(&op.symbol, &types(&sides)).is_none()) else {
+            return Term::new(Kind::Operator(op.symbol.to_string(), self.sides(&op.symbol, sides)), ty);
+        };
+        let shown = self.cx.names.object_name(SqlType::REGOPERATOR, made.oid).unwrap_or_default();
+        let shown = shown.split('(').next().unwrap_or_default();
+        let symbol = if shown.contains('.') { format!("OPERATOR({shown})") } else { shown.to_owned() };
+        Term::new(Kind::Operator(symbol, sides), ty)
+    }
+
+    /// The sides of an operator of the system's as it takes them.
+    pub(super) fn sides<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> Vec<Term<'q>> {
+        let known = operators::all().iter().filter(|operator| operator.symbol == symbol);
+        let known: Vec<Sided> = known.map(Sided).collect();
+        match resolve(&known, &types(&sides)) {
+            Ok(chosen) => {
+                let pairs = sides.into_iter().zip(chosen.types);
+                pairs.map(|(side, ty)| self.converted(side, ty)).collect()
+            }
+            Err(_) => sides,
+        }
+    }
+
+    /// What several values become together.
+    pub(super) fn together(&self, terms: &[Term<'_>]) -> Option<SqlType> {
+        common_type(&types(terms)).map(SqlType::plain)
+    }
+}
+
+pub(super) fn types(terms: &[Term<'_>]) -> Vec<SqlType> {
+    terms.iter().map(Term::given).collect()
+}

@@ -1,0 +1,57 @@
+//! Values of domains.
+
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::{EvalCx, Expr};
+
+/// What a value must meet to be one of a domain.
+#[derive(Debug, Clone)]
+pub struct DomainRules {
+    pub oid: u32,
+    pub schema: String,
+    pub name: String,
+    /// Its name as messages spell it.
+    pub shown: String,
+    pub not_null: bool,
+    /// The value is an array, and its elements are of the domain.
+    pub(crate) of_elements: bool,
+    /// By name, conditions over the value as the only column.
+    pub checks: Vec<(String, Expr)>,
+}
+
+impl DomainRules {
+    /// True when every value meets them.
+    pub fn is_empty(&self) -> bool {
+        !self.not_null && self.checks.is_empty()
+    }
+
+    /// 23502 or 23514 for a value that does not meet them; what is neither true nor false forbids nothing.
+    pub fn ask(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
+        match value {
+            Datum::Array(array) if self.of_elements => {
+                array.items.iter().try_for_each(|item| self.ask_one(item, cx))
+            }
+            _ if self.of_elements => Ok(()),
+            value => self.ask_one(value, cx),
+        }
+    }
+
+    fn ask_one(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
+        if self.not_null && value.is_null() {
+            let message = format!("domain {} does not allow null values", self.shown);
+            return Err(self.of_domain(SqlError::new(sqlstate::NOT_NULL_VIOLATION, message)));
+        }
+        for (name, condition) in &self.checks {
+            if matches!(*condition.eval(std::slice::from_ref(value), cx)?, Datum::Bool(false)) {
+                let message = format!("value for domain {} violates check constraint \"{name}\"", self.shown);
+                let error = SqlError::new(sqlstate::CHECK_VIOLATION, message);
+                return Err(self.of_domain(error).constraint(name.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    fn of_domain(&self, error: SqlError) -> SqlError {
+        error.schema(self.schema.clone()).data_type(self.name.clone())
+    }
+}

@@ -1,0 +1,164 @@
+//! Lists that a row's value is looked up in: `IN (1, 2 ...)`, `= ANY ($1)`. A long one that is the same for all rows becomes a set,
+//! once an execution.
+
+use std::collections::{HashMap, HashSet};
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+use sextant_values::functions::Volatility;
+use sextant_values::{Datum, SqlResult, SqlType, key};
+
+use super::{EvalCx, Expr};
+
+/// Shorter lists are compared one after the other.
+const SHORT: usize = 16;
+
+/// Tells lists apart. What is cloned has the same values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct ListId(u64);
+
+impl ListId {
+    pub fn new() -> ListId {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        ListId(NEXT.fetch_add(1, Ordering::Relaxed))
+    }
+}
+
+/// The items of an IN list.
+#[derive(Debug, Clone)]
+pub struct Members {
+    id: ListId,
+    items: Vec<Expr>,
+}
+
+impl From<Vec<Expr>> for Members {
+    fn from(items: Vec<Expr>) -> Members {
+        Members { id: ListId::new(), items }
+    }
+}
+
+impl Deref for Members {
+    type Target = Vec<Expr>;
+
+    fn deref(&self) -> &Vec<Expr> {
+        &self.items
+    }
+}
+
+impl DerefMut for Members {
+    fn deref_mut(&mut self) -> &mut Vec<Expr> {
+        self.id = ListId::new();
+        &mut self.items
+    }
+}
+
+impl PartialEq for Members {
+    fn eq(&self, other: &Members) -> bool {
+        self.items == other.items
+    }
+}
+
+impl Members {
+    /// Its values as a set, if it is long and the same for all rows.
+    pub(super) fn set(&self, ty: SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Arc<ValueSet>>> {
+        if self.items.len() <= SHORT {
+            return Ok(None);
+        }
+        cx.value_set(self.id, || {
+            if !self.items.iter().all(Expr::is_given) {
+                return Ok(None);
+            }
+            let mut set = ValueSet::default();
+            for item in &self.items {
+                set.add(&*item.eval(&[], cx)?, ty);
+            }
+            Ok(Some(set))
+        })
+    }
+}
+
+/// The elements of an array as a set, under the same conditions.
+pub(super) fn set_of_array(
+    id: ListId,
+    (array, items): (&Expr, &[Datum]),
+    ty: SqlType,
+    cx: &EvalCx<'_>,
+) -> SqlResult<Option<Arc<ValueSet>>> {
+    if items.len() <= SHORT {
+        return Ok(None);
+    }
+    cx.value_set(id, || {
+        let mut set = ValueSet::default();
+        let is_given = array.is_given();
+        items.iter().filter(|_| is_given).for_each(|item| set.add(item, ty));
+        Ok(is_given.then_some(set))
+    })
+}
+
+/// Values to be looked up.
+#[derive(Debug, Default)]
+pub(crate) struct ValueSet {
+    keys: HashSet<Vec<u8>>,
+    has_null: bool,
+}
+
+impl ValueSet {
+    fn add(&mut self, value: &Datum, ty: SqlType) {
+        if value.is_null() {
+            self.has_null = true;
+            return;
+        }
+        let mut bytes = Vec::new();
+        key::encode_equal(value, ty, &mut bytes);
+        self.keys.insert(bytes);
+    }
+
+    /// Whether a value is among them; `None` where NULL leaves that open.
+    pub(super) fn contains(&self, value: &Datum, ty: SqlType) -> Option<bool> {
+        if value.is_null() {
+            return None;
+        }
+        let mut bytes = Vec::with_capacity(16);
+        key::encode_equal(value, ty, &mut bytes);
+        match self.keys.contains(&bytes) {
+            true => Some(true),
+            false => (!self.has_null).then_some(false),
+        }
+    }
+}
+
+/// The sets of an execution, by their lists; `None` for a list that changes from row to row.
+#[derive(Debug, Default)]
+pub struct ValueSets(Mutex<HashMap<ListId, Option<Arc<ValueSet>>>>);
+
+impl EvalCx<'_> {
+    fn value_set(
+        &self,
+        id: ListId,
+        make: impl FnOnce() -> SqlResult<Option<ValueSet>>,
+    ) -> SqlResult<Option<Arc<ValueSet>>> {
+        let Some(sets) = self.remembered.map(|of| of.value_sets()) else { return Ok(None) };
+        if let Some(known) = sets.0.lock().get(&id) {
+            return Ok(known.clone());
+        }
+        let set = make()?.map(Arc::new);
+        sets.0.lock().insert(id, set.clone());
+        Ok(set)
+    }
+}
+
+impl Expr {
+    /// True when it is made of constants, parameters and answers of sub-queries alone, which run once, before all else.
+    fn is_given(&self) -> bool {
+        match self {
+            Expr::Const(_) | Expr::Param(_) | Expr::Subquery(_) => true,
+            Expr::Cast(cast) => cast.expr.is_given(),
+            Expr::Call(call) => {
+                call.function.volatility != Volatility::Volatile && call.args.iter().all(Expr::is_given)
+            }
+            _ => false,
+        }
+    }
+}

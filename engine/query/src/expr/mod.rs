@@ -1,0 +1,566 @@
+//! Expressions, bound and typed: every operator and function is resolved to a Rust function, so evaluation looks
+//! nothing up. Evaluation is synchronous and borrows where it can.
+
+mod answer;
+mod domain;
+pub(crate) mod drawn;
+pub mod immutable;
+mod large_object;
+mod members;
+mod routine;
+pub mod row_codec;
+mod rows;
+mod show;
+mod switch;
+mod walk;
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::cmp::Ordering;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use answer::{Answer, ListBuilder, ValueList};
+pub use domain::DomainRules;
+pub use drawn::{
+    CALL_OF_EXPORT, CALL_OF_ID, CALL_OF_RUNNING, Drawn, call_of_crypt, call_of_object, position,
+};
+pub(crate) use drawn::{next_value, set_value};
+pub use large_object::Wish;
+pub use members::{ListId, Members, ValueSets};
+pub use routine::{Callee, RoutineCall};
+pub use row_codec::bytes_of;
+pub(crate) use rows::RowsForm;
+pub use rows::{RowsCall, RowsItem, RowsSource};
+use sextant_catalog::{CatalogView, Names, SequenceInfo, TableInfo};
+use sextant_pages::btree::Tree;
+use sextant_tables::txn::Advisory;
+pub(crate) use sextant_values::operators as arith;
+use sextant_values::operators::{Binary, Unary};
+pub use sextant_values::{Comparison, cast};
+use sextant_values::{Datum, EnumType, Formatting, RowShape, SqlError, SqlResult, SqlType, compare};
+pub(crate) use switch::Arm;
+pub use switch::Switch;
+
+use super::subquery::{OuterSubquery, SubPlan};
+use super::{OpenDatabase, SessionContext};
+pub use crate::functions::Function;
+
+/// A bound expression over the columns of an input row.
+#[derive(Debug, Clone)]
+pub enum Expr {
+    Const(Datum),
+    /// A column of the input row.
+    Column(usize),
+    /// A parameter, from 0.
+    Param(usize),
+    /// An aggregate of the query, from 0; replaced by a column before a plan is made.
+    Aggregate(usize),
+    /// What a function of the select list gives that has rows, from 0; replaced by a column before a plan is made.
+    Set(usize),
+    /// A window function of the query, from 0; replaced like an aggregate.
+    Window(usize),
+    /// GROUPING of expressions that are grouped by; replaced like an aggregate.
+    Grouping(Vec<Expr>),
+    /// An argument of the sub-query that this is in, from 0: something of the row around it.
+    Outer(usize),
+    /// The value of a sub-query that looks at the row.
+    SubPlan(Box<SubPlan>),
+    /// The value of a subquery that was run before (0-based).
+    Subquery(usize),
+    Unary(&'static Unary, Box<Expr>),
+    Binary(&'static Binary, Box<(Expr, Expr)>),
+    Compare(Comparison, SqlType, Box<(Expr, Expr)>),
+    /// IS [NOT] DISTINCT FROM; true for NOT.
+    Distinct(bool, SqlType, Box<(Expr, Expr)>),
+    And(Vec<Expr>),
+    Or(Vec<Expr>),
+    Not(Box<Expr>),
+    /// IS [NOT] NULL; true for NOT.
+    IsNull(bool, Box<Expr>),
+    /// IS [NOT] TRUE, FALSE: the value looked for, and NOT.
+    IsBool(bool, bool, Box<Expr>),
+    /// Needle, list, type to compare as; true for NOT.
+    In(Box<Expr>, Members, SqlType, bool),
+    /// Needle IN the rows of a subquery that was run before.
+    InSubquery(Box<Expr>, usize, SqlType, bool),
+    Case(Vec<(Expr, Expr)>, Box<Expr>),
+    /// CASE with an operand that may be computed only once.
+    Switch(Box<Switch>),
+    Coalesce(Vec<Expr>),
+    /// GREATEST (true) and LEAST.
+    Extreme(bool, SqlType, Vec<Expr>),
+    Cast(Box<Cast>),
+    Call(Box<Call>),
+    /// What a user made a routine for.
+    Routine(Box<RoutineCall>),
+    /// ANY and ALL of an array.
+    Quantified(Box<Quantified>),
+    /// ROW(...).
+    Row(Arc<RowShape>, Vec<Expr>),
+    /// A field of a row, from 0.
+    Field(Box<Expr>, usize),
+    NextVal(Arc<SequenceInfo>),
+    /// A value that becomes one of a domain.
+    Domain(Box<Expr>, Arc<DomainRules>),
+}
+
+/// A call of a function or operator.
+#[derive(Debug, Clone)]
+pub struct Call {
+    pub function: &'static Function,
+    pub args: Vec<Expr>,
+    /// The types of the arguments.
+    pub types: Vec<SqlType>,
+    pub result: SqlType,
+    /// The last argument is an array whose elements are the arguments (VARIADIC).
+    pub spread: bool,
+}
+
+/// A comparison with any or all elements of an array.
+#[derive(Debug, Clone)]
+pub struct Quantified {
+    pub id: ListId,
+    pub all: bool,
+    pub left: Expr,
+    pub array: Expr,
+    /// The comparison, over the left side and an element.
+    pub test: Expr,
+}
+
+/// A conversion.
+#[derive(Debug, Clone)]
+pub struct Cast {
+    pub expr: Expr,
+    pub from: SqlType,
+    pub to: SqlType,
+    pub(crate) explicit: bool,
+    /// The enum type whose values it makes.
+    pub of: Option<Arc<EnumType>>,
+}
+
+/// What evaluation may look at besides the row.
+pub struct EvalCx<'a> {
+    pub db: Option<&'a OpenDatabase>,
+    pub ctx: &'a SessionContext,
+    pub params: &'a [Datum],
+    /// What the subqueries came to.
+    pub subqueries: &'a [Answer],
+    /// The arguments of the sub-query that is run.
+    pub outer: &'a [Datum],
+    /// What sub-queries that look at the row came to.
+    pub remembered: Option<&'a dyn SubplanResults>,
+    /// What the catalog calls things.
+    pub names: Names<'a>,
+    /// What evaluation could not wait for: see to it and evaluate again.
+    pub wanted: RefCell<Option<Wanted>>,
+    /// What the row that is evaluated has drawn from sequences.
+    pub drawn: RefCell<Drawn>,
+}
+
+/// The results that a running statement has cached. The executor implements this trait.
+pub trait SubplanResults: Sync {
+    /// Returns the result of a correlated subquery for these arguments, if it is cached and still valid.
+    fn answer(&self, query: &Arc<OuterSubquery>, args: &[Datum]) -> Option<Datum>;
+
+    /// Ends the evaluation of a row, which invalidates the results of volatile subqueries.
+    fn row_done(&self);
+
+    /// Returns the hashed IN lists of the statement.
+    fn value_sets(&self) -> &ValueSets;
+}
+
+/// What an evaluation has to wait for.
+#[derive(Debug)]
+pub enum Wanted {
+    /// Values of a sequence: those reserved ran out.
+    Values(Arc<SequenceInfo>),
+    /// Where a sequence stands, which is not in memory.
+    Position(Arc<SequenceInfo>),
+    /// `setval`: the value, and whether it counts as given.
+    Set(Arc<SequenceInfo>, i64, bool),
+    /// An advisory lock that somebody else holds.
+    Lock(Advisory),
+    /// `pg_sleep`.
+    Sleep(Duration),
+    /// The bytes of a relation's trees, or of the database; see [`drawn::size`].
+    Size(u32, Vec<Tree>),
+    /// How much a database takes.
+    DatabaseSize(u32),
+    /// An id for the transaction.
+    Id,
+    /// The same, if it has one.
+    KnownId,
+    /// Which transactions the statement sees.
+    Running,
+    /// The name under which others find the transaction's snapshot.
+    Snapshot,
+    /// `crypt` of a password with a salt, which may take seconds.
+    Crypt(String, String),
+    /// The id that it writes rows under now.
+    WriteId,
+    /// Something of a large object.
+    LargeObject(Wish),
+    /// Who wrote a row of a table.
+    Writer(Arc<TableInfo>, i64),
+    /// What a sub-query comes to for the values of its arguments.
+    Subquery(Arc<OuterSubquery>, Vec<Datum>),
+    /// What a routine gives for its arguments.
+    Routine(Arc<Callee>, Vec<Datum>),
+}
+
+impl<'a> EvalCx<'a> {
+    pub fn new(db: &'a OpenDatabase, ctx: &'a SessionContext, params: &'a [Datum]) -> EvalCx<'a> {
+        EvalCx { db: Some(db), params, ..EvalCx::detached(ctx) }
+    }
+
+    /// For expressions that look at nothing but their row.
+    pub(crate) fn detached(ctx: &'a SessionContext) -> EvalCx<'a> {
+        EvalCx {
+            db: None,
+            ctx,
+            params: &[],
+            subqueries: &[],
+            outer: &[],
+            remembered: None,
+            names: ctx.names(),
+            wanted: RefCell::new(None),
+            drawn: RefCell::default(),
+        }
+    }
+
+    /// The same with another state of the catalog.
+    pub(crate) fn with_view(self, view: &'a CatalogView) -> EvalCx<'a> {
+        EvalCx { names: Names::new(Some(view), &self.ctx.session().search_path), ..self }
+    }
+
+    /// A row was evaluated to its end: what it drew is its own.
+    pub fn row_done(&self) {
+        self.drawn.borrow_mut().clear();
+        self.ctx.row_done();
+        if let Some(remembered) = self.remembered {
+            remembered.row_done();
+        }
+    }
+
+    /// How values are written and read.
+    pub fn formatting(&self) -> Formatting<'_> {
+        self.ctx.formatting(&self.names)
+    }
+
+    /// The catalog as the statement sees it.
+    pub fn view(&self) -> SqlResult<Arc<CatalogView>> {
+        match self.ctx.view() {
+            Some(view) => Ok(view.clone()),
+            None => Ok(self.db()?.catalog.view(None)),
+        }
+    }
+
+    pub fn db(&self) -> SqlResult<&'a OpenDatabase> {
+        self.db.ok_or_else(|| SqlError::internal("an expression of a row looks at the database"))
+    }
+
+    /// The values of a sub-query.
+    pub fn list(&self, n: usize) -> SqlResult<&'a ValueList> {
+        match self.subqueries.get(n) {
+            Some(Answer::List(list)) => Ok(list),
+            Some(Answer::Failed(error)) => Err(SqlError::clone(error)),
+            _ => Err(not_run()),
+        }
+    }
+}
+
+pub(crate) fn not_run() -> SqlError {
+    SqlError::internal("a subquery that was not run")
+}
+
+fn borrowed(datum: &Datum) -> SqlResult<Cow<'_, Datum>> {
+    Ok(Cow::Borrowed(datum))
+}
+
+fn owned<'a>(datum: Datum) -> SqlResult<Cow<'a, Datum>> {
+    Ok(Cow::Owned(datum))
+}
+
+fn boolean<'a>(value: Option<bool>) -> SqlResult<Cow<'a, Datum>> {
+    owned(value.map_or(Datum::Null, Datum::Bool))
+}
+
+impl Expr {
+    /// The value for a row.
+    pub fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
+        match self {
+            Expr::Const(datum) => borrowed(datum),
+            Expr::Column(n) => borrowed(&row[*n]),
+            Expr::Param(n) => match cx.params.get(*n) {
+                Some(value) => borrowed(value),
+                None => {
+                    let message = format!("there is no parameter ${}", n + 1);
+                    Err(SqlError::new(sextant_values::sqlstate::UNDEFINED_PARAMETER, message))
+                }
+            },
+            Expr::Aggregate(_) => Err(SqlError::internal("an aggregate outside of an aggregation")),
+            Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(not_run),
+            Expr::Subquery(n) => match cx.subqueries.get(*n) {
+                Some(Answer::Value(value)) => borrowed(value),
+                Some(Answer::Failed(error)) => Err(SqlError::clone(error)),
+                _ => Err(not_run()),
+            },
+            Expr::Unary(f, arg) => match arg.eval(row, cx)?.as_ref() {
+                Datum::Null => owned(Datum::Null),
+                value => owned((f.run)(value)?),
+            },
+            Expr::Binary(f, args) => {
+                let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
+                if a.is_null() || b.is_null() { owned(Datum::Null) } else { owned((f.run)(&a, &b)?) }
+            }
+            Expr::Compare(op, ty, args) => {
+                let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
+                boolean(compare(&a, &b, *ty).map(|order| op.holds(order)))
+            }
+            Expr::Cast(cast) => cast.eval(row, cx),
+            Expr::And(parts) => boolean(all(parts, row, cx)?),
+            Expr::Or(parts) => boolean(any(parts, row, cx)?),
+            _ => self.eval_rare(row, cx),
+        }
+    }
+
+    fn eval_rare<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
+        match self {
+            Expr::Not(arg) => match arg.eval(row, cx)?.as_ref() {
+                Datum::Bool(b) => owned(Datum::Bool(!b)),
+                _ => owned(Datum::Null),
+            },
+            Expr::IsNull(not, arg) => owned(Datum::Bool(match arg.eval(row, cx)?.as_ref() {
+                // A row is NULL when all of its fields are, and not NULL when none is.
+                Datum::Record(record) => record.values.iter().all(|value| value.is_null() != *not),
+                value => value.is_null() != *not,
+            })),
+            Expr::IsBool(wanted, not, arg) => {
+                let is = matches!(arg.eval(row, cx)?.as_ref(), Datum::Bool(b) if b == wanted);
+                owned(Datum::Bool(is != *not))
+            }
+            Expr::Distinct(not, ty, args) => {
+                let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
+                let distinct = match compare(&a, &b, *ty) {
+                    Some(order) => order.is_ne(),
+                    None => a.is_null() != b.is_null(),
+                };
+                owned(Datum::Bool(distinct != *not))
+            }
+            Expr::In(needle, list, ty, not) => {
+                let needle = needle.eval(row, cx)?;
+                let found = match list.set(*ty, cx)? {
+                    Some(set) => set.contains(&needle, *ty),
+                    None => is_in(&needle, list.iter().map(|item| item.eval(row, cx)), *ty)?,
+                };
+                boolean(found.map(|found| found != *not))
+            }
+            Expr::InSubquery(needle, n, ty, not) => {
+                let needle = needle.eval(row, cx)?;
+                boolean(cx.list(*n)?.contains(&needle, *ty)?.map(|found| found != *not))
+            }
+            Expr::Case(whens, otherwise) => {
+                for (when, then) in whens {
+                    if when.eval(row, cx)?.is_true() {
+                        return then.eval(row, cx);
+                    }
+                }
+                otherwise.eval(row, cx)
+            }
+            Expr::Switch(switch) => switch.eval(row, cx),
+            Expr::Coalesce(args) => {
+                for arg in args {
+                    let value = arg.eval(row, cx)?;
+                    if !value.is_null() {
+                        return Ok(value);
+                    }
+                }
+                owned(Datum::Null)
+            }
+            Expr::Extreme(greatest, ty, args) => extreme(*greatest, *ty, args, row, cx),
+            Expr::Domain(arg, rules) => {
+                let value = arg.eval(row, cx)?;
+                rules.ask(&value, cx)?;
+                Ok(value)
+            }
+            Expr::Call(call) => call.eval(row, cx).map(Cow::Owned),
+            Expr::Routine(call) => call.eval(row, cx).map(Cow::Owned),
+            Expr::SubPlan(plan) => plan.eval(row, cx).map(Cow::Owned),
+            Expr::Quantified(comparison) => boolean(comparison.eval(row, cx)?),
+            Expr::Row(shape, fields) => {
+                let values = fields.iter().map(|field| field.eval(row, cx).map(Cow::into_owned));
+                owned(Datum::record(shape.clone(), values.collect::<SqlResult<_>>()?))
+            }
+            Expr::Field(of, n) => {
+                let of = of.eval(row, cx)?;
+                owned(of.as_record().and_then(|record| record.values.get(*n)).cloned().unwrap_or_default())
+            }
+            Expr::NextVal(sequence) => next_value(cx, sequence).map(|value| Cow::Owned(Datum::Int8(value))),
+            _ => Err(SqlError::internal("an expression that cannot be evaluated")),
+        }
+    }
+
+    /// True only if the value is TRUE. As in PostgreSQL, what stands behind a part that is not is not asked, NULL included.
+    pub fn is_true(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<bool> {
+        if let Expr::And(parts) = self {
+            for part in parts {
+                if !part.is_true(row, cx)? {
+                    return Ok(false);
+                }
+            }
+            return Ok(true);
+        }
+        Ok(self.eval(row, cx)?.is_true())
+    }
+}
+
+/// AND: FALSE wins over NULL.
+fn all(parts: &[Expr], row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
+    let mut result = Some(true);
+    for part in parts {
+        match part.eval(row, cx)?.as_ref() {
+            Datum::Bool(true) => {}
+            Datum::Bool(false) => return Ok(Some(false)),
+            _ => result = None,
+        }
+    }
+    Ok(result)
+}
+
+/// OR: TRUE wins over NULL.
+fn any(parts: &[Expr], row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
+    let mut result = Some(false);
+    for part in parts {
+        match part.eval(row, cx)?.as_ref() {
+            Datum::Bool(false) => {}
+            Datum::Bool(true) => return Ok(Some(true)),
+            _ => result = None,
+        }
+    }
+    Ok(result)
+}
+
+fn is_in<'a>(
+    needle: &Datum,
+    list: impl Iterator<Item = SqlResult<Cow<'a, Datum>>>,
+    ty: SqlType,
+) -> SqlResult<Option<bool>> {
+    let mut result = Some(false);
+    for item in list {
+        let item = item?;
+        match compare(needle, &item, ty) {
+            Some(Ordering::Equal) => return Ok(Some(true)),
+            Some(_) => {}
+            None => result = None,
+        }
+    }
+    Ok(result)
+}
+
+fn extreme<'a>(
+    greatest: bool,
+    ty: SqlType,
+    args: &'a [Expr],
+    row: &'a [Datum],
+    cx: &'a EvalCx<'_>,
+) -> SqlResult<Cow<'a, Datum>> {
+    let mut best: Cow<'a, Datum> = Cow::Owned(Datum::Null);
+    for arg in args {
+        let value = arg.eval(row, cx)?;
+        if value.is_null() {
+            continue;
+        }
+        let better = match compare(&value, &best, ty) {
+            None => true,
+            Some(order) => order == if greatest { Ordering::Greater } else { Ordering::Less },
+        };
+        if better {
+            best = value;
+        }
+    }
+    Ok(best)
+}
+
+impl Call {
+    fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
+        let mut values = Vec::with_capacity(self.args.len());
+        for arg in &self.args {
+            values.push(arg.eval(row, cx)?.into_owned());
+        }
+        let mut types = Cow::Borrowed(&self.types[..]);
+        if self.spread {
+            types.to_mut().truncate(self.args.len() - 1);
+            match values.pop() {
+                Some(Datum::Array(last)) => {
+                    values.extend_from_slice(&last.items);
+                    types.to_mut().resize(values.len(), last.element);
+                }
+                // To this one alone no array is an empty one.
+                _ if self.function.name == "format" => {}
+                _ => return Ok(Datum::Null),
+            }
+        }
+        if self.function.strict && values.iter().any(Datum::is_null) {
+            return Ok(Datum::Null);
+        }
+        self.function.run.call(cx, (&types, self.result), &values)
+    }
+}
+
+impl SubPlan {
+    fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
+        let args = self.args.iter().map(|arg| arg.eval(row, cx).map(Cow::into_owned));
+        let args = args.collect::<SqlResult<Vec<Datum>>>()?;
+        if let Some(known) = cx.remembered.and_then(|remembered| remembered.answer(&self.query, &args)) {
+            return Ok(known);
+        }
+        *cx.wanted.borrow_mut() = Some(Wanted::Subquery(self.query.clone(), args));
+        Err(not_run())
+    }
+}
+
+impl Quantified {
+    /// What its sides are compared as, if it says whether the left one is an element: `= ANY`, or is none: `<> ALL`.
+    pub fn membership(&self) -> Option<SqlType> {
+        let Expr::Compare(op, ty, pair) = &self.test else { return None };
+        let wanted = if self.all { Comparison::Ne } else { Comparison::Eq };
+        let is_plain = matches!(**pair, (Expr::Column(0), Expr::Column(1)));
+        (*op == wanted && is_plain).then_some(*ty)
+    }
+
+    fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
+        let array = self.array.eval(row, cx)?;
+        let Some(array) = array.as_array() else { return Ok(None) };
+        if let Some(ty) = self.membership()
+            && let Some(set) = members::set_of_array(self.id, (&self.array, &array.items), ty, cx)?
+        {
+            let found = set.contains(&*self.left.eval(row, cx)?, ty);
+            return Ok(found.map(|found| found != self.all));
+        }
+        let mut pair = [self.left.eval(row, cx)?.into_owned(), Datum::Null];
+        let mut result = Some(self.all);
+        for item in &array.items {
+            pair[1] = item.clone();
+            match self.test.eval(&pair, cx)?.as_ref() {
+                Datum::Bool(holds) if *holds != self.all => return Ok(Some(*holds)),
+                Datum::Bool(_) => {}
+                _ => result = None,
+            }
+        }
+        Ok(result)
+    }
+}
+
+impl Cast {
+    fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
+        let value = self.expr.eval(row, cx)?;
+        if value.is_null() {
+            return Ok(value);
+        }
+        if let Some(of) = &self.of {
+            return of.read(value.as_str().unwrap_or_default()).map(Cow::Owned);
+        }
+        cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting()).map(Cow::Owned)
+    }
+}

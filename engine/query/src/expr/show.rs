@@ -1,0 +1,113 @@
+//! Expressions as EXPLAIN shows them.
+
+use std::fmt::Write;
+
+use sextant_values::{Datum, Formatting, SqlType, text_of};
+
+use super::Expr;
+
+impl Expr {
+    /// As text, with names for the columns.
+    pub fn show(&self, names: &dyn Fn(usize) -> String) -> String {
+        let list =
+            |parts: &[Expr], by: &str| parts.iter().map(|p| p.show(names)).collect::<Vec<_>>().join(by);
+        match self {
+            Expr::Const(datum) => constant(datum),
+            Expr::Column(n) => names(*n),
+            Expr::Param(n) => format!("${}", n + 1),
+            Expr::Aggregate(n) => format!("agg{n}"),
+            Expr::Set(n) => format!("set{n}"),
+            Expr::Window(n) => format!("window{n}"),
+            Expr::Grouping(args) => format!("GROUPING({})", list(args, ", ")),
+            Expr::Outer(n) => format!("$outer{}", n + 1),
+            Expr::Routine(call) => format!("{}({})", call.callee.routine.name, list(&call.args, ", ")),
+            Expr::SubPlan(plan) => format!("SubPlan({})", list(&plan.args, ", ")),
+            Expr::Subquery(n) => format!("${}sub", n),
+            Expr::Unary(f, a) => format!("({}{})", f.name, a.show(names)),
+            Expr::Binary(f, ab) => format!("({} {} {})", ab.0.show(names), f.name, ab.1.show(names)),
+            Expr::Compare(op, _, ab) => {
+                format!("({} {} {})", ab.0.show(names), op.symbol(), ab.1.show(names))
+            }
+            Expr::Distinct(not, _, ab) => {
+                let not = if *not { "NOT " } else { "" };
+                format!("({} IS {not}DISTINCT FROM {})", ab.0.show(names), ab.1.show(names))
+            }
+            Expr::And(parts) => format!("({})", list(parts, " AND ")),
+            Expr::Or(parts) => format!("({})", list(parts, " OR ")),
+            Expr::Not(a) => format!("(NOT {})", a.show(names)),
+            Expr::IsNull(not, a) => format!("({} IS {}NULL)", a.show(names), if *not { "NOT " } else { "" }),
+            Expr::IsBool(wanted, not, a) => {
+                let not = if *not { "NOT " } else { "" };
+                format!("({} IS {not}{})", a.show(names), if *wanted { "TRUE" } else { "FALSE" })
+            }
+            Expr::In(a, items, _, not) => {
+                let not = if *not { "NOT " } else { "" };
+                format!("({} {not}IN ({}))", a.show(names), list(items, ", "))
+            }
+            Expr::InSubquery(a, n, _, not) => {
+                let not = if *not { "NOT " } else { "" };
+                format!("({} {not}IN (SubPlan {n}))", a.show(names))
+            }
+            Expr::Case(whens, otherwise) => {
+                let mut text = "CASE".to_owned();
+                for (when, then) in whens {
+                    // Writing to a String cannot fail.
+                    let _ = write!(text, " WHEN {} THEN {}", when.show(names), then.show(names));
+                }
+                format!("{text} ELSE {} END", otherwise.show(names))
+            }
+            Expr::Switch(switch) => {
+                let arm = |arm: &super::Arm| {
+                    format!(" WHEN {} THEN {}", arm.when.show(names), arm.then.show(names))
+                };
+                let arms: String = switch.arms.iter().map(arm).collect();
+                let otherwise = switch.otherwise.as_ref().unwrap_or(&switch.operand);
+                format!("CASE {}{arms} ELSE {} END", switch.operand.show(names), otherwise.show(names))
+            }
+            Expr::Coalesce(args) => format!("COALESCE({})", list(args, ", ")),
+            Expr::Extreme(greatest, _, args) => {
+                format!("{}({})", if *greatest { "GREATEST" } else { "LEAST" }, list(args, ", "))
+            }
+            Expr::Cast(cast) => {
+                let to = cast.of.as_ref().map_or_else(|| cast.to.spelled(), |of| of.name().to_owned());
+                format!("({})::{to}", cast.expr.show(names))
+            }
+            Expr::Domain(a, rules) => format!("({})::{}", a.show(names), rules.shown),
+            Expr::Call(call) => match (call.function.name, &call.args[..]) {
+                ("array", items) => format!("ARRAY[{}]", list(items, ", ")),
+                ("subscript", [of, at @ ..]) => format!("({})[{}]", of.show(names), list(at, "][")),
+                (name, [one]) if call.function.is_operator() => format!("({name} {})", one.show(names)),
+                (name, args) if call.function.is_operator() => {
+                    format!("({})", list(args, &format!(" {name} ")))
+                }
+                (name, args) => format!("{name}({})", list(args, ", ")),
+            },
+            Expr::Quantified(of) => {
+                let quantifier = if of.all { "ALL" } else { "ANY" };
+                let side = |n: usize| if n == 0 { of.left.show(names) } else { String::new() };
+                let test = of.test.show(&side);
+                let test = test.trim_matches(['(', ')']).trim_end();
+                format!("({test} {quantifier} ({}))", of.array.show(names))
+            }
+            Expr::Row(_, fields) => format!("ROW({})", list(fields, ", ")),
+            Expr::Field(of, n) => format!("({}).f{}", of.show(names), n + 1),
+            Expr::NextVal(sequence) => format!("nextval('{}')", sequence.name),
+        }
+    }
+}
+
+fn constant(datum: &Datum) -> String {
+    match datum {
+        Datum::Null => "NULL".to_owned(),
+        Datum::Bool(b) => b.to_string(),
+        Datum::Text(s) => format!("'{}'", s.replace('\'', "''")),
+        Datum::Enum(label) => format!("'{}'", label.name.replace('\'', "''")),
+        Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_) => text(datum),
+        Datum::Float4(_) | Datum::Float8(_) | Datum::Numeric(_) => text(datum),
+        other => format!("'{}'", text(other).replace('\'', "''")),
+    }
+}
+
+fn text(datum: &Datum) -> String {
+    text_of(datum, SqlType::TEXT, &Formatting::default())
+}

@@ -1,0 +1,357 @@
+//! Looking at an expression's parts, changing them, and comparing expressions.
+
+use std::sync::Arc;
+
+use sextant_values::functions::Volatility;
+use sextant_values::{Datum, SqlType, TypeClass, oids};
+
+use super::Expr;
+
+/// Functions that wait whenever they are called.
+const WAITING: &[&str] = &[
+    "crypt",
+    "pg_sleep",
+    "pg_sleep_for",
+    "pg_sleep_until",
+    "_xmin_of_row",
+    "_cmin_of_row",
+    "pg_current_snapshot",
+    "txid_current_snapshot",
+    "pg_current_xact_id",
+    "pg_current_xact_id_if_assigned",
+    "txid_current",
+    "txid_current_if_assigned",
+    "lo_create",
+    "lo_from_bytea",
+    "lo_get",
+    "lo_put",
+    "lo_unlink",
+];
+/// Volatile functions of conditions that leave nothing behind.
+const LOOKING: &[&str] = &["random", "clock_timestamp"];
+
+impl Expr {
+    /// How many levels it has.
+    pub fn depth(&self) -> usize {
+        let mut deepest = 0;
+        self.each_part(&mut |part| deepest = deepest.max(part.depth()));
+        deepest + 1
+    }
+
+    /// Calls `f` with each direct part.
+    pub(crate) fn each_part<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
+        match self {
+            Expr::Const(_)
+            | Expr::Column(_)
+            | Expr::Param(_)
+            | Expr::Aggregate(_)
+            | Expr::Set(_)
+            | Expr::Window(_)
+            | Expr::Grouping(_)
+            | Expr::Outer(_)
+            | Expr::Subquery(_)
+            | Expr::NextVal(_) => {}
+            Expr::Unary(_, a) | Expr::Not(a) | Expr::IsNull(_, a) | Expr::IsBool(_, _, a) => f(a),
+            Expr::InSubquery(a, ..) | Expr::Domain(a, _) | Expr::Field(a, _) => f(a),
+            Expr::Binary(_, ab) | Expr::Compare(_, _, ab) | Expr::Distinct(_, _, ab) => {
+                f(&ab.0);
+                f(&ab.1);
+            }
+            Expr::And(parts) | Expr::Or(parts) | Expr::Coalesce(parts) => parts.iter().for_each(f),
+            Expr::Extreme(_, _, parts) | Expr::Row(_, parts) => parts.iter().for_each(f),
+            Expr::Call(call) => call.args.iter().for_each(f),
+            Expr::Routine(call) => call.args.iter().for_each(f),
+            Expr::SubPlan(plan) => plan.args.iter().for_each(f),
+            // The test looks at nothing of the row.
+            Expr::Quantified(of) => {
+                f(&of.left);
+                f(&of.array);
+            }
+            Expr::In(a, list, ..) => {
+                f(a);
+                list.iter().for_each(f);
+            }
+            Expr::Case(whens, otherwise) => {
+                for (when, then) in whens {
+                    f(when);
+                    f(then);
+                }
+                f(otherwise);
+            }
+            Expr::Switch(switch) => switch.parts().for_each(f),
+            Expr::Cast(cast) => f(&cast.expr),
+        }
+    }
+
+    /// Calls `f` with each direct part, to change it.
+    pub fn each_part_mut(&mut self, f: &mut dyn FnMut(&mut Expr)) {
+        match self {
+            Expr::Const(_)
+            | Expr::Column(_)
+            | Expr::Param(_)
+            | Expr::Aggregate(_)
+            | Expr::Set(_)
+            | Expr::Window(_)
+            | Expr::Grouping(_)
+            | Expr::Outer(_)
+            | Expr::Subquery(_)
+            | Expr::NextVal(_) => {}
+            Expr::Unary(_, a) | Expr::Not(a) | Expr::IsNull(_, a) | Expr::IsBool(_, _, a) => f(a),
+            Expr::InSubquery(a, ..) | Expr::Domain(a, _) | Expr::Field(a, _) => f(a),
+            Expr::Binary(_, ab) | Expr::Compare(_, _, ab) | Expr::Distinct(_, _, ab) => {
+                f(&mut ab.0);
+                f(&mut ab.1);
+            }
+            Expr::And(parts) | Expr::Or(parts) | Expr::Coalesce(parts) => parts.iter_mut().for_each(f),
+            Expr::Extreme(_, _, parts) | Expr::Row(_, parts) => parts.iter_mut().for_each(f),
+            Expr::Call(call) => call.args.iter_mut().for_each(f),
+            Expr::Routine(call) => call.args.iter_mut().for_each(f),
+            Expr::SubPlan(plan) => plan.args.iter_mut().for_each(f),
+            Expr::Quantified(of) => {
+                f(&mut of.left);
+                f(&mut of.array);
+            }
+            Expr::In(a, list, ..) => {
+                f(a);
+                list.iter_mut().for_each(f);
+            }
+            Expr::Case(whens, otherwise) => {
+                for (when, then) in whens {
+                    f(when);
+                    f(then);
+                }
+                f(otherwise);
+            }
+            Expr::Switch(switch) => switch.parts_mut().for_each(f),
+            Expr::Cast(cast) => f(&mut cast.expr),
+        }
+    }
+
+    /// True if it, or a part of it, passes the test.
+    pub fn any(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
+        if test(self) {
+            return true;
+        }
+        let mut found = false;
+        self.each_part(&mut |part| found = found || part.any(test));
+        found
+    }
+
+    /// The columns that it reads.
+    pub fn columns(&self, out: &mut Vec<usize>) {
+        if let Expr::Column(n) = self {
+            out.push(*n);
+        }
+        self.each_part(&mut |part| part.columns(out));
+    }
+
+    /// Moves its columns: what was column n is column `to(n)`.
+    pub(crate) fn shift_columns(&mut self, to: &dyn Fn(usize) -> usize) {
+        if let Expr::Column(n) = self {
+            *n = to(*n);
+        }
+        self.each_part_mut(&mut |part| part.shift_columns(to));
+    }
+
+    /// Puts expressions in the place of its columns.
+    pub fn substitute(&mut self, by: &[Expr]) {
+        if let Expr::Column(n) = self {
+            *self = by[*n].clone();
+            return;
+        }
+        self.each_part_mut(&mut |part| part.substitute(by));
+    }
+
+    /// Puts what a sub-query is given in the place of its arguments.
+    pub(crate) fn enter_around(&mut self, args: &[Expr]) {
+        if let Expr::Outer(n) = self {
+            *self = args[*n].clone();
+            return;
+        }
+        self.each_part_mut(&mut |part| part.enter_around(args));
+    }
+
+    /// True when it has something in it that is run while it is evaluated, a sub-query or a routine: only where that can be waited
+    /// for.
+    pub fn has_subplan(&self) -> bool {
+        self.any(&mut |part| match part {
+            Expr::SubPlan(_) => true,
+            Expr::Routine(call) => call.callee.waits,
+            Expr::Call(call) => WAITING.contains(&call.function.name),
+            _ => false,
+        })
+    }
+
+    /// True when it has a sub-query in it that looks at the row.
+    pub fn has_subquery(&self) -> bool {
+        self.any(&mut |part| matches!(part, Expr::SubPlan(_)))
+    }
+
+    /// True when it is the same for every row of an execution, and known before: no columns, and nothing that changes by call.
+    pub fn is_stable(&self) -> bool {
+        !self.any(&mut |part| match part {
+            Expr::SubPlan(_) => true,
+            Expr::Routine(call) => call.callee.waits || call.volatility() == Volatility::Volatile,
+            Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
+            Expr::Set(_) | Expr::NextVal(_) => true,
+            Expr::Call(call) => call.function.volatility == Volatility::Volatile,
+            Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
+            _ => false,
+        })
+    }
+
+    /// True when it may be another each time that it is computed from the same row.
+    pub fn is_volatile(&self) -> bool {
+        self.is_volatile_beside(&[])
+    }
+
+    /// True when it may call a volatile routine that runs statements. Such a routine sees what the statement has done to earlier rows,
+    /// so each row has to be finished before this is evaluated for the next.
+    pub fn sees_earlier_rows(&self) -> bool {
+        self.any(&mut |part| match part {
+            Expr::Routine(call) => call.callee.waits && call.volatility() == Volatility::Volatile,
+            Expr::SubPlan(plan) => plan.query.is_volatile,
+            Expr::Domain(_, rules) => rules.checks.iter().any(|(_, check)| check.sees_earlier_rows()),
+            _ => false,
+        })
+    }
+
+    /// True when it matters for how many rows it is computed: it takes a lock, draws from a sequence, or may write.
+    pub fn has_effect(&self) -> bool {
+        self.is_volatile_beside(LOOKING)
+    }
+
+    /// Whether it is volatile by anything but these functions.
+    fn is_volatile_beside(&self, functions: &[&str]) -> bool {
+        self.any(&mut |part| match part {
+            Expr::NextVal(_) => true,
+            Expr::SubPlan(plan) => plan.query.is_volatile,
+            Expr::Routine(call) => call.volatility() == Volatility::Volatile,
+            Expr::Call(call) => {
+                call.function.volatility == Volatility::Volatile && !functions.contains(&call.function.name)
+            }
+            Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
+            _ => false,
+        })
+    }
+
+    /// True when it is the same whenever it is computed from the same row.
+    pub(crate) fn is_immutable(&self) -> bool {
+        !self.any(&mut |part| match part {
+            Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::Set(_) => true,
+            Expr::NextVal(_) | Expr::Subquery(_) | Expr::Param(_) => true,
+            Expr::Outer(_) | Expr::SubPlan(_) => true,
+            // Its conditions may be changed.
+            Expr::Domain(..) => true,
+            Expr::Call(call) => call.function.volatility != Volatility::Immutable,
+            Expr::Routine(call) => call.volatility() != Volatility::Immutable,
+            Expr::Quantified(of) => !of.test.is_pure(Volatility::Immutable),
+            Expr::Cast(cast) => depends_on_session(cast.from, cast.to),
+            _ => false,
+        })
+    }
+
+    /// True when no function within it changes more often than that.
+    fn is_pure(&self, most: Volatility) -> bool {
+        !self.any(&mut |part| match part {
+            Expr::Call(call) => match most {
+                Volatility::Immutable => call.function.volatility != Volatility::Immutable,
+                _ => call.function.volatility == Volatility::Volatile,
+            },
+            Expr::Routine(call) => match most {
+                Volatility::Immutable => call.volatility() != Volatility::Immutable,
+                _ => call.volatility() == Volatility::Volatile,
+            },
+            _ => false,
+        })
+    }
+
+    /// AND of parts; TRUE of none.
+    pub fn and(mut parts: Vec<Expr>) -> Option<Expr> {
+        match parts.len() {
+            0 => None,
+            1 => parts.pop(),
+            _ => Some(Expr::And(parts)),
+        }
+    }
+
+    /// Splits a condition at its ANDs.
+    pub fn conjuncts(self, out: &mut Vec<Expr>) {
+        match self {
+            Expr::And(parts) => parts.into_iter().for_each(|p| p.conjuncts(out)),
+            Expr::Const(Datum::Bool(true)) => {}
+            other => out.push(other),
+        }
+    }
+}
+
+impl PartialEq for Expr {
+    /// Same shape, same meaning: for matching GROUP BY and ORDER BY expressions with the select list.
+    fn eq(&self, other: &Expr) -> bool {
+        use Expr as E;
+        match (self, other) {
+            // 0 and -0 are equal numbers, but not the same constant.
+            (E::Const(Datum::Float8(a)), E::Const(Datum::Float8(b))) => a.to_bits() == b.to_bits(),
+            (E::Const(Datum::Float4(a)), E::Const(Datum::Float4(b))) => a.to_bits() == b.to_bits(),
+            (E::Const(a), E::Const(b)) => a == b,
+            (E::Column(a), E::Column(b))
+            | (E::Param(a), E::Param(b))
+            | (E::Aggregate(a), E::Aggregate(b))
+            | (E::Set(a), E::Set(b))
+            | (E::Window(a), E::Window(b))
+            | (E::Outer(a), E::Outer(b))
+            | (E::Subquery(a), E::Subquery(b)) => a == b,
+            (E::Grouping(a), E::Grouping(b)) => a == b,
+            (E::Unary(f, a), E::Unary(g, b)) => std::ptr::eq(*f, *g) && a == b,
+            (E::Binary(f, a), E::Binary(g, b)) => std::ptr::eq(*f, *g) && a == b,
+            (E::Compare(f, t, a), E::Compare(g, u, b)) => f == g && t == u && a == b,
+            (E::Distinct(f, t, a), E::Distinct(g, u, b)) => f == g && t == u && a == b,
+            (E::And(a), E::And(b)) | (E::Or(a), E::Or(b)) | (E::Coalesce(a), E::Coalesce(b)) => a == b,
+            (E::Not(a), E::Not(b)) => a == b,
+            (E::IsNull(n, a), E::IsNull(m, b)) => n == m && a == b,
+            (E::IsBool(v, n, a), E::IsBool(w, m, b)) => v == w && n == m && a == b,
+            (E::In(a, l, t, n), E::In(b, k, u, m)) => a == b && l == k && t == u && n == m,
+            (E::Case(w, o), E::Case(v, p)) => w == v && o == p,
+            (E::Switch(a), E::Switch(b)) => a == b,
+            (E::NextVal(a), E::NextVal(b)) => a.oid == b.oid,
+            (E::Extreme(g, t, a), E::Extreme(h, u, b)) => g == h && t == u && a == b,
+            (E::Cast(a), E::Cast(b)) => {
+                a.to == b.to && a.from == b.from && a.explicit == b.explicit && a.expr == b.expr
+            }
+            (E::Call(a), E::Call(b)) => {
+                std::ptr::eq(a.function, b.function) && a.args == b.args && a.types == b.types
+            }
+            (E::Quantified(a), E::Quantified(b)) => {
+                a.all == b.all && a.left == b.left && a.array == b.array && a.test == b.test
+            }
+            (E::Routine(a), E::Routine(b)) => {
+                a.callee.routine.oid == b.callee.routine.oid && a.args == b.args
+            }
+            (E::SubPlan(a), E::SubPlan(b)) => Arc::ptr_eq(&a.query, &b.query) && a.args == b.args,
+            (E::Row(s, a), E::Row(t, b)) => s == t && a == b,
+            (E::Field(a, n), E::Field(b, m)) => n == m && a == b,
+            (E::Domain(a, r), E::Domain(b, s)) => r.oid == s.oid && a == b,
+            _ => false,
+        }
+    }
+}
+
+/// Whether a conversion looks at the time zone, at how values are written, or at names.
+fn depends_on_session(from: SqlType, to: SqlType) -> bool {
+    if let (Some(from), Some(to)) = (from.element(), to.element()) {
+        return depends_on_session(from, to);
+    }
+    let is_styled = |ty: SqlType| {
+        use TypeClass as C;
+        let ty = ty.element().unwrap_or(ty);
+        matches!(ty.class(), C::DateTime | C::Timespan | C::Range)
+            || ty.is_row()
+            || matches!(ty.oid, oids::MONEY | oids::REGCLASS | oids::REGTYPE)
+    };
+    let written = |a: SqlType, b: SqlType| is_styled(a) && b.class() == TypeClass::String;
+    let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
+    let gets_zone = zoned(from) != zoned(to) || to.oid == oids::TIMETZ && from.oid != to.oid;
+    // A label may get another name.
+    let named = from.is_enum() != to.is_enum();
+    named || gets_zone || written(from, to) || written(to, from)
+}

@@ -1,0 +1,416 @@
+//! What relations are defined as: pg_get_indexdef() and its kin, in PostgreSQL's words.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    CatalogView, CheckInfo, ConstraintTiming, Events, Exclusion, Firing, ForeignAction, ForeignKeyInfo,
+    Formula, IndexColumn, IndexInfo, Relation, Statistics, TableInfo, ViewInfo, quoted, shown_condition,
+    stored_expr,
+};
+use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
+
+use super::SessionFunction;
+use crate::bind::Binder;
+use crate::deparse;
+use crate::deparse::{Over, Style};
+use crate::expr::EvalCx;
+
+fn oid(d: &Datum) -> u32 {
+    d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+fn names(table: &TableInfo, columns: &[usize]) -> String {
+    let names: Vec<String> = columns.iter().map(|n| quoted(&table.columns[*n].name)).collect();
+    names.join(", ")
+}
+
+/// A table's name, with its schema's unless the name alone finds it.
+fn shown_table(cx: &EvalCx<'_>, table: &TableInfo) -> String {
+    cx.names.object_name(SqlType::REGCLASS, table.oid).unwrap_or_else(|| quoted(&table.name))
+}
+
+fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let Some(Relation::Index(index)) = view.relation(index) else { return Ok(Datum::Null) };
+    let Some(table) = view.table(index.table) else { return Ok(Datum::Null) };
+    if column > 0 {
+        let part = usize::try_from(column - 1).ok().and_then(|n| index.columns.get(n));
+        let shown = part.map(|part| key(cx, &view, table, part, pretty)).transpose()?;
+        return Ok(Datum::text(shown.unwrap_or_default()));
+    }
+    let on = match pretty {
+        true => shown_table(cx, table),
+        false => format!("{}.{}", quoted(&table.schema), quoted(&table.name)),
+    };
+    // Partitions have theirs, which are said apart.
+    let only = if table.partitioning.is_some() { "ONLY " } else { "" };
+    definition(cx, &view, index, (table, &format!("{only}{on}")), pretty).map(Datum::text)
+}
+
+/// A column of an index, or what a table is divided by: a column's name, a function call, or an expression in parentheses.
+pub(super) fn key(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogView>,
+    table: &TableInfo,
+    part: &IndexColumn,
+    pretty: bool,
+) -> SqlResult<String> {
+    match part.formula() {
+        Some(formula) => deparse::key(cx, view, Over::table(table), formula.text(), pretty),
+        None => Ok(part.shown(&table.columns)),
+    }
+}
+
+/// The rows that an index has.
+fn predicate(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogView>,
+    (index, table): (&IndexInfo, &TableInfo),
+    pretty: bool,
+) -> SqlResult<Option<String>> {
+    let shown = |of: &Arc<Formula>| deparse::expression(cx, view, Over::table(table), of.text(), pretty);
+    index.predicate.as_ref().map(shown).transpose()
+}
+
+/// `CREATE INDEX ...`.
+fn definition(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogView>,
+    index: &IndexInfo,
+    (table, on): (&TableInfo, &str),
+    pretty: bool,
+) -> SqlResult<String> {
+    let part = |part: &IndexColumn| {
+        let order = match (part.order.descending, part.order.nulls_first) {
+            (false, false) => "",
+            (false, true) => " NULLS FIRST",
+            (true, true) => " DESC",
+            (true, false) => " DESC NULLS LAST",
+        };
+        let class = part.own_class().map_or_else(String::new, |class| format!(" {class}"));
+        let own = part.recollated.then(|| cx.names.collation_shown(part.ty.collation.oid)).flatten();
+        let collation = own.map_or_else(String::new, |name| format!(" COLLATE {name}"));
+        Ok(format!("{}{collation}{class}{order}", key(cx, view, table, part, pretty)?))
+    };
+    let parts: Vec<String> = match &index.exclusion {
+        Some(of) => of.written.iter().map(|n| part(&index.columns[*n])).collect::<SqlResult<_>>()?,
+        None => index.columns.iter().map(part).collect::<SqlResult<_>>()?,
+    };
+    let unique = if index.unique { "UNIQUE " } else { "" };
+    let predicate = predicate(cx, view, (index, table), pretty)?;
+    let predicate = predicate.map(|condition| format!(" WHERE {condition}"));
+    Ok(format!(
+        "CREATE {unique}INDEX {} ON {on} USING {} ({}){}{}{}",
+        quoted(&index.name),
+        index.shown_method().name(),
+        parts.join(", "),
+        included(index, table),
+        if index.nulls_equal { " NULLS NOT DISTINCT" } else { "" },
+        predicate.unwrap_or_default()
+    ))
+}
+
+/// ` INCLUDE (a, b)`.
+fn included(index: &IndexInfo, table: &TableInfo) -> String {
+    match &index.include[..] {
+        [] => String::new(),
+        columns => format!(" INCLUDE ({})", names(table, columns)),
+    }
+}
+
+/// The constraint with an OID: of an index it has the index's.
+fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    if let Some(Relation::Index(index)) = view.relation(constraint)
+        && let Some(table) = view.table(index.table)
+        && index.constraint
+    {
+        return Ok(Datum::text(match &index.exclusion {
+            Some(of) => exclusion_definition(cx, &view, index, (table, of), pretty)?,
+            None => key_definition(index, table),
+        }));
+    }
+    let tables = view.relations().filter_map(|relation| match relation {
+        Relation::Table(table) => Some(table),
+        _ => None,
+    });
+    for table in tables {
+        if let Some(check) = table.checks.iter().find(|check| check.oid == constraint) {
+            return check_definition(cx, &view, table, check, pretty).map(Datum::text);
+        }
+        if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == constraint) {
+            return Ok(Datum::text(foreign_definition(cx, &view, table, key)));
+        }
+    }
+    for info in view.types() {
+        let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
+        if let Some(check) = checks.iter().find(|check| check.oid == constraint) {
+            let over = Over::Value(info.value_type());
+            let condition = deparse::expression(cx, &view, over, &check.condition, pretty)?;
+            let valid = if check.valid { "" } else { " NOT VALID" };
+            return Ok(Datum::text(format!("CHECK ({condition}){valid}")));
+        }
+    }
+    Ok(Datum::Null)
+}
+
+/// `EXCLUDE USING gist (a WITH =, b WITH &&)`.
+fn exclusion_definition(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogView>,
+    index: &IndexInfo,
+    (table, of): (&TableInfo, &Exclusion),
+    pretty: bool,
+) -> SqlResult<String> {
+    let part = |n: &usize| {
+        let key = key(cx, view, table, &index.columns[*n], pretty)?;
+        Ok(format!("{key} WITH {}", of.operators[*n]))
+    };
+    let parts: Vec<String> = of.written.iter().map(part).collect::<SqlResult<_>>()?;
+    let predicate = predicate(cx, view, (index, table), pretty)?;
+    let predicate = predicate.map(|condition| format!(" WHERE ({condition})"));
+    Ok(format!(
+        "EXCLUDE USING {} ({}){}{}{}",
+        of.method.name(),
+        parts.join(", "),
+        included(index, table),
+        predicate.unwrap_or_default(),
+        shown_timing(index.timing)
+    ))
+}
+
+fn key_definition(index: &IndexInfo, table: &TableInfo) -> String {
+    let kind = match (index.primary, index.nulls_equal) {
+        (true, _) => "PRIMARY KEY",
+        (false, false) => "UNIQUE",
+        (false, true) => "UNIQUE NULLS NOT DISTINCT",
+    };
+    let columns = names(table, &index.plain_columns().unwrap_or_default());
+    format!("{kind} ({columns}){}{}", included(index, table), shown_timing(index.timing))
+}
+
+fn check_definition(
+    cx: &EvalCx<'_>,
+    view: &Arc<CatalogView>,
+    table: &TableInfo,
+    check: &CheckInfo,
+    pretty: bool,
+) -> SqlResult<String> {
+    let condition = deparse::expression(cx, view, Over::table(table), &check.condition, pretty)?;
+    let alone = if check.alone { " NO INHERIT" } else { "" };
+    Ok(format!("CHECK ({condition}){alone}{}", if check.valid { "" } else { " NOT VALID" }))
+}
+
+fn foreign_definition(
+    cx: &EvalCx<'_>,
+    view: &CatalogView,
+    table: &TableInfo,
+    key: &ForeignKeyInfo,
+) -> String {
+    let action = |on: &str, action: ForeignAction| {
+        let words = match action {
+            ForeignAction::NoAction => return String::new(),
+            ForeignAction::Restrict => "RESTRICT",
+            ForeignAction::Cascade => "CASCADE",
+            ForeignAction::SetNull => "SET NULL",
+            ForeignAction::SetDefault => "SET DEFAULT",
+        };
+        format!(" ON {on} {words}")
+    };
+    let parent = view.table(key.parent);
+    let parent = parent.map(|p| format!("{}({})", shown_table(cx, p), names(p, &key.parent_columns)));
+    format!(
+        "FOREIGN KEY ({}) REFERENCES {}{}{}{}{}{}{}",
+        names(table, &key.columns),
+        parent.unwrap_or_default(),
+        if key.full { " MATCH FULL" } else { "" },
+        action("UPDATE", key.on_update),
+        action("DELETE", key.on_delete),
+        match &key.set_on_delete[..] {
+            [] => String::new(),
+            set => format!(" ({})", names(table, set)),
+        },
+        shown_timing(key.timing),
+        if key.valid { "" } else { " NOT VALID" },
+    )
+}
+
+fn shown_timing(timing: ConstraintTiming) -> &'static str {
+    match timing {
+        ConstraintTiming::Fixed => "",
+        ConstraintTiming::Immediate => " DEFERRABLE",
+        ConstraintTiming::Deferred => " DEFERRABLE INITIALLY DEFERRED",
+    }
+}
+
+/// pg_get_expr() of what pg_attrdef and pg_constraint keep, and of a partition's bound in pg_class.
+fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    // A default of a view's column looks at nothing.
+    if let (Some(text), Some(Relation::View(of))) = (text.as_str(), view.relation(table)) {
+        let over = Over::Columns(of.oid, &of.name, &[]);
+        return deparse::expression(cx, &view, over, &stored_expr::from_stored(text), pretty)
+            .map(Datum::text);
+    }
+    let (Some(text), Some(table)) = (text.as_str(), view.table(table)) else { return Ok(Datum::Null) };
+    if let Some(condition) = shown_condition(table.oid, text) {
+        return deparse::policy(cx, &view, table, &condition, pretty).map(Datum::text);
+    }
+    let text = stored_expr::from_stored(text);
+    if table.partition_of.is_some() && (text == "DEFAULT" || text.starts_with("FOR VALUES ")) {
+        return Ok(Datum::text(text));
+    }
+    deparse::expression(cx, &view, Over::table(table), &text, pretty).map(Datum::text)
+}
+
+/// Whether policies choose the rows of a table for the session's role.
+fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let table = view.table(table);
+    Ok(table.map_or(Datum::Null, |table| Datum::Bool(view.is_secured(table, cx.ctx.role()).is_some())))
+}
+
+/// A view's query. One that cannot be bound any more is shown as it is kept.
+fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
+    let state = cx.view()?;
+    let Some(relation) = state.relation(view) else { return Ok(Datum::Null) };
+    let Some(definition) = relation.definition() else { return Ok(Datum::Null) };
+    let shown = match definition.query() {
+        Ok(_) => deparse::view_query(cx, &state, relation, style)?,
+        Err(_) => Some(format!(" {};", definition.text())),
+    };
+    Ok(shown.map_or(Datum::Null, Datum::text))
+}
+
+/// Lists go on in one line: as `pg_get_viewdef(view)` and `pg_get_viewdef(view, true)`.
+const PLAIN: Style = Style { pretty: false, wrap: 0 };
+const PRETTY: Style = Style { pretty: true, wrap: 0 };
+
+fn chosen(pretty: &Datum) -> Style {
+    if pretty.is_true() { PRETTY } else { PLAIN }
+}
+
+fn wrapped(at: &Datum) -> Style {
+    Style { wrap: at.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(0), ..PRETTY }
+}
+
+/// What CREATE STATISTICS named: all of it, or just what they are on.
+fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let Some(of) = view.statistics().into_iter().find(|one| one.oid == oid) else { return Ok(Datum::Null) };
+    let column = |n: &i16| quoted(&of.table.columns[*n as usize - 1].name);
+    let mut on: Vec<String> = of.columns.iter().map(column).collect();
+    on.extend(shown_expressions(cx, &view, &of)?);
+    let on = on.join(", ");
+    if !whole {
+        return Ok(Datum::text(on));
+    }
+    let kinds: Vec<&str> = [('d', "ndistinct"), ('f', "dependencies"), ('m', "mcv")]
+        .into_iter()
+        .filter(|(kind, _)| of.kinds.contains(*kind))
+        .map(|(_, name)| name)
+        .collect();
+    let kinds = if matches!(kinds.len(), 0 | 3) { String::new() } else { format!(" ({})", kinds.join(", ")) };
+    let schema = quoted(view.namespace_name(of.namespace).unwrap_or_default());
+    let table = cx.names.object_name(SqlType::REGCLASS, of.table.oid).unwrap_or_default();
+    Ok(Datum::text(format!("CREATE STATISTICS {schema}.{}{kinds} ON {on} FROM {table}", quoted(&of.name))))
+}
+
+fn shown_expressions(cx: &EvalCx<'_>, view: &Arc<CatalogView>, of: &Statistics) -> SqlResult<Vec<String>> {
+    let over = Over::table(&of.table);
+    of.expressions.iter().map(|text| deparse::expression(cx, view, over, text, false)).collect()
+}
+
+fn relation_named(cx: &EvalCx<'_>, name: &Datum) -> SqlResult<u32> {
+    cx.formatting().catalog.object_named(SqlType::REGCLASS, name.as_str().unwrap_or_default())
+}
+
+/// What rows can be changed by: 4 for UPDATE, 8 for INSERT, 16 for DELETE.
+fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> {
+    let bit = |event: Events| match event {
+        Events::UPDATE => 4,
+        Events::INSERT => 8,
+        _ => 16,
+    };
+    let view = cx.view()?;
+    let mut changes = match view.relation(relation) {
+        Some(Relation::Table(table)) if table.materialized.is_none() && !table.is_system() => 4 | 8 | 16,
+        Some(Relation::View(of)) => match &columns_changed(cx, of)?[..] {
+            [] => 0,
+            columns if columns.contains(&true) => 4 | 8 | 16,
+            _ => 16,
+        },
+        _ => 0,
+    };
+    let rules = view.rules_on(relation).iter().filter_map(|rule| rule.rule());
+    for rule in rules.filter(|rule| rule.instead && rule.condition.is_none()) {
+        changes |= bit(rule.event);
+    }
+    if triggers {
+        for trigger in view.triggers_on(relation).iter().filter(|one| one.time == Firing::Instead) {
+            let all = [Events::INSERT, Events::UPDATE, Events::DELETE];
+            all.iter().filter(|event| trigger.events.has(**event)).for_each(|event| changes |= bit(*event));
+        }
+    }
+    Ok(changes)
+}
+
+/// Which columns of a view can be changed through it.
+fn columns_changed(cx: &EvalCx<'_>, of: &Arc<ViewInfo>) -> SqlResult<Vec<bool>> {
+    Ok(Binder::new(cx.db()?, cx.ctx, cx.view()?.clone(), &[])?.changeable(of))
+}
+
+/// Whether a column can be changed: one of a table, or of a view where rules or the view itself let it.
+fn column_changes(cx: &EvalCx<'_>, relation: u32, column: i64, triggers: bool) -> SqlResult<Datum> {
+    const NEEDED: i32 = 4 | 16;
+    if column <= 0 {
+        return Ok(Datum::Bool(false));
+    }
+    let can = match cx.view()?.relation(relation) {
+        Some(Relation::View(of)) => {
+            let own = columns_changed(cx, of)?;
+            let of_rules = own.is_empty() && changes_of(cx, relation, triggers)? & NEEDED == NEEDED;
+            of_rules || own.get(column as usize - 1).is_some_and(|can| *can)
+        }
+        _ => changes_of(cx, relation, triggers)? & NEEDED == NEEDED,
+    };
+    Ok(Datum::Bool(can))
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "row_security_active", [OID] -> BOOL, |cx, a| is_secured(cx, oid(&a[0]))),
+    function!(stable "row_security_active", [TEXT] -> BOOL, |cx, a| {
+        is_secured(cx, relation_named(cx, &a[0])?)
+    }),
+    function!(stable "pg_relation_is_updatable", [REGCLASS, BOOL] -> INT4, |cx, a| {
+        changes_of(cx, oid(&a[0]), a[1].is_true()).map(Datum::Int4)
+    }),
+    function!(stable "pg_column_is_updatable", [REGCLASS, INT2, BOOL] -> BOOL, |cx, a| {
+        column_changes(cx, oid(&a[0]), a[1].as_i64().unwrap_or(0), a[2].is_true())
+    }),
+    function!(stable "pg_get_indexdef", [OID] -> TEXT, |cx, a| of_index(cx, oid(&a[0]), 0, false)),
+    function!(stable "pg_get_indexdef", [OID, INT4, BOOL] -> TEXT, |cx, a| {
+        of_index(cx, oid(&a[0]), a[1].as_i64().unwrap_or(0), a[2].is_true())
+    }),
+    function!(stable "pg_get_viewdef", [OID] -> TEXT, |cx, a| of_view(cx, oid(&a[0]), PLAIN)),
+    function!(stable "pg_get_viewdef", [OID, BOOL] -> TEXT, |cx, a| of_view(cx, oid(&a[0]), chosen(&a[1]))),
+    function!(stable "pg_get_viewdef", [OID, INT4] -> TEXT, |cx, a| of_view(cx, oid(&a[0]), wrapped(&a[1]))),
+    function!(stable "pg_get_viewdef", [TEXT] -> TEXT, |cx, a| {
+        of_view(cx, relation_named(cx, &a[0])?, PLAIN)
+    }),
+    function!(stable "pg_get_viewdef", [TEXT, BOOL] -> TEXT, |cx, a| {
+        of_view(cx, relation_named(cx, &a[0])?, chosen(&a[1]))
+    }),
+    function!(stable "pg_get_constraintdef", [OID] -> TEXT, |cx, a| of_constraint(cx, oid(&a[0]), false)),
+    function!(stable "pg_get_constraintdef", [OID, BOOL] -> TEXT, |cx, a| {
+        of_constraint(cx, oid(&a[0]), a[1].is_true())
+    }),
+    function!(stable "pg_get_statisticsobjdef", [OID] -> TEXT, |cx, a| of_statistics(cx, oid(&a[0]), true)),
+    function!(stable "pg_get_statisticsobjdef_columns", [OID] -> TEXT, |cx, a| of_statistics(cx, oid(&a[0]), false)),
+    function!(stable "pg_get_expr", [TEXT, OID] -> TEXT, |cx, a| {
+        of_expression(cx, &a[0], oid(&a[1]), false)
+    }),
+    function!(stable "pg_get_expr", [TEXT, OID, BOOL] -> TEXT, |cx, a| {
+        of_expression(cx, &a[0], oid(&a[1]), a[2].is_true())
+    }),
+];

@@ -1,0 +1,203 @@
+//! The functions that SQL can call: those of values (`sextant_values::functions`), and here those that look at the clock, the
+//! session or the catalog.
+
+mod advisory;
+mod assign;
+mod clock;
+mod counters;
+mod definitions;
+mod keywords;
+mod large_objects;
+mod partition_condition;
+mod privileges;
+mod relations;
+mod replication;
+mod routines;
+mod sequences;
+mod server;
+pub mod session;
+mod standard;
+pub mod system;
+mod transactions;
+mod trigrams;
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
+pub use privileges::may_stop;
+pub(crate) use privileges::shown as shown_acl;
+pub use routines::body as routine_body;
+pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
+pub(crate) use sextant_values::cast::common_type;
+use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
+use sextant_values::functions::{Body, RowsFunction};
+use sextant_values::{
+    Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
+};
+pub(crate) use standard::is_of_standard;
+pub(crate) use transactions::{FIRST_MULTI_ID, frozen_id};
+
+use crate::expr::EvalCx;
+
+/// The body of a function that looks around.
+type SessionBody = fn(&EvalCx<'_>, &[Datum]) -> SqlResult<Datum>;
+type SessionFunction = functions::Function<SessionBody>;
+
+/// What a function does.
+#[derive(Debug, Clone, Copy)]
+pub enum Run {
+    Values(Body),
+    Session(SessionBody),
+}
+
+impl Run {
+    #[inline]
+    pub(crate) fn call(
+        self,
+        cx: &EvalCx<'_>,
+        (types, result): (&[SqlType], SqlType),
+        args: &[Datum],
+    ) -> SqlResult<Datum> {
+        match self {
+            Run::Values(run) => {
+                run(&functions::Call { formatting: cx.formatting(), types, result, declared: None }, args)
+            }
+            Run::Session(run) => run(cx, args),
+        }
+    }
+}
+
+/// A function that an expression calls.
+pub type Function = functions::Function<Run>;
+
+/// All of one name, in the order of their tables.
+static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|| {
+    let values = functions::all().map(|f| f.with_body(Run::Values(f.run)));
+    let session = system::ALL
+        .iter()
+        .chain(sequences::ALL)
+        .chain(clock::ALL)
+        .chain(definitions::ALL)
+        .chain(relations::ALL)
+        .chain(privileges::ALL)
+        .chain(privileges::ABOUT.iter().chain(privileges::ABOUT_COLUMNS).flatten())
+        .chain(replication::ALL)
+        .chain(server::ALL)
+        .chain(counters::ALL)
+        .chain(standard::ALL)
+        .chain(large_objects::ALL)
+        .chain(transactions::ALL)
+        .chain(trigrams::ALL)
+        .chain(routines::ALL);
+    let session =
+        session.chain(session::ALL).chain(advisory::ALL.iter().flatten()).chain(advisory::UNLOCK_ALL);
+    let mut by_name: HashMap<_, Vec<Function>> = HashMap::new();
+    for f in values.chain(session.map(|f| f.with_body(Run::Session(f.run)))) {
+        by_name.entry(f.name).or_default().push(f);
+    }
+    by_name
+});
+
+/// The function, or operator, that a call means.
+pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Run>, Unresolved> {
+    let named = || BY_NAME.get(name).into_iter().flatten();
+    match resolve(named(), given) {
+        // A literal does not say that an extension is meant, or a transaction.
+        Err(Unresolved::Ambiguous) => resolve(
+            named().filter(|f| f.args.iter().all(|ty| !matches!(ty.oid, oids::HSTORE | oids::XID))),
+            given,
+        ),
+        found => found,
+    }
+}
+
+/// Those that give rows, by name.
+static ROWS_BY_NAME: LazyLock<HashMap<&'static str, Vec<functions::Function<&'static RowsFunction>>>> =
+    LazyLock::new(|| {
+        let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+        for rows in functions::all_rows().chain(keywords::ROWS) {
+            by_name.entry(rows.function.name).or_default().push(rows.function.with_body(rows));
+        }
+        by_name
+    });
+
+/// The function that gives rows which a call means.
+pub(crate) fn find_rows(
+    name: &str,
+    given: &[SqlType],
+) -> Result<Resolved<'static, &'static RowsFunction>, Unresolved> {
+    resolve(ROWS_BY_NAME.get(name).into_iter().flatten(), given)
+}
+
+/// True if a function of this name gives rows.
+pub(crate) fn gives_rows(name: &str) -> bool {
+    ROWS_BY_NAME.contains_key(name)
+}
+
+/// Every function and operator.
+pub(crate) fn all() -> impl Iterator<Item = &'static Function> {
+    BY_NAME.values().flatten()
+}
+
+/// Whether a function, or operator, is declared for two values of just this type.
+pub(crate) fn pairs(name: &str, ty: SqlType) -> bool {
+    let is_it = |f: &Function| f.args.len() == 2 && f.args.iter().all(|arg| arg.oid == ty.oid);
+    BY_NAME.get(name).into_iter().flatten().any(is_it)
+}
+
+/// True if there is any function of this name.
+pub fn exists(name: &str) -> bool {
+    BY_NAME.contains_key(name)
+}
+
+/// What values are made of by the grammar.
+pub(crate) static ARRAY: LazyLock<Function> = LazyLock::new(|| of_values(&functions::ARRAY));
+/// `a[1]`.
+pub(crate) static SUBSCRIPT: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SUBSCRIPT));
+/// `a[1:2]`.
+pub(crate) static SLICE: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SLICE));
+
+fn of_values(function: &functions::Function<Body>) -> Function {
+    function.with_body(Run::Values(function.run))
+}
+
+/// `42883`, with the types of the arguments as they are shown.
+pub(crate) fn undefined(name: &str, given: &str) -> SqlError {
+    let message = format!("function {name}({given}) does not exist");
+    SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
+        "No function matches the given name and argument types. You might need to add explicit type casts.",
+    )
+}
+
+pub(crate) static LIKE: Function =
+    function!("~~", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_like(a, false)));
+pub(crate) static ILIKE: Function =
+    function!("~~*", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_like(a, true)));
+pub(crate) static MATCH: Function =
+    function!("~", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_matches(a, false)));
+pub(crate) static MATCH_ANY_CASE: Function =
+    function!("~*", [TEXT, TEXT] -> BOOL, Run::Values(|_, a| run_matches(a, true)));
+
+fn run_like(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
+    let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
+    let escape = match a.get(2) {
+        None => Some('\\'),
+        Some(_) => {
+            let mut chars = text(2).chars();
+            let first = chars.next();
+            if chars.next().is_some() {
+                let message = "invalid escape string";
+                return Err(SqlError::new(sqlstate::INVALID_ESCAPE, message)
+                    .hint("Escape string must be empty or one character."));
+            }
+            first
+        }
+    };
+    like(text(0), text(1), escape, ignore_case).map(Datum::Bool)
+}
+
+fn run_matches(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
+    let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
+    matches(text(0), text(1), ignore_case).map(Datum::Bool)
+}

@@ -1,0 +1,406 @@
+//! `has_table_privilege` and its kin, and the functions of `aclitem`, which is text here.
+
+use sextant_catalog::{
+    Acl, CatalogView, Commented, EVERYBODY, Given, Kind, Language, Relation, Rights, SUPERUSER,
+};
+use sextant_values::functions::Function;
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
+
+use super::SessionFunction;
+use crate::database::sessions::undefined_database;
+use crate::expr::EvalCx;
+use crate::{SessionContext, SessionState};
+
+const TEXT_ARRAY: SqlType = SqlType::of(1009);
+
+fn text(datum: &Datum) -> &str {
+    datum.as_str().unwrap_or_default()
+}
+
+fn oid(datum: &Datum) -> u32 {
+    datum.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+fn undefined(what: &str, name: &str) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("{what} \"{name}\" does not exist"))
+}
+
+/// The role that is asked about: by its name or OID, else the session's.
+fn role(cx: &EvalCx<'_>, view: &CatalogView, given: Option<&Datum>) -> SqlResult<u32> {
+    match given {
+        None => Ok(cx.ctx.role()),
+        Some(Datum::Text(name)) if &**name == "public" => Ok(EVERYBODY),
+        Some(Datum::Text(name)) => cx.ctx.role_named(view, name),
+        Some(number) => Ok(oid(number)),
+    }
+}
+
+/// The rights that a list names, those on their own and those WITH GRANT OPTION.
+fn wanted(list: &str, all: Rights) -> SqlResult<(Rights, Rights)> {
+    let (mut plain, mut options) = (Rights::NONE, Rights::NONE);
+    for word in list.split(',').map(str::trim) {
+        let upper = word.to_ascii_uppercase();
+        let (name, option) = match upper.strip_suffix(" WITH GRANT OPTION") {
+            Some(name) => (name, true),
+            None => (upper.as_str(), false),
+        };
+        let right = Rights::named(name).filter(|right| all.has(*right)).ok_or_else(|| {
+            let message = format!("unrecognized privilege type: \"{word}\"");
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
+        })?;
+        match option {
+            true => options = options | right,
+            false => plain = plain | right,
+        }
+    }
+    Ok((plain, options))
+}
+
+/// Whether a role has any of the rights on an object.
+fn has(view: &CatalogView, role: u32, on: Commented, (plain, options): (Rights, Rights)) -> bool {
+    !(view.rights(role, on) & plain).is_empty() || !(view.rights_to_give(role, on) & options).is_empty()
+}
+
+/// An object by its name, an error where there is none; or by its OID, `None` where there is none.
+type Find = fn(&EvalCx<'_>, &CatalogView, &Datum) -> SqlResult<Option<Commented>>;
+
+fn has_privilege(
+    cx: &EvalCx<'_>,
+    (of, kind, find): (Option<&Datum>, Kind, Find),
+    object: &Datum,
+    rights: &Datum,
+) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let role = role(cx, &view, of)?;
+    let found = find(cx, &view, object)?;
+    let wanted = wanted(text(rights), kind.rights())?;
+    Ok(found.map_or(Datum::Null, |on| Datum::Bool(has(&view, role, on, wanted))))
+}
+
+fn named(cx: &EvalCx<'_>, ty: SqlType, object: &Datum) -> SqlResult<u32> {
+    match object {
+        Datum::Text(name) => cx.formatting().catalog.object_named(ty, name),
+        number => Ok(oid(number)),
+    }
+}
+
+fn relation(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    let oid = named(cx, SqlType::REGCLASS, object)?;
+    let is_there = view.relation(oid).is_some() || crate::system::all().any(|system| system.oid == oid);
+    Ok(is_there.then_some(Commented::Relation(oid, 0)))
+}
+
+fn sequence(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    let Some(on) = relation(cx, view, object)? else { return Ok(None) };
+    match view.relation(on.place().1) {
+        Some(Relation::Sequence(_)) => Ok(Some(on)),
+        _ => {
+            let message = format!("\"{}\" is not a sequence", view.called(on).1);
+            Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+        }
+    }
+}
+
+fn schema(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    let oid = match object {
+        Datum::Text(name) => view.namespace(cx.ctx.schema(name)).ok_or_else(|| {
+            SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{name}\" does not exist"))
+        })?,
+        number => oid(number),
+    };
+    Ok(view.namespace_name(oid).map(|_| Commented::Schema(oid)))
+}
+
+fn routine(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    let oid = named(cx, SqlType::REGPROCEDURE, object)?;
+    let is_there = view.routine(oid).is_some() || crate::system::procedures::by_oid(oid).is_some();
+    Ok(is_there.then_some(Commented::Routine(oid)))
+}
+
+fn of_type(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    let oid = named(cx, SqlType::REGTYPE, object)?;
+    let is_there = view.type_info(oid).is_some() || SqlType::from_stored_oid(oid).is_some();
+    Ok(is_there.then_some(Commented::Type(oid)))
+}
+
+fn language(_: &EvalCx<'_>, _: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    const INTERNAL: u32 = 12;
+    let oid = match object {
+        Datum::Text(name) if &**name == "internal" => INTERNAL,
+        Datum::Text(name) => Language::named(name).ok_or_else(|| undefined("language", name))?.oid(),
+        number => oid(number),
+    };
+    let is_there = oid == INTERNAL || Language::of_oid(oid).is_some();
+    Ok(is_there.then_some(Commented::Language(oid)))
+}
+
+fn database(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Option<Commented>> {
+    match object {
+        Datum::Text(name) => {
+            let found = cx.ctx.database_named(view, name).ok_or_else(|| undefined_database(name))?;
+            Ok(Some(Commented::Database(found)))
+        }
+        number => {
+            let number = oid(number);
+            let is_there = number == view.own_database() || view.database(number).is_some();
+            Ok(is_there.then_some(Commented::Database(number)))
+        }
+    }
+}
+
+/// Nothing can be granted on the two tablespaces that there are.
+fn has_on_tablespace(
+    cx: &EvalCx<'_>,
+    of: Option<&Datum>,
+    object: &Datum,
+    rights: &Datum,
+) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let role = role(cx, &view, of)?;
+    let is_there = match object {
+        Datum::Text(name) if !matches!(&**name, "pg_default" | "pg_global") => {
+            return Err(undefined("tablespace", name));
+        }
+        Datum::Text(_) => true,
+        number => matches!(oid(number), 1663 | 1664),
+    };
+    wanted(text(rights), Rights::CREATE)?;
+    Ok(if is_there { Datum::Bool(view.inherits(role, SUPERUSER)) } else { Datum::Null })
+}
+
+/// There is no object of these kinds.
+fn none(what: &'static str, object: &Datum) -> SqlResult<Option<Commented>> {
+    match object {
+        Datum::Text(name) => Err(undefined(what, name)),
+        _ => Ok(None),
+    }
+}
+
+/// Whether a role has a right on a column, or on the whole table.
+fn has_on_column(
+    cx: &EvalCx<'_>,
+    of: Option<&Datum>,
+    (table, column): (&Datum, &Datum),
+    rights: &Datum,
+) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let role = role(cx, &view, of)?;
+    let Some(on) = relation(cx, &view, table)? else { return Ok(Datum::Null) };
+    let oid = on.place().1;
+    let columns = view.relation(oid).map_or(&[][..], Relation::columns);
+    let live = |n: &usize| columns.get(*n).is_some_and(|column| !column.dropped);
+    let n = match column {
+        Datum::Text(name) => {
+            let found = columns.iter().position(|column| !column.dropped && column.name == **name);
+            Some(found.ok_or_else(|| {
+                let message =
+                    format!("column \"{name}\" of relation \"{}\" does not exist", view.called(on).1);
+                SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+            })?)
+        }
+        number => number.as_i64().and_then(|n| usize::try_from(n - 1).ok()).filter(live),
+    };
+    let wanted = wanted(text(rights), Kind::Column.rights())?;
+    let Some(n) = n else { return Ok(Datum::Null) };
+    let own = Commented::Relation(oid, n as i32 + 1);
+    Ok(Datum::Bool(has(&view, role, on, wanted) || has(&view, role, own, wanted)))
+}
+
+/// The same of any column.
+fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let role = role(cx, &view, of)?;
+    let found = relation(cx, &view, table)?;
+    let wanted = wanted(text(rights), Kind::Column.rights())?;
+    let Some(on) = found else { return Ok(Datum::Null) };
+    let oid = on.place().1;
+    let mut columns = view.columns_given(oid).map(|column| Commented::Relation(oid, column));
+    Ok(Datum::Bool(has(&view, role, on, wanted) || columns.any(|on| has(&view, role, on, wanted))))
+}
+
+/// Settings are for superusers to give rights on.
+fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, rights: &Datum) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let role = role(cx, &view, of)?;
+    for word in text(rights).split(',').map(str::trim) {
+        let upper = word.to_ascii_uppercase();
+        if !matches!(upper.trim_end_matches(" WITH GRANT OPTION"), "SET" | "ALTER SYSTEM") {
+            let message = format!("unrecognized privilege type: \"{word}\"");
+            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+        }
+    }
+    Ok(Datum::Bool(view.is_superuser(role)))
+}
+
+/// `pg_has_role`: MEMBER may become the role, USAGE has its rights without that.
+fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let (role, other) = (role(cx, &view, of)?, role_of(cx, &view, other)?);
+    let mut is_any = false;
+    for word in text(how).split(',').map(str::trim) {
+        is_any |= match word.to_ascii_uppercase().as_str() {
+            "USAGE" => view.inherits(role, other),
+            "MEMBER" => view.is_member(role, other),
+            "USAGE WITH GRANT OPTION"
+            | "USAGE WITH ADMIN OPTION"
+            | "MEMBER WITH GRANT OPTION"
+            | "MEMBER WITH ADMIN OPTION" => view.is_superuser(role) || view.gives_role(role, other),
+            _ => {
+                let message = format!("unrecognized privilege type: \"{word}\"");
+                return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+            }
+        };
+    }
+    Ok(Datum::Bool(is_any))
+}
+
+fn role_of(cx: &EvalCx<'_>, view: &CatalogView, given: &Datum) -> SqlResult<u32> {
+    match given {
+        Datum::Text(name) => cx.ctx.role_named(view, name),
+        number => Ok(oid(number)),
+    }
+}
+
+/// 42501 where the role may not stop what a session does: that takes the rights of its role, or those of `pg_signal_backend`.
+pub(super) fn may_signal(cx: &EvalCx<'_>, pid: i32, verb: &str) -> SqlResult<()> {
+    let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
+    match sessions.iter().find(|session| session.pid == pid) {
+        Some(session) => may_stop(cx.ctx, &*cx.view()?, session, verb),
+        None => Ok(()),
+    }
+}
+
+/// The same of a session that is known.
+pub fn may_stop(
+    ctx: &SessionContext,
+    view: &CatalogView,
+    session: &SessionState,
+    verb: &str,
+) -> SqlResult<()> {
+    const SIGNAL_BACKEND: u32 = 4200;
+    let own = ctx.role();
+    if view.is_superuser(own) {
+        return Ok(());
+    }
+    let other = view.role_named(&session.user).map_or(SUPERUSER, |role| role.oid);
+    let (what, done) = if verb == "cancel" { ("query", "canceled") } else { ("process", "terminated") };
+    let message = match () {
+        () if view.is_superuser(other) => format!("must be a superuser to {verb} superuser {what}"),
+        () if view.inherits(own, other) || view.inherits(own, SIGNAL_BACKEND) => return Ok(()),
+        () => format!(
+            "must be a member of the role whose {what} is being {done} or member of pg_signal_backend"
+        ),
+    };
+    Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
+}
+
+/// Items of an [`Acl`] as text, with the names that roles have in the session.
+pub(crate) fn shown(cx: &EvalCx<'_>, view: &CatalogView, acl: &Acl) -> Datum {
+    let name = |role: u32| match view.role(role).is_some() {
+        true => cx.ctx.role_shown(view, role).into_owned(),
+        false => role.to_string(),
+    };
+    let items = acl.0.iter().map(|given| Datum::text(given.shown(name))).collect();
+    Datum::array(Array::of(SqlType::TEXT, items))
+}
+
+fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum> {
+    let kind = text(kind);
+    let view = cx.view()?;
+    match (Kind::of_letter(kind), kind) {
+        (Some(kind), _) => Ok(shown(cx, &view, &Acl::usual(kind, oid(owner)))),
+        // What there is none of here.
+        (None, "t" | "F" | "p") => Ok(shown(cx, &view, &Acl::default())),
+        (None, _) => Err(SqlError::internal(format!("unrecognized object type abbreviation: {kind}"))),
+    }
+}
+
+fn make_item(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let (rights, _) = wanted(text(&a[2]), !Rights::NONE)?;
+    let options = if a[3].is_true() { rights } else { Rights::NONE };
+    let given = Given { to: oid(&a[0]), by: oid(&a[1]), rights, options };
+    let view = cx.view()?;
+    Ok(Datum::text(given.shown(|role| cx.ctx.role_shown(&view, role).into_owned())))
+}
+
+/// A function about a role, an object by name or OID, and rights: in all of its forms.
+macro_rules! about {
+    ($name:literal, $ask:expr) => {
+        [
+            function!(stable $name, [NAME, TEXT, TEXT] -> BOOL, |cx, a| $ask(cx, Some(&a[0]), &a[1], &a[2])),
+            function!(stable $name, [NAME, OID, TEXT] -> BOOL, |cx, a| $ask(cx, Some(&a[0]), &a[1], &a[2])),
+            function!(stable $name, [OID, TEXT, TEXT] -> BOOL, |cx, a| $ask(cx, Some(&a[0]), &a[1], &a[2])),
+            function!(stable $name, [OID, OID, TEXT] -> BOOL, |cx, a| $ask(cx, Some(&a[0]), &a[1], &a[2])),
+            function!(stable $name, [TEXT, TEXT] -> BOOL, |cx, a| $ask(cx, None, &a[0], &a[1])),
+            function!(stable $name, [OID, TEXT] -> BOOL, |cx, a| $ask(cx, None, &a[0], &a[1])),
+        ]
+    };
+    ($name:literal, $kind:ident, $find:expr) => {
+        about!($name, |cx, of, object, rights| has_privilege(cx, (of, Kind::$kind, $find), object, rights))
+    };
+}
+
+pub(super) static ABOUT: &[[SessionFunction; 6]] = &[
+    about!("has_table_privilege", Table, relation),
+    about!("has_sequence_privilege", Sequence, sequence),
+    about!("has_schema_privilege", Schema, schema),
+    about!("has_function_privilege", Routine, routine),
+    about!("has_type_privilege", Type, of_type),
+    about!("has_language_privilege", Language, language),
+    about!("has_database_privilege", Database, database),
+    about!("has_server_privilege", Language, |_, _, object| none("server", object)),
+    about!("has_foreign_data_wrapper_privilege", Language, |_, _, object| {
+        none("foreign-data wrapper", object)
+    }),
+    about!("has_any_column_privilege", has_on_any),
+    about!("has_tablespace_privilege", has_on_tablespace),
+];
+
+/// A function about a column, by its name or number.
+macro_rules! about_column {
+    ($column:ident) => {
+        [
+            function!(stable "has_column_privilege", [NAME, TEXT, $column, TEXT] -> BOOL, |cx, a| {
+                has_on_column(cx, Some(&a[0]), (&a[1], &a[2]), &a[3])
+            }),
+            function!(stable "has_column_privilege", [NAME, OID, $column, TEXT] -> BOOL, |cx, a| {
+                has_on_column(cx, Some(&a[0]), (&a[1], &a[2]), &a[3])
+            }),
+            function!(stable "has_column_privilege", [OID, TEXT, $column, TEXT] -> BOOL, |cx, a| {
+                has_on_column(cx, Some(&a[0]), (&a[1], &a[2]), &a[3])
+            }),
+            function!(stable "has_column_privilege", [OID, OID, $column, TEXT] -> BOOL, |cx, a| {
+                has_on_column(cx, Some(&a[0]), (&a[1], &a[2]), &a[3])
+            }),
+            function!(stable "has_column_privilege", [TEXT, $column, TEXT] -> BOOL, |cx, a| {
+                has_on_column(cx, None, (&a[0], &a[1]), &a[2])
+            }),
+            function!(stable "has_column_privilege", [OID, $column, TEXT] -> BOOL, |cx, a| {
+                has_on_column(cx, None, (&a[0], &a[1]), &a[2])
+            }),
+        ]
+    };
+}
+
+pub(super) static ABOUT_COLUMNS: &[[SessionFunction; 6]] = &[about_column!(TEXT), about_column!(INT2)];
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "has_parameter_privilege", [NAME, TEXT, TEXT] -> BOOL, |cx, a| {
+        has_on_setting(cx, Some(&a[0]), &a[2])
+    }),
+    function!(stable "has_parameter_privilege", [OID, TEXT, TEXT] -> BOOL, |cx, a| {
+        has_on_setting(cx, Some(&a[0]), &a[2])
+    }),
+    function!(stable "has_parameter_privilege", [TEXT, TEXT] -> BOOL, |cx, a| has_on_setting(cx, None, &a[1])),
+    function!(stable "pg_has_role", [NAME, NAME, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
+    function!(stable "pg_has_role", [NAME, OID, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
+    function!(stable "pg_has_role", [OID, NAME, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
+    function!(stable "pg_has_role", [OID, OID, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
+    function!(stable "pg_has_role", [NAME, TEXT] -> BOOL, |cx, a| has_role(cx, None, &a[0], &a[1])),
+    function!(stable "pg_has_role", [OID, TEXT] -> BOOL, |cx, a| has_role(cx, None, &a[0], &a[1])),
+    Function {
+        result: TEXT_ARRAY,
+        ..function!(stable "acldefault", [CHAR, OID] -> TEXT, |cx, a| acl_default(cx, &a[0], &a[1]))
+    },
+    function!(stable "makeaclitem", [OID, OID, TEXT, BOOL] -> TEXT, make_item),
+];

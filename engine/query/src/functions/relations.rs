@@ -1,0 +1,136 @@
+//! What psql and drivers ask about relations beside their definitions.
+
+use sextant_catalog::{AccessMethod, IndexInfo, Relation, quoted};
+use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
+
+use super::SessionFunction;
+use super::partition_condition::of_partition;
+use crate::deparse;
+use crate::deparse::Style;
+use crate::expr::EvalCx;
+
+fn oid(d: &Datum) -> u32 {
+    d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+/// The table that a partition belongs to in the end.
+fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
+    Ok(cx.view()?.line_of(relation).last().map_or(Datum::Null, |root| Datum::Oid(*root)))
+}
+
+/// A rule's definition. That which makes a view has the view's OID.
+fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    if let Some(routine) = view.routine(rule)
+        && let Some(of) = routine.rule()
+    {
+        return deparse::rule(cx, &view, of, routine.rule_name(), pretty).map(Datum::text);
+    }
+    let Some(relation @ Relation::View(of)) = view.relation(rule) else { return Ok(Datum::Null) };
+    let Some(query) = deparse::view_query(cx, &view, relation, Style { pretty, wrap: 0 })? else {
+        return Ok(Datum::Null);
+    };
+    let schema = view.namespace_name(of.namespace).unwrap_or_default();
+    let name = match pretty {
+        true => cx.names.object_name(SqlType::REGCLASS, of.oid).unwrap_or_default(),
+        false => format!("{}.{}", quoted(schema), quoted(&of.name)),
+    };
+    Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
+}
+
+/// What an index can do with one of its columns, from 1; `None` for what cannot be said of it.
+fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<bool> {
+    let n = usize::try_from(column - 1).ok().filter(|n| *n < index.columns.len() + index.include.len())?;
+    let (method, order) = (index.shown_method(), index.columns.get(n).map(|part| part.order));
+    let is_btree = method == AccessMethod::Btree;
+    match property.to_ascii_lowercase().as_str() {
+        "asc" => order.map(|order| is_btree && !order.descending),
+        "desc" => order.map(|order| is_btree && order.descending),
+        "nulls_first" => order.map(|order| is_btree && order.nulls_first),
+        "nulls_last" => order.map(|order| is_btree && !order.nulls_first),
+        "orderable" => Some(is_btree && order.is_some()),
+        "distance_orderable" => Some(false),
+        "returnable" => Some(is_btree),
+        "search_array" => order.map(|_| is_btree),
+        "search_nulls" => order.map(|_| !matches!(method, AccessMethod::Hash | AccessMethod::Gin)),
+        _ => None,
+    }
+}
+
+/// What an index can do as a whole, or with `of_method` all of its kind; `None` for what is no such property.
+fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<bool> {
+    use AccessMethod::{Brin, Btree, Gin, Gist, Hash, Spgist};
+    Some(match (property.to_ascii_lowercase().as_str(), of_method) {
+        ("clusterable", false) => matches!(method, Btree | Gist),
+        ("index_scan", false) | ("can_exclude", true) => !matches!(method, Gin | Brin),
+        ("bitmap_scan", false) => true,
+        ("backward_scan", false) => matches!(method, Btree | Hash),
+        ("can_order" | "can_unique", true) => method == Btree,
+        ("can_multi_col", true) => !matches!(method, Hash | Spgist),
+        ("can_include", true) => matches!(method, Btree | Gist | Spgist),
+        _ => return None,
+    })
+}
+
+/// An encoding's number, of those that a server can have; -1 for a name that none has.
+fn encoding(name: &str) -> i32 {
+    let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
+    match plain.to_ascii_lowercase().as_str() {
+        "sqlascii" => 0,
+        "utf8" | "unicode" => 6,
+        "latin1" | "iso88591" => 8,
+        _ => -1,
+    }
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "pg_partition_root", [REGCLASS] -> REGCLASS, |cx, a| partition_root(cx, oid(&a[0]))),
+    function!(stable "pg_get_ruledef", [OID] -> TEXT, |cx, a| rule(cx, oid(&a[0]), false)),
+    function!(stable "pg_get_ruledef", [OID, BOOL] -> TEXT, |cx, a| {
+        rule(cx, oid(&a[0]), a[1].is_true())
+    }),
+    function!(stable "pg_get_partition_constraintdef", [OID] -> TEXT, |cx, a| {
+        let view = cx.view()?;
+        let Some(table) = view.table(oid(&a[0])) else { return Ok(Datum::Null) };
+        Ok(of_partition(cx, &view, table)?.map_or(Datum::Null, Datum::text))
+    }),
+    function!(stable "pg_index_column_has_property", [REGCLASS, INT4, TEXT] -> BOOL, |cx, a| {
+        let view = cx.view()?;
+        let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
+        let has = column_property(index, a[1].as_i64().unwrap_or_default(), a[2].as_str().unwrap_or_default());
+        Ok(has.map_or(Datum::Null, Datum::Bool))
+    }),
+    function!(stable "pg_index_has_property", [REGCLASS, TEXT] -> BOOL, |cx, a| {
+        let view = cx.view()?;
+        let Some(Relation::Index(index)) = view.relation(oid(&a[0])) else { return Ok(Datum::Null) };
+        Ok(property(index.shown_method(), a[1].as_str().unwrap_or_default(), false).map_or(Datum::Null, Datum::Bool))
+    }),
+    function!(stable "pg_indexam_has_property", [OID, TEXT] -> BOOL, |_, a| {
+        let method = AccessMethod::ALL.into_iter().find(|method| method.oid() == oid(&a[0]));
+        let has = method.and_then(|method| property(method, a[1].as_str().unwrap_or_default(), true));
+        Ok(has.map_or(Datum::Null, Datum::Bool))
+    }),
+    function!(stable "oidvectortypes", [OIDVECTOR] -> TEXT, |cx, a| {
+        let Datum::Array(types) = &a[0] else { return Ok(Datum::Null) };
+        let name = |ty: &Datum| cx.names.object_name(SqlType::REGTYPE, oid(ty)).unwrap_or_else(|| "???".to_owned());
+        Ok(Datum::text(types.items.iter().map(name).collect::<Vec<_>>().join(", ")))
+    }),
+    // Relations have pages of the volume, and no files.
+    function!(stable "pg_relation_filepath", [REGCLASS] -> TEXT, |_, _| Ok(Datum::Null)),
+    function!("pg_encoding_max_length", [INT4] -> INT4, |_, a| {
+        Ok(match a[0].as_i64() {
+            Some(6) => Datum::Int4(4),
+            Some(0 | 8) => Datum::Int4(1),
+            _ => Datum::Null,
+        })
+    }),
+    function!(stable "pg_char_to_encoding", [NAME] -> INT4, |_, a| {
+        Ok(Datum::Int4(encoding(a[0].as_str().unwrap_or_default())))
+    }),
+    // What there is of these is the system's own.
+    function!(stable "pg_statistics_obj_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_ts_config_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_ts_dict_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_ts_parser_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_ts_template_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+];

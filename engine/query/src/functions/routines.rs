@@ -1,0 +1,294 @@
+//! What routines and triggers are defined as: pg_get_functiondef() and its kin, in PostgreSQL's words.
+
+use sextant_catalog::{
+    Body, DeclaredType, Events, Firing, Names, RoutineInfo, TriggerInfo, Way, quoted, stored_expr,
+};
+use sextant_values::functions::Volatility;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
+
+use super::SessionFunction;
+use crate::expr::EvalCx;
+
+fn oid(d: &Datum) -> u32 {
+    d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+fn literal(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}
+
+fn type_name(names: &Names<'_>, of: DeclaredType) -> String {
+    names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_else(|| of.ty.name().to_owned())
+}
+
+/// Parameters as a definition has them, without those of RETURNS TABLE.
+pub(crate) fn arguments(names: &Names<'_>, routine: &RoutineInfo, defaults: bool) -> String {
+    let one = |parameter: &sextant_catalog::Parameter| {
+        let way = match parameter.way {
+            Way::In if routine.is_procedure => "IN ",
+            Way::In | Way::Table => "",
+            Way::Out => "OUT ",
+            Way::Both => "INOUT ",
+            Way::Variadic => "VARIADIC ",
+        };
+        let name = parameter.name.as_ref().map(|name| quoted(name) + " ").unwrap_or_default();
+        let default = parameter.default.as_ref().filter(|_| defaults);
+        let default = default.map(|text| format!(" DEFAULT {}", shown_text(names, text)));
+        format!("{way}{name}{}{}", type_name(names, parameter.of), default.unwrap_or_default())
+    };
+    let all = routine.parameters.iter().filter(|parameter| parameter.way != Way::Table);
+    let mut all: Vec<String> = all.map(one).collect();
+    let direct = routine.aggregate().and_then(|of| of.direct);
+    let Some((count, _)) = direct.filter(|(count, _)| *count <= all.len()) else { return all.join(", ") };
+    let sorted = all.split_off(count).join(", ");
+    let space = if all.is_empty() { "" } else { " " };
+    format!("{}{space}ORDER BY {sorted}", all.join(", "))
+}
+
+/// A kept text with the names that things have now.
+fn shown_text(names: &Names<'_>, text: &str) -> String {
+    let Ok(mut expr) = stored_expr::expression(text) else { return text.to_owned() };
+    stored_expr::with_names(&mut expr, names);
+    expr.to_string()
+}
+
+pub(crate) fn result(names: &Names<'_>, routine: &RoutineInfo) -> Option<String> {
+    if routine.is_procedure {
+        return None;
+    }
+    let table: Vec<_> = routine.parameters.iter().filter(|one| one.way == Way::Table).collect();
+    if !table.is_empty() {
+        let column = |one: &&sextant_catalog::Parameter| {
+            let name = one.name.as_deref().unwrap_or_default();
+            format!("{} {}", quoted(name), type_name(names, one.of))
+        };
+        return Some(format!("TABLE({})", table.iter().map(column).collect::<Vec<_>>().join(", ")));
+    }
+    let set = if routine.gives_rows { "SETOF " } else { "" };
+    Some(format!("{set}{}", type_name(names, routine.result)))
+}
+
+/// How a routine is called by its schema and name.
+fn qualified(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
+    let view = cx.view()?;
+    let schema = view.namespace_name(routine.namespace).unwrap_or_default();
+    Ok(format!("{}.{}", quoted(schema), quoted(&routine.name)))
+}
+
+fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
+    let (names, word) = (&cx.names, if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" });
+    let args = arguments(names, routine, true);
+    let mut text = format!("CREATE OR REPLACE {word} {}({args})\n", qualified(cx, routine)?);
+    if let Some(result) = result(names, routine) {
+        text += &format!(" RETURNS {result}\n");
+    }
+    text += &format!(" LANGUAGE {}\n", routine.language.name());
+    let mut words = String::new();
+    words += match routine.volatility {
+        Volatility::Immutable => " IMMUTABLE",
+        Volatility::Stable => " STABLE",
+        Volatility::Volatile => "",
+    };
+    words += match routine.parallel.as_str() {
+        "s" => " PARALLEL SAFE",
+        "r" => " PARALLEL RESTRICTED",
+        _ => "",
+    };
+    let flags = [
+        (routine.strict, " STRICT"),
+        (routine.definer, " SECURITY DEFINER"),
+        (routine.leakproof, " LEAKPROOF"),
+    ];
+    flags.iter().filter(|(set, _)| *set).for_each(|(_, word)| words += word);
+    if routine.cost != 100.0 {
+        words += &format!(" COST {}", routine.cost);
+    }
+    if routine.gives_rows && routine.rows != 1000.0 {
+        words += &format!(" ROWS {}", routine.rows);
+    }
+    if !words.is_empty() {
+        text += &(words + "\n");
+    }
+    for setting in &routine.settings {
+        let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
+        let value = match name {
+            "search_path" => {
+                let names = sextant_catalog::identifiers::list(value).into_iter().map(|name| literal(&name));
+                names.collect::<Vec<_>>().join(", ")
+            }
+            _ => literal(value),
+        };
+        text += &format!(" SET {} TO {value}\n", quoted(name));
+    }
+    match &routine.body {
+        Body::Text(source) => {
+            let mut tag = word.to_lowercase();
+            while source.contains(&format!("${tag}$")) {
+                tag.push('x');
+            }
+            text += &format!("AS ${tag}${source}${tag}$\n");
+        }
+        Body::Statements(..) => {
+            text += &(crate::deparse::body(cx, &cx.view()?, routine)?.unwrap_or_default() + "\n");
+        }
+        Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_) => {
+            let message = format!("\"{}\" is an aggregate function", routine.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+    }
+    Ok(text)
+}
+
+/// The body of a function that was read when it was made.
+pub fn body(names: &Names<'_>, routine: &RoutineInfo) -> Option<String> {
+    let Body::Statements(statements, is_return) = &routine.body else { return None };
+    let shown = |text: &String| match stored_expr::query(text) {
+        Ok(mut query) => {
+            stored_expr::query_with_names(&mut query, names);
+            query.to_string()
+        }
+        Err(_) => text.clone(),
+    };
+    if let (true, [one]) = (is_return, &statements[..]) {
+        let text = shown(one);
+        return Some(format!("RETURN {}", text.strip_prefix("SELECT ").unwrap_or(&text)));
+    }
+    let lines: String = statements.iter().map(|one| format!(" {};\n", shown(one))).collect();
+    Some(format!("BEGIN ATOMIC\n{lines}END"))
+}
+
+fn of_routine(
+    cx: &EvalCx<'_>,
+    a: &[Datum],
+    f: impl FnOnce(&RoutineInfo) -> SqlResult<Option<String>>,
+) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    match view.routine(oid(&a[0])) {
+        Some(routine) => Ok(f(routine)?.map_or(Datum::Null, Datum::text)),
+        None => Ok(Datum::Null),
+    }
+}
+
+fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> SqlResult<String> {
+    let view = cx.view()?;
+    let constraint = if trigger.constraint.is_some() { "CONSTRAINT " } else { "" };
+    let time = match trigger.time {
+        Firing::Before => "BEFORE",
+        Firing::After => "AFTER",
+        Firing::Instead => "INSTEAD OF",
+    };
+    let relation = view.relation(trigger.relation);
+    let columns = relation.map_or(&[][..], sextant_catalog::Relation::columns);
+    let set: Vec<String> =
+        trigger.columns.iter().filter_map(|n| columns.get(*n)).map(|column| quoted(&column.name)).collect();
+    let events = [Events::INSERT, Events::DELETE, Events::UPDATE, Events::TRUNCATE];
+    let event = |event: &Events| match (*event, set.is_empty()) {
+        (Events::UPDATE, false) => format!("UPDATE OF {}", set.join(", ")),
+        (event, _) => event.name().to_owned(),
+    };
+    let events: Vec<String> = events.iter().filter(|one| trigger.events.has(**one)).map(event).collect();
+    let (namespace, name) = relation.map_or((0, ""), |relation| relation.name());
+    let on = match cx.names.finds_relation(trigger.relation) {
+        Some(true) if pretty => quoted(name),
+        _ => format!("{}.{}", quoted(view.namespace_name(namespace).unwrap_or_default()), quoted(name)),
+    };
+    let timing = match trigger.constraint {
+        None => String::new(),
+        Some((deferrable, deferred)) => format!(
+            "{}DEFERRABLE INITIALLY {} ",
+            if deferrable { "" } else { "NOT " },
+            if deferred { "DEFERRED" } else { "IMMEDIATE" }
+        ),
+    };
+    let each = if trigger.each_row { "ROW" } else { "STATEMENT" };
+    let condition = trigger.condition.as_ref().map(|text| {
+        let shown = shown_text(&cx.names, text);
+        if pretty || !is_operation(text) { format!("WHEN ({shown}) ") } else { format!("WHEN (({shown})) ") }
+    });
+    let function = cx.names.object_name(SqlType::REGPROC, trigger.routine).unwrap_or_default();
+    let args: Vec<String> = trigger.args.iter().map(|arg| literal(arg)).collect();
+    Ok(format!(
+        "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",
+        quoted(&trigger.name),
+        events.join(" OR "),
+        condition.unwrap_or_default(),
+        args.join(", ")
+    ))
+}
+
+/// Whether a kept text is more than a name, a value or a call.
+fn is_operation(text: &str) -> bool {
+    use sextant_parser::ast::ExprKind as K;
+    stored_expr::expression(text).is_ok_and(|expr| {
+        matches!(
+            expr.kind,
+            K::Unary { .. }
+                | K::Infix { .. }
+                | K::And(_)
+                | K::Or(_)
+                | K::Not(_)
+                | K::IsNull { .. }
+                | K::IsBool { .. }
+                | K::IsDistinct { .. }
+        )
+    })
+}
+
+fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    match view.triggers().find(|trigger| trigger.oid == wanted) {
+        Some(trigger) => trigger_definition(cx, trigger, pretty).map(Datum::text),
+        None => Ok(Datum::Null),
+    }
+}
+
+/// Whether a function is found by its name alone.
+fn is_visible(cx: &EvalCx<'_>, wanted: u32) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let Some(routine) = view.routine(wanted) else {
+        return Ok(Datum::Bool(crate::system::procedures::by_oid(wanted).is_some()));
+    };
+    let path = &cx.ctx.session().search_path;
+    let mut namespaces = path.iter().filter_map(|schema| view.namespace(schema));
+    let types = routine.input_oids();
+    let has = |namespace: &u32| {
+        let named = view.routines_named(&routine.name).iter();
+        named.clone().any(|one| one.namespace == *namespace && one.input_oids() == types)
+    };
+    Ok(Datum::Bool(namespaces.find(has) == Some(routine.namespace)))
+}
+
+fn argument_default(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let n = a[1].as_i64().unwrap_or(0);
+    of_routine(cx, a, |routine| {
+        let parameter = usize::try_from(n - 1).ok().and_then(|n| routine.parameters.get(n));
+        let default = parameter.and_then(|parameter| parameter.default.as_deref());
+        Ok(default.map(|text| shown_text(&cx.names, text)))
+    })
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "pg_get_functiondef", [OID] -> TEXT, |cx, a| {
+        if let Some(system) = crate::system::procedures::by_oid(oid(&a[0])) {
+            let message = format!("the definition of {} is part of the engine", system.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        of_routine(cx, a, |routine| definition(cx, routine).map(Some))
+    }),
+    function!(stable "pg_get_function_arguments", [OID] -> TEXT, |cx, a| {
+        of_routine(cx, a, |routine| Ok(Some(arguments(&cx.names, routine, true))))
+    }),
+    function!(stable "pg_get_function_identity_arguments", [OID] -> TEXT, |cx, a| {
+        of_routine(cx, a, |routine| Ok(Some(arguments(&cx.names, routine, false))))
+    }),
+    function!(stable "pg_get_function_result", [OID] -> TEXT, |cx, a| {
+        of_routine(cx, a, |routine| Ok(result(&cx.names, routine)))
+    }),
+    function!(stable "pg_get_function_arg_default", [OID, INT4] -> TEXT, argument_default),
+    function!(stable "pg_get_function_sqlbody", [OID] -> TEXT, |cx, a| {
+        of_routine(cx, a, |routine| crate::deparse::body(cx, &cx.view()?, routine))
+    }),
+    function!(stable "pg_get_triggerdef", [OID] -> TEXT, |cx, a| of_trigger(cx, oid(&a[0]), false)),
+    function!(stable "pg_get_triggerdef", [OID, BOOL] -> TEXT, |cx, a| of_trigger(cx, oid(&a[0]), a[1].is_true())),
+    function!(stable "pg_function_is_visible", [OID] -> BOOL, |cx, a| is_visible(cx, oid(&a[0]))),
+];

@@ -1,0 +1,111 @@
+//! What sequences are asked for by functions.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Commented, Relation, Rights, SequenceInfo, quoted};
+use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
+
+use super::{Function, Run, SessionFunction};
+use crate::expr::{EvalCx, next_value, position, set_value};
+
+fn oid(d: &Datum) -> u32 {
+    d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+fn sequence(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
+    match cx.view()?.relation(oid) {
+        Some(Relation::Sequence(sequence)) => Ok(sequence.clone()),
+        Some(other) => {
+            let message = format!("\"{}\" is not a sequence", other.name().1);
+            Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+        }
+        None => {
+            let message = format!("could not open relation with OID {oid}");
+            Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message))
+        }
+    }
+}
+
+/// The same where the role has any of these rights on it; 42501 where it has none.
+fn allowed(cx: &EvalCx<'_>, oid: u32, any_of: Rights) -> SqlResult<Arc<SequenceInfo>> {
+    let (found, view) = (sequence(cx, oid)?, cx.view()?);
+    let on = Commented::Relation(oid, 0);
+    match (view.rights(cx.ctx.role(), on) & any_of).is_empty() {
+        true => Err(view.denied(on)),
+        false => Ok(found),
+    }
+}
+
+fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> SqlResult<Datum> {
+    let sequence = allowed(cx, oid(of), Rights::UPDATE)?;
+    let value = value.as_i64().unwrap_or_default();
+    let SequenceInfo { name, min, max, .. } = &*sequence;
+    if value < *min || value > *max {
+        let message =
+            format!("setval: value {value} is out of bounds for sequence \"{name}\" ({min}..{max})");
+        return Err(SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, message));
+    }
+    set_value(cx, &sequence, value, is_called).map(Datum::Int8)
+}
+
+fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let name = |oid| view.relation(oid).map_or_else(|| oid.to_string(), |r| r.name().1.to_owned());
+    cx.ctx.last_value(sequence).map(Datum::Int8).ok_or_else(|| {
+        let message = match sequence {
+            Some(oid) => format!("currval of sequence \"{}\" is not yet defined in this session", name(oid)),
+            None => "lastval is not yet defined in this session".to_owned(),
+        };
+        SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+    })
+}
+
+/// The sequence that goes with a column, as `nextval` takes it.
+fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let (table, column) = (a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default());
+    let view = cx.view()?;
+    let oid = cx.formatting().catalog.object_named(sextant_values::SqlType::REGCLASS, table)?;
+    let n = match view.relation(oid) {
+        Some(Relation::Table(table)) => table.column(column).ok_or_else(|| {
+            let message = format!("column \"{column}\" of relation \"{}\" does not exist", table.name);
+            SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+        })?,
+        _ => return Ok(Datum::Null),
+    };
+    let is_owned = |sequence: &&Arc<SequenceInfo>| sequence.owner == Some((oid, n as i16 + 1));
+    let found = view.relations().find_map(|relation| match relation {
+        Relation::Sequence(sequence) => Some(sequence).filter(is_owned),
+        _ => None,
+    });
+    Ok(found.map_or(Datum::Null, |sequence| {
+        let schema = view.namespace_name(sequence.namespace).unwrap_or_default();
+        Datum::text(format!("{}.{}", quoted(schema), quoted(&sequence.name)))
+    }))
+}
+
+/// `last_value` of a sequence that is read as a table.
+pub(crate) static LAST_VALUE: Function = function!(volatile "last_value", [OID] -> INT8, Run::Session(|cx, a| {
+    Ok(Datum::Int8(position(cx, &sequence(cx, oid(&a[0]))?)?.0))
+}));
+
+/// `is_called` of the same.
+pub(crate) static IS_CALLED: Function = function!(volatile "is_called", [OID] -> BOOL, Run::Session(|cx, a| {
+    Ok(Datum::Bool(position(cx, &sequence(cx, oid(&a[0]))?)?.1))
+}));
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(volatile "nextval", [REGCLASS] -> INT8, |cx, a| {
+        next_value(cx, &allowed(cx, oid(&a[0]), Rights::USAGE | Rights::UPDATE)?).map(Datum::Int8)
+    }),
+    function!(volatile "setval", [REGCLASS, INT8] -> INT8, |cx, a| set(cx, &a[0], &a[1], true)),
+    function!(volatile "setval", [REGCLASS, INT8, BOOL] -> INT8, |cx, a| set(cx, &a[0], &a[1], a[2].is_true())),
+    function!(volatile "currval", [REGCLASS] -> INT8, |cx, a| {
+        last_value(cx, Some(allowed(cx, oid(&a[0]), Rights::USAGE | Rights::SELECT)?.oid))
+    }),
+    function!(volatile "lastval", [] -> INT8, |cx, _| last_value(cx, None)),
+    function!(volatile "pg_sequence_last_value", [REGCLASS] -> INT8, |cx, a| {
+        let (value, is_called) = position(cx, &sequence(cx, oid(&a[0]))?)?;
+        Ok(if is_called { Datum::Int8(value) } else { Datum::Null })
+    }),
+    function!(stable "pg_get_serial_sequence", [TEXT, TEXT] -> TEXT, of_column),
+];

@@ -1,0 +1,46 @@
+//! Where the server and its client are, since when there is one, and what the session runs.
+
+use std::net::SocketAddr;
+
+use sextant_values::functions::Function;
+use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, function};
+
+use super::SessionFunction;
+use crate::expr::EvalCx;
+use crate::session::SessionState;
+
+/// The session as others see it.
+fn own(cx: &EvalCx<'_>) -> Option<SessionState> {
+    let pid = cx.ctx.session().backend_pid;
+    cx.ctx.sessions()?.all().into_iter().find(|session| session.pid == pid)
+}
+
+fn address(of: Option<SocketAddr>) -> SqlResult<Datum> {
+    let Some(of) = of else { return Ok(Datum::Null) };
+    decode_text(&of.ip().to_canonical().to_string(), SqlType::INET, &Formatting::default())
+}
+
+fn port(of: Option<SocketAddr>) -> SqlResult<Datum> {
+    Ok(of.map_or(Datum::Null, |of| Datum::Int4(i32::from(of.port()))))
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "inet_client_addr", [] -> INET, |cx, _| address(own(cx).and_then(|own| own.client))),
+    function!(stable "inet_client_port", [] -> INT4, |cx, _| port(own(cx).and_then(|own| own.client))),
+    function!(stable "inet_server_addr", [] -> INET, |cx, _| address(cx.ctx.session().server)),
+    function!(stable "inet_server_port", [] -> INT4, |cx, _| port(cx.ctx.session().server)),
+    function!(stable "pg_postmaster_start_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
+    function!(stable "pg_conf_load_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
+    function!(volatile "current_query", [] -> TEXT, |cx, _| {
+        Ok(own(cx).and_then(|own| own.query).map_or(Datum::Null, Datum::text))
+    }),
+    function!(stable "pg_trigger_depth", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.trigger_depth() as i32))),
+    function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),
+    // The log goes to standard error.
+    function!(volatile "pg_current_logfile", [] -> TEXT, |_, _| Ok(Datum::Null)),
+    // Every text has the same.
+    Function {
+        strict: false,
+        ..function!(stable "pg_collation_for", [ANY] -> TEXT, |_, _| Ok(Datum::text("\"default\"")))
+    },
+];

@@ -1,0 +1,238 @@
+//! What a session does beside its statements: channels, sleeping, locks; and what its relations take.
+
+use std::time::Duration;
+
+use sextant_catalog::{Commented, FIRST_USER_OID, Relation, Rights, folded, hash_seeded};
+use sextant_pages::btree::Tree;
+use sextant_tables::txn::Owner;
+use sextant_values::functions::Function;
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
+
+use super::SessionFunction;
+use crate::database::sessions::undefined_database;
+use crate::expr::{EvalCx, drawn};
+
+/// The longest sleep, some centuries.
+const SLEEP_MAX_S: f64 = 1e10;
+const USECS_PER_S: f64 = 1e6;
+
+fn nothing() -> SqlResult<Datum> {
+    Ok(Datum::text(""))
+}
+
+fn text(datum: &Datum) -> &str {
+    datum.as_str().unwrap_or_default()
+}
+
+fn oid(datum: &Datum) -> u32 {
+    datum.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+/// Equal integers have the same one, whatever their size.
+fn hash_of_integer(integer: &Datum) -> Datum {
+    let folded = folded(integer.as_i64().unwrap_or_default());
+    Datum::Int4(hash_seeded(&folded.to_le_bytes(), 0) as u32 as i32)
+}
+
+fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum> {
+    let channels = cx.ctx.channels().ok_or_else(|| SqlError::internal("NOTIFY outside of a session"))?;
+    channels.notify(text(channel), text(payload))?;
+    nothing()
+}
+
+fn sleep(cx: &EvalCx<'_>, seconds: f64) -> SqlResult<Datum> {
+    let seconds = if seconds.is_nan() { 0.0 } else { seconds.clamp(0.0, SLEEP_MAX_S) };
+    drawn::sleep(cx, Duration::from_secs_f64(seconds))?;
+    nothing()
+}
+
+fn set_seed(cx: &EvalCx<'_>, seed: &Datum) -> SqlResult<Datum> {
+    let Datum::Float8(seed) = seed else { return nothing() };
+    if !(-1.0..=1.0).contains(seed) {
+        let message = format!("setseed parameter {seed} is out of allowed range [-1,1]");
+        return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+    }
+    cx.ctx.set_seed(*seed);
+    nothing()
+}
+
+/// What the size of a relation counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    /// Itself.
+    Own,
+    /// Its indexes.
+    Indexes,
+    /// Both.
+    All,
+}
+
+fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let trees: Vec<Tree> = match view.relation(relation) {
+        None if relation >= FIRST_USER_OID => return Ok(Datum::Null),
+        Some(Relation::Table(table)) => {
+            let own = (part != Part::Indexes && table.partitioning.is_none()).then_some(table.store.tree);
+            let indexes = table.indexes.iter().filter(|_| part != Part::Own).map(|index| index.store.tree);
+            own.into_iter().chain(indexes).collect()
+        }
+        Some(Relation::Index(index)) if part != Part::Indexes => vec![index.store.tree],
+        _ => Vec::new(),
+    };
+    if trees.is_empty() {
+        return Ok(Datum::Int8(0));
+    }
+    // A table is asked for all of its parts in one row.
+    drawn::size(cx, relation.wrapping_mul(4).wrapping_add(part as u32 + 1), trees).map(Datum::Int8)
+}
+
+fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
+    match cx.view()?.table(oid(&a[0])) {
+        Some(table) => drawn::writer(cx, table, a[1].as_i64().unwrap_or_default()),
+        None => Ok((0, 0)),
+    }
+}
+
+/// The partition that a row belongs to.
+fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let view = cx.view()?;
+    let partitions = view.table(oid(&a[0])).and_then(|table| view.partitions(table));
+    partitions.map_or(Ok(Datum::Null), |partitions| Ok(Datum::Oid(partitions.leaf(&a[1..])?.oid)))
+}
+
+/// 42501 for who may neither connect to a database nor read statistics.
+fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
+    const READ_ALL_STATS: u32 = 3375;
+    let (view, role) = (cx.view()?, cx.ctx.role());
+    let may_look = view.rights(role, Commented::Database(database)).has(Rights::CONNECT);
+    if !may_look && !view.inherits(role, READ_ALL_STATS) {
+        return Err(cx.ctx.denied_on_database(&view, database));
+    }
+    drawn::database_size(cx, database).map(Datum::Int8)
+}
+
+/// The sessions that stand in the way of one.
+fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
+    let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
+    let owner = sessions.iter().find(|session| i64::from(session.pid) == pid).and_then(|of| of.owner);
+    let blocking: Vec<Owner> = match owner {
+        Some(owner) => cx.db()?.txns.blocking(owner),
+        None => Vec::new(),
+    };
+    let in_the_way =
+        sessions.iter().filter(|session| session.owner.is_some_and(|own| blocking.contains(&own)));
+    let pids = in_the_way.map(|session| Datum::Int4(session.pid)).collect();
+    Ok(Datum::array(Array::of(SqlType::INT4, pids)))
+}
+
+fn listening(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    let channels = cx.ctx.channels().map(|channels| channels.listening()).unwrap_or_default();
+    let channels = channels.into_iter().map(Datum::text).collect();
+    Ok(Datum::array(Array::of(SqlType::TEXT, channels)))
+}
+
+const INT4_ARRAY: SqlType = SqlType::of(1007);
+const TEXT_ARRAY: SqlType = SqlType::of(1009);
+
+pub(super) static ALL: &[SessionFunction] = &[
+    Function {
+        strict: false,
+        ..function!(volatile "pg_notify", [TEXT, TEXT] -> VOID, |cx, a| notify(cx, &a[0], &a[1]))
+    },
+    function!(volatile "pg_notification_queue_usage", [] -> FLOAT8, |cx, _| {
+        Ok(Datum::Float8(cx.ctx.channels().map_or(0.0, |channels| channels.usage())))
+    }),
+    // Given as rows by the binder.
+    Function {
+        result: TEXT_ARRAY,
+        ..function!(stable "pg_listening_channels", [] -> TEXT, |cx, _| listening(cx))
+    },
+    function!(volatile "pg_sleep", [FLOAT8] -> VOID, |cx, a| {
+        sleep(cx, if let Datum::Float8(seconds) = a[0] { seconds } else { 0.0 })
+    }),
+    function!(volatile "pg_sleep_for", [INTERVAL] -> VOID, |cx, a| {
+        let Datum::Interval(time) = &a[0] else { return nothing() };
+        let days = f64::from(time.months) * 30.0 + f64::from(time.days);
+        sleep(cx, days * 86_400.0 + time.micros as f64 / USECS_PER_S)
+    }),
+    function!(volatile "pg_sleep_until", [TIMESTAMPTZ] -> VOID, |cx, a| {
+        let Datum::TimestampTz(end) = a[0] else { return nothing() };
+        sleep(cx, (end as f64 - now_micros() as f64) / USECS_PER_S)
+    }),
+    function!(volatile "setseed", [FLOAT8] -> VOID, |cx, a| set_seed(cx, &a[0])),
+    function!(volatile "random", [] -> FLOAT8, |cx, _| {
+        drawn::once(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
+    }),
+    // Of TABLESAMPLE ... REPEATABLE: a row's place, and the seed.
+    function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {
+        let Datum::Float8(seed) = a[1] else { return Ok(Datum::Null) };
+        let place = a[0].as_i64().unwrap_or_default();
+        let hash = hash_seeded(&place.to_le_bytes(), seed.to_bits());
+        Ok(Datum::Float8((hash >> 12) as f64 / (1_u64 << 52) as f64))
+    }),
+    function!("hashtext", [TEXT] -> INT4, |_, a| {
+        Ok(Datum::Int4(hash_seeded(text(&a[0]).as_bytes(), 0) as u32 as i32))
+    }),
+    function!("hashint2", [INT2] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashint4", [INT4] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashint8", [INT8] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashtextextended", [TEXT, INT8] -> INT8, |_, a| {
+        let seed = a[1].as_i64().unwrap_or_default() as u64;
+        Ok(Datum::Int8(hash_seeded(text(&a[0]).as_bytes(), seed) as i64))
+    }),
+    function!("to_ascii", [TEXT] -> TEXT, |_, _| {
+        let message = "encoding conversion from UTF8 to ASCII not supported";
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+    }),
+    // Made by the binder of `xmin` and its kin: table, place of the row.
+    function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.0))),
+    function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.1))),
+    // Of a row that the statement writes.
+    function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| drawn::write_id(cx).map(Datum::Oid)),
+    // A partitioned table, and the row's values.
+    function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
+    // An insert numbers its rows when they are all there.
+    function!(volatile "_ctid_of_new_row", [] -> TID, |_, _| {
+        Err(SqlError::unsupported("the ctid of a row that is being inserted"))
+    }),
+    // 0 for a row that INSERT ... ON CONFLICT inserts; what the statement is planned with knows it.
+    function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
+    function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| drawn::export_snapshot(cx)),
+    function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {
+        let there = cx.view()?.relation(oid(&a[0])).is_some();
+        Ok(if there { Datum::Oid(oid(&a[0])) } else { Datum::Null })
+    }),
+    function!(volatile "pg_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
+    function!(volatile "pg_relation_size", [REGCLASS, TEXT] -> INT8, |cx, a| match text(&a[1]) {
+        "main" => size(cx, oid(&a[0]), Part::Own),
+        "fsm" | "vm" | "init" => Ok(Datum::Int8(0)),
+        _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "invalid fork name")
+            .hint("Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".")),
+    }),
+    function!(volatile "pg_table_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
+    function!(volatile "pg_indexes_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Indexes)),
+    function!(volatile "pg_total_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::All)),
+    function!(volatile "pg_database_size", [OID] -> INT8, |cx, a| {
+        let (view, database) = (cx.view()?, oid(&a[0]));
+        match database == view.own_database() || view.database(database).is_some() {
+            true => database_size(cx, database),
+            false => Ok(Datum::Null),
+        }
+    }),
+    function!(volatile "pg_database_size", [NAME] -> INT8, |cx, a| {
+        let found = cx.ctx.database_named(&*cx.view()?, text(&a[0]));
+        database_size(cx, found.ok_or_else(|| undefined_database(text(&a[0])))?)
+    }),
+    Function {
+        result: INT4_ARRAY,
+        ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
+    },
+    function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
+        if !cx.view()?.is_superuser(cx.ctx.role()) {
+            let message = "permission denied for function pg_stat_statements_reset";
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        cx.db()?.statements.reset();
+        nothing()
+    }),
+];

@@ -1,0 +1,233 @@
+//! What the system says about itself, its catalog and the session.
+
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogView, Commented, EXTENSIONS, Extension, Strategy, TEMPORARY, quoted};
+use sextant_values::functions::Function;
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
+
+use super::SessionFunction;
+use super::definitions::key;
+use super::privileges::may_signal;
+use crate::expr::EvalCx;
+
+/// As PostgreSQL 15 introduces itself, because clients parse it, with our name behind.
+pub(crate) const VERSION: &str = concat!("PostgreSQL 15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
+
+fn text(d: &Datum) -> &str {
+    d.as_str().unwrap_or_default()
+}
+
+fn oid(d: &Datum) -> u32 {
+    d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+fn view(cx: &EvalCx<'_>) -> SqlResult<Arc<CatalogView>> {
+    cx.view()
+}
+
+fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
+    if let Some(path) = crate::session::changed_settings::own_path(cx.ctx, name) {
+        return Ok(Datum::text(path));
+    }
+    let settings = cx.ctx.settings().ok_or_else(|| SqlError::internal("a setting outside of a session"))?;
+    match settings.show(name) {
+        Ok(value) => Ok(Datum::text(value)),
+        Err(_) if missing_ok => Ok(Datum::Null),
+        Err(error) => Err(error),
+    }
+}
+
+/// `set_config`: the new value; NULL is the setting's default.
+fn set_config(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let Datum::Text(name) = &a[0] else {
+        return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
+    };
+    cx.ctx.set_for_later(&*view(cx)?, name, a[1].as_str(), a[2].is_true()).map(Datum::text)
+}
+
+/// What a partitioned table is divided by.
+fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    let Some((table, by)) = view.table(table).and_then(|table| Some((table, table.partitioning.as_ref()?)))
+    else {
+        return Ok(Datum::Null);
+    };
+    let way = match by.strategy {
+        Strategy::Range => "RANGE",
+        Strategy::List => "LIST",
+        Strategy::Hash => "HASH",
+    };
+    let keys = by.keys.iter().map(|part| key(cx, &view, table, part, false));
+    let keys: Vec<String> = keys.collect::<SqlResult<_>>()?;
+    Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
+}
+
+/// The first schema of the search path that exists.
+fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    let first = cx.ctx.lasting_path().find(|name| view.namespace(name).is_some());
+    Ok(first.map_or(Datum::Null, |name| Datum::text(name.as_str())))
+}
+
+fn found(found: Option<bool>) -> Datum {
+    found.map_or(Datum::Null, Datum::Bool)
+}
+
+fn comment(text: Option<&Arc<str>>) -> Datum {
+    text.map_or(Datum::Null, |text| Datum::text(&**text))
+}
+
+/// The comment on an object that a table of the catalog lists.
+fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let oid = oid(&a[0]);
+    let on = match text(&a[1]) {
+        "pg_class" => Commented::Relation(oid, 0),
+        "pg_namespace" => Commented::Schema(oid),
+        "pg_type" => Commented::Type(oid),
+        "pg_collation" => Commented::Collation(oid),
+        "pg_constraint" => Commented::Constraint(oid),
+        "pg_database" => Commented::Database(oid),
+        "pg_authid" => Commented::Role(oid),
+        "pg_policy" => Commented::Policy(oid),
+        "pg_proc" | "pg_operator" | "pg_cast" => Commented::Routine(oid),
+        "pg_trigger" => Commented::Trigger(oid),
+        "pg_largeobject" => Commented::LargeObject(oid),
+        "pg_extension" => {
+            let view = view(cx)?;
+            let made = EXTENSIONS.iter().find(|of| of.oid == oid).and_then(|of| view.extension_made(of));
+            return Ok(comment(made.and_then(|on| view.comment(on.place()))));
+        }
+        _ => return Ok(Datum::Null),
+    };
+    Ok(comment(view(cx)?.comment(on.place())))
+}
+
+/// A role's name as the session sees it.
+fn role_name(cx: &EvalCx<'_>, role: u32) -> SqlResult<Datum> {
+    Ok(Datum::text(cx.ctx.role_shown(&*view(cx)?, role)))
+}
+
+fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> {
+    if ty.is_null() {
+        return Ok(Datum::Null);
+    }
+    let Some(known) = SqlType::from_oid(oid(ty)) else {
+        let name = cx.formatting().catalog.object_name(SqlType::REGTYPE, oid(ty));
+        return Ok(Datum::text(name.unwrap_or_else(|| "???".to_owned())));
+    };
+    let typmod = typmod.as_i64().map_or(-1, |n| n as i32);
+    if matches!(known.element().unwrap_or(known).oid, oids::CITEXT | oids::HSTORE) {
+        return Ok(Datum::text(of_extension(cx, known.spelled())?));
+    }
+    Ok(Datum::text(SqlType { typmod, ..known }.spelled()))
+}
+
+/// A type of an extension, with the schema that this was made in where the search path has it not: dumps are read without a path.
+fn of_extension(cx: &EvalCx<'_>, name: String) -> SqlResult<String> {
+    let view = view(cx)?;
+    let schema =
+        Extension::named(name.trim_end_matches("[]")).and_then(|extension| view.extension_schema(extension));
+    let schema = schema.and_then(|schema| view.namespace_name(schema));
+    Ok(match schema.filter(|schema| !cx.ctx.session().search_path.iter().any(|one| one == schema)) {
+        Some(schema) => format!("{}.{name}", quoted(schema)),
+        None => name,
+    })
+}
+
+/// The OID of an object by its name; NULL where there is none.
+fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
+    match cx.formatting().catalog.object_named(ty, text(name)) {
+        Ok(oid) => Ok(Datum::Oid(oid)),
+        Err(error) if matches!(error.sqlstate, sqlstate::SYNTAX_ERROR | sqlstate::INVALID_NAME) => Err(error),
+        Err(_) => Ok(Datum::Null),
+    }
+}
+
+/// The schemas along the search path that exist.
+fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    let path = cx.ctx.session().search_path.iter().filter(|name| view.namespace(name).is_some());
+    let path = path.map(|name| Datum::text(name.as_str()));
+    let system = implicit.then(|| Datum::text("pg_catalog"));
+    Ok(Datum::array(Array::of(SqlType::NAME, system.into_iter().chain(path).collect())))
+}
+
+fn pid(datum: &Datum) -> i32 {
+    datum.as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default()
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "to_regclass", [TEXT] -> REGCLASS, |cx, a| to_oid(cx, SqlType::REGCLASS, &a[0])),
+    function!(stable "to_regtype", [TEXT] -> REGTYPE, |cx, a| to_oid(cx, SqlType::REGTYPE, &a[0])),
+    function!(stable "to_regrole", [TEXT] -> REGROLE, |cx, a| to_oid(cx, SqlType::REGROLE, &a[0])),
+    function!(stable "to_regproc", [TEXT] -> REGPROC, |cx, a| to_oid(cx, SqlType::REGPROC, &a[0])),
+    function!(stable "to_regprocedure", [TEXT] -> REGPROCEDURE, |cx, a| to_oid(cx, SqlType::REGPROCEDURE, &a[0])),
+    function!(stable "to_regnamespace", [TEXT] -> REGNAMESPACE, |cx, a| to_oid(cx, SqlType::REGNAMESPACE, &a[0])),
+    Function {
+        result: SqlType::of(1003),
+        ..function!(stable "current_schemas", [BOOL] -> ANYARRAY, |cx, a| current_schemas(cx, a[0].is_true()))
+    },
+    function!(stable "pg_my_temp_schema", [] -> OID, |cx, _| {
+        Ok(Datum::Oid(view(cx)?.namespace(cx.ctx.temporary_schema()).unwrap_or_default()))
+    }),
+    function!(stable "pg_is_other_temp_schema", [OID] -> BOOL, |cx, a| {
+        let view = view(cx)?;
+        let name = view.namespace_name(oid(&a[0]));
+        Ok(Datum::Bool(name.is_some_and(|name| name.starts_with(TEMPORARY) && name != cx.ctx.temporary_schema())))
+    }),
+    function!(stable "getdatabaseencoding", [] -> NAME, |_, _| Ok(Datum::text("UTF8"))),
+    function!(stable "pg_client_encoding", [] -> NAME, |cx, _| setting(cx, "client_encoding", false)),
+    function!(stable "pg_relation_is_publishable", [REGCLASS] -> BOOL, |_, _| Ok(Datum::Bool(false))),
+    function!(stable "pg_get_partkeydef", [OID] -> TEXT, |cx, a| partition_key(cx, oid(&a[0]))),
+    function!(stable "version", [] -> TEXT, |_, _| Ok(Datum::text(VERSION))),
+    function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),
+    function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
+    function!(stable "current_catalog", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
+    function!(stable "current_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().role)),
+    function!(stable "session_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().session_role)),
+    function!(stable "user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().role)),
+    function!(stable "pg_backend_pid", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.session().backend_pid))),
+    function!(stable "pg_is_in_recovery", [] -> BOOL, |cx, _| Ok(Datum::Bool(cx.ctx.session().in_recovery))),
+    function!(stable "current_setting", [TEXT] -> TEXT, |cx, a| setting(cx, text(&a[0]), false)),
+    function!(stable "current_setting", [TEXT, BOOL] -> TEXT, |cx, a| setting(cx, text(&a[0]), a[1].is_true())),
+    Function {
+        strict: false,
+        ..function!(volatile "set_config", [TEXT, TEXT, BOOL] -> TEXT, |cx, a| set_config(cx, a))
+    },
+    function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.names.finds_relation(oid(&a[0]))))),
+    // There are none outside of pg_catalog.
+    function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_operator_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_opclass_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_opfamily_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_type_is_visible", [OID] -> BOOL, |cx, a| {
+        let ty = oid(&a[0]);
+        Ok(found(if SqlType::from_oid(ty).is_some() { Some(true) } else { cx.names.finds_type(ty) }))
+    }),
+    function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
+    function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(view(cx)?.comment_on(oid(&a[0]))))),
+    function!(stable "obj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
+    function!(stable "shobj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
+    function!(stable "col_description", [OID, INT4] -> TEXT, |cx, a| {
+        let column = a[1].as_i64().map_or(0, |n| n as i32);
+        Ok(comment(view(cx)?.comment(Commented::Relation(oid(&a[0]), column).place())))
+    }),
+    function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| {
+        may_signal(cx, pid(&a[0]), "cancel")?;
+        Ok(Datum::Bool(cx.ctx.sessions().is_some_and(|all| all.cancel(pid(&a[0])))))
+    }),
+    function!(volatile "pg_terminate_backend", [INT4] -> BOOL, |cx, a| {
+        may_signal(cx, pid(&a[0]), "terminate")?;
+        Ok(Datum::Bool(cx.ctx.sessions().is_some_and(|all| all.terminate(pid(&a[0])))))
+    }),
+    function!(stable "pg_get_userbyid", [OID] -> NAME, |cx, a| role_name(cx, oid(&a[0]))),
+    function!(stable "pg_encoding_to_char", [INT4] -> NAME, |_, a| {
+        Ok(Datum::text(if a[0].as_i64() == Some(6) { "UTF8" } else { "" }))
+    }),
+    Function {
+        strict: false,
+        ..function!(stable "format_type", [OID, INT4] -> TEXT, |cx, a| format_type(cx, &a[0], &a[1]))
+    },
+];

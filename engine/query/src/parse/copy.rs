@@ -1,0 +1,252 @@
+//! COPY: its options with their defaults, and the query whose rows COPY TO writes.
+
+use std::sync::Arc;
+
+use sextant_catalog::identifiers::qualified;
+use sextant_parser::ast::{
+    At, Copy, CopySource, DefinitionOption, Expr, ExprKind, FromItem, ObjectName, OptionValue, RelationName,
+    Select, Statement, Target,
+};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::kind::{boolean, selecting};
+use crate::bind::position;
+use crate::encoding::CopyEncoding;
+use crate::statement::{CopyFilter, CopyFormat, CopySpec, StatementKind};
+
+/// Options as they were given; what is missing depends on the format.
+#[derive(Default)]
+struct Options {
+    format: Option<CopyFormat>,
+    delimiter: Option<String>,
+    null: Option<String>,
+    header: Option<Header>,
+    quote: Option<String>,
+    escape: Option<String>,
+    encoding: Option<CopyEncoding>,
+    force_quote: Option<Forced>,
+    force_not_null: Option<Vec<String>>,
+    force_null: Option<Vec<String>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Header {
+    No,
+    Yes,
+    Match,
+}
+
+/// The columns of FORCE_QUOTE.
+enum Forced {
+    All,
+    Columns(Vec<String>),
+}
+
+/// The kind of a COPY of `source`, and the query of COPY TO.
+pub(super) fn told(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option<Statement>)> {
+    if copy.program || copy.file.is_some() {
+        return Err(SqlError::unsupported("COPY with a file or a program"));
+    }
+    let mut options = Options::default();
+    for (n, option) in copy.options.iter().enumerate() {
+        let placed = |error: SqlError| match position(source, option.at.0 as usize) {
+            Some(at) => error.position(at),
+            None => error,
+        };
+        if copy.options[..n].iter().any(|other| other.name == option.name) {
+            return Err(placed(SqlError::syntax("conflicting or redundant options")));
+        }
+        set(&mut options, option, copy.from).map_err(placed)?;
+    }
+    let mut spec = finish(options, copy.from)?;
+    match copy.source {
+        CopySource::Table(name, columns) if copy.from => {
+            spec.table = Some(qualified(&name));
+            spec.columns = columns;
+            spec.filter = copy.filter.map(|filter| CopyFilter(Arc::new(filter)));
+            Ok((StatementKind::CopyFrom(spec), None))
+        }
+        CopySource::Table(name, columns) => {
+            spec.table = Some(qualified(&name));
+            spec.columns.clone_from(&columns);
+            Ok((StatementKind::CopyTo(spec), Some(all_rows(name, columns))))
+        }
+        CopySource::Statement(tree, _) => {
+            match &tree {
+                Statement::Query(_) | Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_) => {}
+                _ => return Err(SqlError::unsupported("COPY of such a statement")),
+            }
+            Ok((StatementKind::CopyTo(spec), Some(tree)))
+        }
+    }
+}
+
+/// `SELECT columns FROM name`.
+pub fn all_rows(name: ObjectName, columns: Vec<String>) -> Statement {
+    let at = name.at;
+    let target = |kind| Target { value: Expr { kind, at }, alias: None };
+    let mut targets: Vec<Target> =
+        columns.into_iter().map(|column| target(ExprKind::Column(vec![column]))).collect();
+    if targets.is_empty() {
+        targets.push(target(ExprKind::Star(Vec::new())));
+    }
+    let from =
+        vec![FromItem::Table { relation: RelationName { name, only: true }, alias: None, sample: None }];
+    Statement::Query(selecting(Select { targets, from, ..Select::default() }, At(at.0)))
+}
+
+fn invalid(message: impl Into<String>) -> SqlError {
+    SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
+}
+
+fn set(options: &mut Options, option: &DefinitionOption, from: bool) -> SqlResult<()> {
+    let DefinitionOption { name, value, .. } = option;
+    let text = || {
+        let text = value.as_ref().and_then(|value| value.text()).map(str::to_owned);
+        text.ok_or_else(|| SqlError::syntax(format!("{name} requires a parameter")))
+    };
+    match name.as_str() {
+        "format" => {
+            options.format = Some(match text()?.as_str() {
+                "text" => CopyFormat::Text,
+                "csv" => CopyFormat::Csv,
+                "binary" => CopyFormat::Binary,
+                other => return Err(invalid(format!("COPY format \"{other}\" not recognized"))),
+            });
+        }
+        // The rows' versions are made like all others here; there is nothing to freeze.
+        "freeze" => {
+            let truth = boolean(value.as_ref());
+            truth.ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))?;
+        }
+        "header" => options.header = Some(header(value.as_ref(), from)?),
+        "encoding" => {
+            let encoding = CopyEncoding::named(&text()?);
+            let message = "argument to option \"encoding\" must be a valid encoding name";
+            options.encoding = Some(encoding.ok_or_else(|| invalid(message))?);
+        }
+        "delimiter" => options.delimiter = Some(text()?),
+        "null" => options.null = Some(text()?),
+        "quote" => options.quote = Some(text()?),
+        "escape" => options.escape = Some(text()?),
+        "force_quote" if matches!(value, Some(OptionValue::Star)) => options.force_quote = Some(Forced::All),
+        "force_quote" => options.force_quote = Some(Forced::Columns(columns(name, value.as_ref())?)),
+        "force_not_null" => options.force_not_null = Some(columns(name, value.as_ref())?),
+        "force_null" => options.force_null = Some(columns(name, value.as_ref())?),
+        _ => return Err(SqlError::syntax(format!("option \"{name}\" not recognized"))),
+    }
+    Ok(())
+}
+
+fn header(value: Option<&OptionValue>, from: bool) -> SqlResult<Header> {
+    if let Some(word) = value.and_then(OptionValue::text)
+        && word.eq_ignore_ascii_case("match")
+    {
+        if !from {
+            let message = format!("cannot use \"{word}\" with HEADER in COPY TO");
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        return Ok(Header::Match);
+    }
+    match boolean(value) {
+        Some(true) => Ok(Header::Yes),
+        Some(false) => Ok(Header::No),
+        None => Err(SqlError::syntax("header requires a Boolean value or \"match\"")),
+    }
+}
+
+fn columns(name: &str, value: Option<&OptionValue>) -> SqlResult<Vec<String>> {
+    let wrong = || invalid(format!("argument to option \"{name}\" must be a list of column names"));
+    let Some(OptionValue::List(names)) = value else { return Err(wrong()) };
+    names.iter().map(|name| name.text().map(str::to_owned).ok_or_else(wrong)).collect()
+}
+
+fn one_byte(value: Option<String>, default: u8, what: &str) -> SqlResult<u8> {
+    match value.as_deref().map(str::as_bytes) {
+        None => Ok(default),
+        Some([b]) => Ok(*b),
+        Some(_) => Err(refused(format!("COPY {what} must be a single one-byte character"))),
+    }
+}
+
+fn refused(message: impl Into<String>) -> SqlError {
+    SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+}
+
+/// Checks the options against each other in PostgreSQL's order, and fills in what is missing.
+fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
+    let format = options.format.unwrap_or(CopyFormat::Text);
+    let (is_csv, is_binary) = (format == CopyFormat::Csv, format == CopyFormat::Binary);
+    for (is_given, what) in [(options.delimiter.is_some(), "DELIMITER"), (options.null.is_some(), "NULL")] {
+        if is_binary && is_given {
+            return Err(SqlError::syntax(format!("cannot specify {what} in BINARY mode")));
+        }
+    }
+    let delimiter = one_byte(options.delimiter, if is_csv { b',' } else { b'\t' }, "delimiter")?;
+    let null = options.null.unwrap_or_else(|| if is_csv { String::new() } else { "\\N".to_owned() });
+    let is_break = |byte: u8| matches!(byte, b'\n' | b'\r');
+    if is_break(delimiter) {
+        return Err(invalid("COPY delimiter cannot be newline or carriage return"));
+    }
+    if null.bytes().any(is_break) {
+        return Err(invalid("COPY null representation cannot use newline or carriage return"));
+    }
+    if !is_csv && matches!(delimiter, b'\\' | b'.' | b'a'..=b'z' | b'0'..=b'9') {
+        return Err(invalid(format!("COPY delimiter cannot be \"{}\"", char::from(delimiter))));
+    }
+    let header = options.header.unwrap_or(Header::No);
+    if is_binary && header != Header::No {
+        return Err(refused("cannot specify HEADER in BINARY mode"));
+    }
+    if !is_csv && options.quote.is_some() {
+        return Err(refused("COPY quote available only in CSV mode"));
+    }
+    let quote = one_byte(options.quote, b'"', "quote")?;
+    if is_csv && quote == delimiter {
+        return Err(invalid("COPY delimiter and quote must be different"));
+    }
+    if !is_csv && options.escape.is_some() {
+        return Err(refused("COPY escape available only in CSV mode"));
+    }
+    let escape = one_byte(options.escape, quote, "escape")?;
+    for (is_given, what, of_from) in [
+        (options.force_quote.is_some(), "quote", false),
+        (options.force_not_null.is_some(), "not null", true),
+        (options.force_null.is_some(), "null", true),
+    ] {
+        if is_given && !is_csv {
+            return Err(refused(format!("COPY force {what} available only in CSV mode")));
+        }
+        if is_given && from != of_from {
+            let direction = if of_from { "FROM" } else { "TO" };
+            return Err(refused(format!("COPY force {what} only available using COPY {direction}")));
+        }
+    }
+    if null.as_bytes().contains(&delimiter) {
+        return Err(refused("COPY delimiter must not appear in the NULL specification"));
+    }
+    if is_csv && null.as_bytes().contains(&quote) {
+        return Err(refused("CSV quote character must not appear in the NULL specification"));
+    }
+    let (force_quote, force_quote_all) = match options.force_quote {
+        Some(Forced::Columns(columns)) => (columns, false),
+        forced => (Vec::new(), forced.is_some()),
+    };
+    Ok(CopySpec {
+        format,
+        delimiter,
+        null,
+        header: header != Header::No,
+        header_match: header == Header::Match,
+        quote,
+        escape,
+        encoding: options.encoding,
+        force_quote,
+        force_quote_all,
+        force_not_null: options.force_not_null.unwrap_or_default(),
+        force_null: options.force_null.unwrap_or_default(),
+        table: None,
+        columns: Vec::new(),
+        filter: None,
+    })
+}

@@ -1,0 +1,65 @@
+//! EXECUTE within another statement: CREATE TABLE AS EXECUTE and EXPLAIN EXECUTE. Only the session knows what was prepared, so it puts that
+//! in its place.
+
+use std::sync::Arc;
+
+use sextant_parser::ast::{CreateTableSource, Execute, SourceText, Statement};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::explain::ExplainOptions;
+use super::statement;
+use crate::statement::{Column, ParsedStatement};
+
+/// The statement around an EXECUTE.
+#[derive(Debug, Clone)]
+pub struct ExecutedWithin(Arc<Statement>);
+
+/// The EXECUTE that a statement is, or has in it.
+pub(super) fn named(tree: &Statement) -> Option<Execute> {
+    match tree {
+        Statement::Execute(execute) => Some(Execute::clone(execute)),
+        Statement::Explain(explain) => match &explain.statement {
+            Statement::Execute(execute) => Some(Execute::clone(execute)),
+            _ => None,
+        },
+        Statement::CreateTableAs(create) => match &create.source {
+            CreateTableSource::Execute(execute) => Some(execute.clone()),
+            CreateTableSource::Query(..) => None,
+        },
+        _ => None,
+    }
+}
+
+impl ExecutedWithin {
+    pub(super) fn of(tree: Statement) -> Option<ExecutedWithin> {
+        (!matches!(tree, Statement::Execute(_))).then(|| ExecutedWithin(Arc::new(tree)))
+    }
+
+    /// The statement with the prepared one in its place.
+    ///
+    /// # Errors
+    /// 42809 for a table of what is no query, and those of the statement.
+    pub fn with(&self, prepared: &ParsedStatement) -> SqlResult<ParsedStatement> {
+        let inner =
+            prepared.tree.as_deref().ok_or_else(|| SqlError::unsupported("EXECUTE of this statement"))?;
+        let mut tree = Statement::clone(&self.0);
+        match (&mut tree, inner) {
+            (Statement::Explain(explain), inner) => explain.statement = inner.clone(),
+            (Statement::CreateTableAs(create), Statement::Query(query)) => {
+                create.source = CreateTableSource::Query(query.clone(), SourceText::default());
+            }
+            _ => {
+                let message = "prepared statement is not a SELECT";
+                return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+            }
+        }
+        statement(&prepared.source, prepared.text.clone(), tree)
+    }
+
+    /// What it returns.
+    #[must_use]
+    pub fn columns(&self) -> Option<Vec<Column>> {
+        let Statement::Explain(explain) = &*self.0 else { return None };
+        ExplainOptions::of(&explain.options).ok().map(|options| vec![options.column()])
+    }
+}

@@ -1,0 +1,68 @@
+//! The options of EXPLAIN.
+
+use sextant_parser::ast::{DefinitionOption, OptionValue};
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+
+use super::boolean;
+use crate::Column;
+use crate::plan::Format;
+
+/// What was asked for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ExplainOptions {
+    pub analyze: bool,
+    pub timing: bool,
+    pub summary: bool,
+    pub costs: bool,
+    /// Another one than text.
+    pub format: Option<Format>,
+}
+
+impl ExplainOptions {
+    /// Of an EXPLAIN.
+    pub fn of(options: &[DefinitionOption]) -> SqlResult<ExplainOptions> {
+        let (mut analyze, mut timing, mut summary, mut format) = (false, None, None, None);
+        let mut costs = true;
+        for DefinitionOption { name, value, .. } in options {
+            let truth = || {
+                boolean(value.as_ref())
+                    .ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))
+            };
+            match name.as_str() {
+                "analyze" => analyze = truth()?,
+                "timing" => timing = Some(truth()?),
+                "summary" => summary = Some(truth()?),
+                "costs" => costs = truth()?,
+                // There is nothing more to say: nobody counts pages or log for a statement. Tools ask for all of these at once.
+                "verbose" | "buffers" | "wal" | "settings" => _ = truth()?,
+                "format" => format = format_of(value.as_ref())?,
+                _ => return Err(SqlError::syntax(format!("unrecognized EXPLAIN option \"{name}\""))),
+            }
+        }
+        if timing == Some(true) && !analyze {
+            let message = "EXPLAIN option TIMING requires ANALYZE";
+            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+        }
+        let (timing, summary) = (timing.unwrap_or(true), summary.unwrap_or(analyze));
+        Ok(ExplainOptions { analyze, timing, summary, costs, format })
+    }
+
+    /// The column of the answer.
+    pub fn column(&self) -> Column {
+        let ty = if self.format == Some(Format::Json) { SqlType::JSON } else { SqlType::TEXT };
+        Column::new("QUERY PLAN", ty)
+    }
+}
+
+fn format_of(value: Option<&OptionValue>) -> SqlResult<Option<Format>> {
+    match value.and_then(OptionValue::text).map(str::to_ascii_lowercase).as_deref() {
+        Some("text") => Ok(None),
+        Some("json") => Ok(Some(Format::Json)),
+        Some("xml") => Ok(Some(Format::Xml)),
+        Some("yaml") => Ok(Some(Format::Yaml)),
+        other => Err(SqlError::new(
+            sqlstate::INVALID_PARAMETER_VALUE,
+            format!("unrecognized value for EXPLAIN option \"format\": \"{}\"", other.unwrap_or_default()),
+        )),
+    }
+}

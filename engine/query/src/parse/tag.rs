@@ -1,0 +1,87 @@
+//! What PostgreSQL calls a statement.
+
+use sextant_parser::ast::Statement;
+
+/// Of one that changes the catalog, before it has run: `CREATE TABLE`. `None` for a few that are neither watched nor common.
+pub fn of_definition(statement: &Statement) -> Option<String> {
+    use Statement as S;
+    let words = match statement {
+        S::CreateTable(_) => "CREATE TABLE",
+        S::CreateTableAs(create) if create.materialized_view => "CREATE MATERIALIZED VIEW",
+        S::CreateTableAs(_) => "CREATE TABLE AS",
+        S::CreateIndex(_) => "CREATE INDEX",
+        S::CreateSequence(_) => "CREATE SEQUENCE",
+        S::AlterSequence(_) => "ALTER SEQUENCE",
+        S::CreateSchema(_) => "CREATE SCHEMA",
+        S::CreateView(_) => "CREATE VIEW",
+        S::CreateFunction(create) if create.procedure => "CREATE PROCEDURE",
+        S::CreateFunction(_) => "CREATE FUNCTION",
+        S::AlterFunction(_) => "ALTER FUNCTION",
+        S::CreateAggregate(_) => "CREATE AGGREGATE",
+        S::CreateOperator(_) => "CREATE OPERATOR",
+        S::AlterOperator(_) => "ALTER OPERATOR",
+        S::CreateCast(_) => "CREATE CAST",
+        S::CreateRule(_) => "CREATE RULE",
+        S::CreateTrigger(_) => "CREATE TRIGGER",
+        S::CreateType(_) => "CREATE TYPE",
+        S::AlterEnum(_) | S::AlterCompositeType(_) => "ALTER TYPE",
+        S::CreateDomain(_) => "CREATE DOMAIN",
+        S::AlterDomain(_) => "ALTER DOMAIN",
+        S::CreatePolicy(_) => "CREATE POLICY",
+        S::AlterPolicy(_) => "ALTER POLICY",
+        S::CreateExtension(_) => "CREATE EXTENSION",
+        S::AlterExtension(_) => "ALTER EXTENSION",
+        S::CreateStatistics(_) => "CREATE STATISTICS",
+        S::AlterStatistics(_) => "ALTER STATISTICS",
+        S::CreateCollation(_) => "CREATE COLLATION",
+        S::RefreshMaterializedView(_) => "REFRESH MATERIALIZED VIEW",
+        S::AlterDefaultPrivileges(_) => "ALTER DEFAULT PRIVILEGES",
+        S::Comment(_) => "COMMENT",
+        S::Grant(grant) if grant.grant => "GRANT",
+        S::Grant(_) => "REVOKE",
+        S::Truncate(_) => "TRUNCATE TABLE",
+        S::CreateRole(_) => "CREATE ROLE",
+        S::AlterRole(_) | S::AlterRoleSet(_) => "ALTER ROLE",
+        S::DropRole(_) => "DROP ROLE",
+        S::DropOwned(_) => "DROP OWNED",
+        S::AlterTable(alter) => return Some(format!("ALTER {}", alter.kind.words())),
+        S::Rename(rename) => return Some(format!("ALTER {}", rename.of.words())),
+        S::SetSchema(set) => return Some(format!("ALTER {}", set.kind.words())),
+        S::SetOwner(set) => return Some(format!("ALTER {}", set.kind.words())),
+        S::Drop(drop) => return Some(format!("DROP {}", drop.kind.words())),
+        _ => return None,
+    };
+    Some(words.to_owned())
+}
+
+/// The words that name any statement where it is refused as not implemented.
+pub(super) fn of(statement: &Statement) -> String {
+    use Statement as S;
+    let words = match statement {
+        S::Rename(rename) => return format!("ALTER {} RENAME", rename.of.words()),
+        S::SetSchema(set) => return format!("ALTER {} SET SCHEMA", set.kind.words()),
+        S::SetOwner(set) => return format!("ALTER {} OWNER TO", set.kind.words()),
+        S::Other(other) => other.tag,
+        S::Merge(_) => "MERGE",
+        S::AlterBaseType(_) => "ALTER TYPE of a base type",
+        S::RefreshCollationVersion(_) => "ALTER COLLATION",
+        S::DependsOnExtension(_) => "DEPENDS ON EXTENSION",
+        S::SecurityLabel(_) => "SECURITY LABEL",
+        S::GrantRole(grant) if grant.grant => "GRANT",
+        S::GrantRole(_) => "REVOKE",
+        S::ReassignOwned(_) => "REASSIGN OWNED",
+        S::CreateDatabase(_) => "CREATE DATABASE",
+        S::AlterDatabase(_) => "ALTER DATABASE",
+        S::DropDatabase(_) => "DROP DATABASE",
+        S::PrepareTransaction(_) | S::CommitPrepared(_) | S::RollbackPrepared(_) => "two-phase commit",
+        S::AlterSystem(_) => "ALTER SYSTEM",
+        S::Checkpoint => "CHECKPOINT",
+        S::Load(_) => "LOAD",
+        S::Do(_) => "DO",
+        S::Call(_) => "CALL",
+        S::Execute(_) => "EXECUTE",
+        S::DeclareCursor(_) => "DECLARE CURSOR",
+        other => return of_definition(other).unwrap_or_else(|| "this statement".to_owned()),
+    };
+    words.to_owned()
+}

@@ -1,0 +1,365 @@
+//! How a table's rows are found: by an index when conditions fix its leading columns, else by reading all of it.
+
+use std::sync::Arc;
+
+use sextant_catalog::{IndexInfo, TableInfo};
+use sextant_values::functions::Volatility;
+use sextant_values::key::KeyOrder;
+
+use super::implies::implies;
+use super::inverted::InvertedAccess;
+use super::term::{Term, TermKind, terms};
+use super::{OrderedBy, Ordering, estimate, inverted};
+use crate::expr::immutable::tree_of;
+use crate::expr::{Comparison, Expr};
+
+/// An access path.
+#[derive(Debug)]
+pub enum Access {
+    /// The whole table.
+    Table,
+    /// Ranges of an index.
+    Index(IndexAccess),
+    /// The same where the values to look up are few; else what there is without them. Known when it is run.
+    Few(IndexAccess, Box<Access>),
+    /// An index of what is inside of values; the whole table where what is looked for turns out to be in many rows.
+    Inverted(InvertedAccess),
+}
+
+impl Access {
+    /// The index that it reads, where values are few if that is what counts.
+    pub(super) fn index(&self) -> Option<&IndexAccess> {
+        match self {
+            Access::Table | Access::Inverted(_) => None,
+            Access::Index(access) | Access::Few(access, _) => Some(access),
+        }
+    }
+
+    /// The indexes that it may read.
+    pub(super) fn indexes(&self) -> Vec<&IndexAccess> {
+        match self {
+            Access::Table | Access::Inverted(_) => Vec::new(),
+            Access::Index(access) => vec![access],
+            Access::Few(access, otherwise) => [vec![access], otherwise.indexes()].concat(),
+        }
+    }
+
+    /// Whether all conditions are answered by the keys that it reads.
+    pub(super) fn answers(&self, filters: &[Expr]) -> bool {
+        match self {
+            Access::Index(access) => filters.iter().all(|filter| access.answers(filter)),
+            Access::Table | Access::Few(..) | Access::Inverted(_) => false,
+        }
+    }
+
+    /// The order of the rows.
+    pub(super) fn ordering(&self) -> Ordering {
+        match self {
+            Access::Table | Access::Inverted(_) => Vec::new(),
+            Access::Index(access) => access.ordering(),
+            Access::Few(access, otherwise) => {
+                let both = access.ordering().into_iter().zip(otherwise.ordering());
+                both.map_while(|(a, b)| (a == b).then_some(a)).collect()
+            }
+        }
+    }
+}
+
+/// What a column is to equal.
+#[derive(Debug)]
+pub enum Alternatives {
+    /// One of these.
+    Values(Vec<Expr>),
+    /// One of an array's elements.
+    Elements(Expr),
+    /// One of those of a sub-query, by its number.
+    Subquery(usize),
+}
+
+/// So many values are looked up without a thought of how many rows there are.
+const VALUES_FEW: usize = 1000;
+
+/// One end of a range: the value, and whether it is part of the range.
+pub(crate) type Bound = Option<(Expr, bool)>;
+
+/// A range of a column.
+#[derive(Debug, Clone, Default)]
+pub struct Bounds {
+    pub lower: Bound,
+    pub upper: Bound,
+}
+
+impl Bounds {
+    /// Narrows the range by a comparison. Of several bounds the first counts; the filter knows the others.
+    pub(super) fn narrow(&mut self, op: Comparison, value: &Expr) {
+        let included = matches!(op, Comparison::Eq | Comparison::Le | Comparison::Ge);
+        if matches!(op, Comparison::Eq | Comparison::Gt | Comparison::Ge) {
+            self.lower.get_or_insert_with(|| (value.clone(), included));
+        }
+        if matches!(op, Comparison::Eq | Comparison::Lt | Comparison::Le) {
+            self.upper.get_or_insert_with(|| (value.clone(), included));
+        }
+    }
+
+    /// How many ends it has.
+    pub(super) fn ends(&self) -> u32 {
+        u32::from(self.lower.is_some()) + u32::from(self.upper.is_some())
+    }
+}
+
+/// Reading an index.
+#[derive(Debug)]
+pub struct IndexAccess {
+    pub index: Arc<IndexInfo>,
+    /// Values of the leading columns: `fixed[n]` are the alternatives for column n; only the last may have several.
+    pub fixed: Vec<Alternatives>,
+    /// Ranges of the column behind those, which may overlap; none for all of it.
+    pub bounds: Vec<Bounds>,
+    /// From the greatest entry down.
+    pub backward: bool,
+}
+
+impl IndexAccess {
+    /// True when every column of a unique index is fixed: a key leads to one row, as a rule. A snapshot that is older than the
+    /// index, or than the deletion of a key that its own transaction has inserted again, may see more.
+    pub(crate) fn is_point(&self) -> bool {
+        self.index.is_always_unique() && self.fixed.len() == self.index.columns.len()
+    }
+
+    /// Whether a condition is about the columns whose values it looks up.
+    pub(super) fn is_led_by(&self, filter: &Expr) -> bool {
+        let looked_up = self.fixed.len() + usize::from(!self.bounds.is_empty());
+        let parts = || self.index.columns.iter().take(looked_up).filter_map(|part| part.column());
+        let mut asked = Vec::new();
+        filter.columns(&mut asked);
+        !asked.is_empty() && asked.iter().all(|n| parts().any(|column| column == *n))
+    }
+
+    /// Whether every row whose key lies in the ranges fulfils a condition. Comparisons only of integers, of whatever length: their
+    /// keys are equal, and ordered, exactly as they are.
+    fn answers(&self, filter: &Expr) -> bool {
+        let terms = terms(filter);
+        let [term] = terms.as_slice() else { return false };
+        let Some(at) = self.index.columns.iter().position(|part| term.is_of(part)) else { return false };
+        if matches!(term.kind, TermKind::NotNull) {
+            // No range of values has NULL in it, but a composite value may have NULL fields.
+            if self.index.columns[at].ty.is_row() {
+                return false;
+            }
+            return at < self.fixed.len() || (at == self.fixed.len() && !self.bounds.is_empty());
+        }
+        let TermKind::Compare(op, value) = term.kind else { return false };
+        if !term.is_of_integers(&self.index.columns[at]) {
+            return false;
+        }
+        let bound = |included| Some((value.clone(), included));
+        match (self.fixed.get(at), self.bounds.as_slice()) {
+            (Some(Alternatives::Values(values)), _) => {
+                op == Comparison::Eq && values.as_slice() == std::slice::from_ref(value)
+            }
+            (None, [bounds]) if at == self.fixed.len() => match op {
+                Comparison::Gt => bounds.lower == bound(false),
+                Comparison::Ge => bounds.lower == bound(true),
+                Comparison::Lt => bounds.upper == bound(false),
+                Comparison::Le => bounds.upper == bound(true),
+                Comparison::Eq | Comparison::Ne => false,
+            },
+            _ => false,
+        }
+    }
+
+    /// The sub-query that gives the values of a column, by its number.
+    pub fn subquery(&self) -> Option<usize> {
+        match self.fixed.last() {
+            Some(Alternatives::Subquery(n)) => Some(*n),
+            _ => None,
+        }
+    }
+
+    fn ordering(&self) -> Ordering {
+        let several = self.fixed.last().is_some_and(Alternatives::may_be_several);
+        // Several values are looked up in their order.
+        let constant = self.fixed.len() - usize::from(several);
+        let order = |o: KeyOrder| KeyOrder {
+            descending: o.descending != self.backward,
+            nulls_first: o.nulls_first != self.backward,
+        };
+        let parts = self.index.columns.iter().skip(constant);
+        parts.map_while(|part| Some((part.column()?, order(part.order), part.ty.text_order()))).collect()
+    }
+}
+
+impl Alternatives {
+    fn may_be_several(&self) -> bool {
+        match self {
+            Alternatives::Values(values) => values.len() > 1,
+            Alternatives::Elements(_) | Alternatives::Subquery(_) => true,
+        }
+    }
+
+    /// Whether reading the table may be the shorter way.
+    fn may_be_many(&self) -> bool {
+        match self {
+            Alternatives::Values(values) => values.len() > VALUES_FEW,
+            Alternatives::Elements(_) | Alternatives::Subquery(_) => true,
+        }
+    }
+}
+
+/// Chooses the access path for conditions, and an order that would be welcome.
+pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
+    let ordered = match choose_ordered(table, filters, order) {
+        Access::Index(access) if order.is_empty() && leads_to_most(table, filters, &access) => Access::Table,
+        access => access,
+    };
+    // What a column equals leaves fewer rows than what it contains; a range, or an order, may leave all.
+    match ordered.index() {
+        Some(access) if !access.fixed.is_empty() => ordered,
+        _ => inverted::choose(table, filters).map_or(ordered, Access::Inverted),
+    }
+}
+
+/// Whether so many rows lie in the ranges of an index that reading the table is the shorter way. Only where the values are known: one that
+/// comes with each execution may be a rare one.
+fn leads_to_most(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
+    if access.is_point() || access.index.predicate.is_some() || table.analyzed().is_none() {
+        return false;
+    }
+    let is_open = |part: &Expr| match part {
+        Expr::Param(_) | Expr::Outer(_) | Expr::Subquery(_) | Expr::InSubquery(..) => true,
+        Expr::Call(call) => call.function.volatility != Volatility::Immutable,
+        _ => false,
+    };
+    let mut led = filters.iter().filter(|filter| access.is_led_by(filter)).peekable();
+    led.peek().is_some()
+        && led.all(|filter| !filter.any(&mut |part| is_open(part)))
+        && estimate::by_index(table, filters, access) > estimate::rows_of(table) * estimate::ROW
+}
+
+fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
+    let mut terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
+    let best = best(table, filters, order, &terms);
+    let may_be_many = |access: &IndexAccess| access.fixed.last().is_some_and(Alternatives::may_be_many);
+    if !best.as_ref().is_some_and(may_be_many) {
+        return best.map_or(Access::Table, Access::Index);
+    }
+    terms.retain(|term| match term.kind {
+        TermKind::InSubquery(_) | TermKind::AnyOf(_) => false,
+        TermKind::In(list) => list.len() <= VALUES_FEW,
+        _ => true,
+    });
+    let otherwise = self::best(table, filters, order, &terms).map_or(Access::Table, Access::Index);
+    best.map_or(Access::Table, |few| Access::Few(few, Box::new(otherwise)))
+}
+
+fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<'_>]) -> Option<IndexAccess> {
+    let mut best: Option<(u32, IndexAccess)> = None;
+    for index in table.indexes.iter().filter(|index| index.is_read()) {
+        let has_all = match &index.predicate {
+            None => true,
+            Some(predicate) if implies(filters, tree_of(predicate)) => false,
+            Some(_) => continue,
+        };
+        let mut access = fit(index, terms);
+        let gives_order = give_order(&mut access, order);
+        // A partial index is smaller than the table.
+        let score = score(&access) + if has_all { 0 } else { 10 } + u32::from(gives_order);
+        let is_better = |(other, found): &(u32, IndexAccess)| {
+            // Of two that fix values, the one that leaves fewer rows; as far as that is known.
+            let are_alike = score.max(*other) < POINT && !access.fixed.is_empty() && !found.fixed.is_empty();
+            if are_alike && !gives_order && table.analyzed().is_some() {
+                let left = |of: &IndexAccess| estimate::found_by(table, filters, of);
+                return left(&access) < left(found);
+            }
+            score > *other
+        };
+        if score > 0 && best.as_ref().is_none_or(is_better) {
+            best = Some((score, access));
+        }
+    }
+    best.map(|(_, access)| access)
+}
+
+fn fit(index: &Arc<IndexInfo>, terms: &[Term<'_>]) -> IndexAccess {
+    let mut access =
+        IndexAccess { index: index.clone(), fixed: Vec::new(), bounds: Vec::new(), backward: false };
+    for part in &index.columns {
+        let of_column = terms.iter().filter(|t| t.is_of(part));
+        let fixed = of_column.clone().find_map(|t| match t.kind {
+            TermKind::Compare(Comparison::Eq, value) => Some(Alternatives::Values(vec![value.clone()])),
+            _ => None,
+        });
+        let alternatives = fixed.or_else(|| {
+            of_column.clone().find_map(|t| match t.kind {
+                TermKind::In(list) => Some(Alternatives::Values(list.to_vec())),
+                TermKind::AnyOf(array) => Some(Alternatives::Elements(array.clone())),
+                _ => None,
+            })
+        });
+        if let Some(alternatives) = alternatives {
+            let are_several = alternatives.may_be_several();
+            access.fixed.push(alternatives);
+            if are_several {
+                break;
+            }
+            continue;
+        }
+        access.bounds = bounds(of_column.clone());
+        if access.bounds.iter().all(|bounds| bounds.ends() == 0) {
+            let subquery = of_column.clone().find_map(|t| match t.kind {
+                TermKind::InSubquery(n) => Some(Alternatives::Subquery(n)),
+                _ => None,
+            });
+            if subquery.is_some() {
+                access.bounds.clear();
+            }
+            access.fixed.extend(subquery);
+        }
+        break;
+    }
+    access
+}
+
+/// The ranges that the conditions on one column leave; none when they leave all of it. One without ends is all but NULL.
+fn bounds<'t>(of_column: impl Iterator<Item = &'t Term<'t>>) -> Vec<Bounds> {
+    let (mut one, mut is_not_null) = (Bounds::default(), false);
+    for term in of_column {
+        match &term.kind {
+            TermKind::Ranges(several) => return several.clone(),
+            TermKind::Compare(op, value) => one.narrow(*op, value),
+            TermKind::NotNull => is_not_null = true,
+            TermKind::In(_) | TermKind::AnyOf(_) | TermKind::InSubquery(_) => {}
+        }
+    }
+    if one.ends() > 0 || is_not_null { vec![one] } else { Vec::new() }
+}
+
+/// Turns the scan round if that gives the order asked for.
+fn give_order(access: &mut IndexAccess, order: &[OrderedBy]) -> bool {
+    if order.is_empty() {
+        return false;
+    }
+    for backward in [false, true] {
+        access.backward = backward;
+        if access.ordering().starts_with(order) {
+            return true;
+        }
+    }
+    access.backward = false;
+    false
+}
+
+/// The score of a key that leads to one row.
+const POINT: u32 = 10_000;
+
+/// More for what leaves fewer rows; 0 for an index that does not help.
+fn score(access: &IndexAccess) -> u32 {
+    if access.is_point() && access.subquery().is_none() {
+        return POINT;
+    }
+    // How many values a sub-query gives nobody knows yet: less than what is fixed, more than a range.
+    let unknown = if access.subquery().is_some() { 50 } else { 0 };
+    let fixed = access.fixed.len() as u32 * 100 - unknown;
+    let ends = access.bounds.iter().map(Bounds::ends).min().unwrap_or(0);
+    fixed + ends * 20
+}

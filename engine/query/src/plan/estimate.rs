@@ -1,0 +1,335 @@
+//! How many rows a plan gives, and what that costs. The unit of cost is PostgreSQL's: to read a page in order. What the numbers stand
+//! for is this executor's: pages are in memory, a row looked up by its id costs as much as sixteen read in order.
+
+use sextant_catalog::TableInfo;
+
+use super::selectivity::Known;
+use super::{Access, Aggregation, Alternatives, IndexAccess, Join, Plan, Scan, selectivity};
+use crate::bind::{JoinKind, SetOperation};
+use crate::expr::{Expr, immutable};
+
+/// To read a row of a table in order and ask its conditions.
+pub(super) const ROW: f64 = 0.02;
+/// To look a row up: by an index, or by its id.
+pub(super) const LOOKUP: f64 = 16.0 * ROW;
+/// Rows whose order in the table is that of the index lie beside each other.
+const NEIGHBOUR: f64 = 2.0 * ROW;
+/// To put a row into a hash table, to look for it there, and to make one of two.
+pub(super) const BUILD: f64 = 0.03;
+pub(super) const PROBE: f64 = 0.015;
+pub(super) const EMIT: f64 = 0.01;
+/// To compare two rows.
+pub(super) const COMPARE: f64 = 0.0025;
+/// Rows of what nothing is known of.
+const UNKNOWN: f64 = 1000.0;
+/// Bytes of a column that is computed.
+const COMPUTED: f64 = 8.0;
+
+/// See the module.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) struct Estimate {
+    pub(crate) rows: f64,
+    /// Until the first row, and for all.
+    pub(crate) startup: f64,
+    pub(crate) total: f64,
+}
+
+impl Estimate {
+    fn new(rows: f64, startup: f64, total: f64) -> Estimate {
+        Estimate { rows: rows.max(1.0), startup, total: total.max(startup) }
+    }
+
+    /// With each row of the input something is done.
+    fn each(self, cost: f64) -> Estimate {
+        Estimate { total: self.total + self.rows * cost, ..self }
+    }
+
+    /// All rows are read before there is one.
+    fn first_all(self, rows: f64, cost: f64) -> Estimate {
+        let startup = self.total + self.rows * cost;
+        Estimate::new(rows, startup, startup + rows * EMIT)
+    }
+}
+
+/// The rows of a table. One that nobody has looked at is taken to be larger than it may be now: most tables grow.
+pub(super) fn rows_of(table: &TableInfo) -> f64 {
+    let least = if table.analyzed().is_some() { 1.0 } else { UNKNOWN };
+    table.rows_about().max(least)
+}
+
+pub(crate) fn estimate(plan: &Plan) -> Estimate {
+    match plan {
+        Plan::One => Estimate::new(1.0, 0.0, 0.01),
+        Plan::Scan(scan) => of_scan(scan),
+        Plan::Values(rows, _) => Estimate::new(rows.len() as f64, 0.0, rows.len() as f64 * EMIT),
+        Plan::Functions(..) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * EMIT),
+        Plan::ProjectSet(input, _) => {
+            let input = estimate(input);
+            Estimate { rows: input.rows * 10.0, ..input.each(10.0 * EMIT) }
+        }
+        Plan::System(_) | Plan::Working(_) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * ROW),
+        Plan::Filter(input, filter) => {
+            let share = selectivity::of_all(std::slice::from_ref(filter), &|n| origin(input, n));
+            let input = estimate(input);
+            let each = if filter.has_subplan() { input.rows * LOOKUP } else { input.rows * COMPARE };
+            Estimate::new(input.rows * share, input.startup, input.total + each)
+        }
+        Plan::Project(input, _) => estimate(input).each(COMPARE),
+        Plan::Join(left, right, join) => of_join(left, right, join),
+        Plan::Apply(left, right, apply) => {
+            let (left, right) = (estimate(left), estimate(right));
+            let rows = if apply.kind.gives_left() { left.rows / 2.0 } else { left.rows * right.rows };
+            Estimate::new(rows, left.startup + right.startup, left.total + left.rows * right.total)
+        }
+        Plan::Common(query, _) => {
+            let rows = query.estimate().rows;
+            Estimate::new(rows, 0.0, rows * EMIT)
+        }
+        Plan::Recursive(base, step, _) => {
+            let (base, step) = (estimate(base), estimate(step));
+            let rows = base.rows + 10.0 * step.rows;
+            Estimate::new(rows, base.startup, base.total + 10.0 * step.total)
+        }
+        Plan::Aggregate(input, of) => {
+            let below = estimate(input);
+            below.first_all(groups(input, of, below.rows), BUILD)
+        }
+        Plan::Window(input, _) => estimate(input).each(BUILD),
+        Plan::Sort(input, _) => {
+            let input = estimate(input);
+            input.first_all(input.rows, COMPARE * input.rows.max(2.0).log2())
+        }
+        Plan::Copied(input, _) => estimate(input),
+        Plan::Lock(input, _) => estimate(input).each(LOOKUP),
+        Plan::Limit(input, limit, offset) => {
+            let count = |expr: &Option<std::sync::Arc<Expr>>| {
+                let value = immutable::constant(expr.as_ref()?)?;
+                value.as_i64().map(|count| count as f64)
+            };
+            let input = estimate(input);
+            let wanted = if limit.is_none() { input.rows } else { count(limit).unwrap_or(input.rows / 10.0) };
+            let part = |rows: f64| {
+                input.startup + (input.total - input.startup) * (rows / input.rows).clamp(0.0, 1.0)
+            };
+            let skipped = count(offset).unwrap_or(0.0).clamp(0.0, input.rows);
+            let rows = wanted.min(input.rows - skipped);
+            Estimate::new(rows, part(skipped), part(skipped + rows))
+        }
+        Plan::Ties(input, _) => {
+            let input = estimate(input);
+            Estimate { rows: (input.rows / 10.0).max(1.0), ..input }
+        }
+        Plan::Distinct(input, types) => {
+            let below = estimate(input);
+            let columns: Vec<Expr> = (0..types.len()).map(Expr::Column).collect();
+            below.first_all(distinct(input, columns.iter(), below.rows), BUILD)
+        }
+        Plan::DistinctOn(input, keys) => {
+            let below = estimate(input);
+            let rows = distinct(input, keys.iter().map(|(key, _)| key), below.rows);
+            Estimate { rows, ..below.each(COMPARE) }
+        }
+        Plan::Append(inputs, _) => {
+            let all: Vec<Estimate> = inputs.iter().map(estimate).collect();
+            let sum = |of: fn(&Estimate) -> f64| all.iter().map(of).sum::<f64>();
+            Estimate::new(
+                sum(|one| one.rows),
+                all.first().map_or(0.0, |one| one.startup),
+                sum(|one| one.total),
+            )
+        }
+        Plan::SetOp(left, right, operation, ..) => {
+            let (left, right) = (estimate(left), estimate(right));
+            let rows = match operation {
+                SetOperation::Intersect => left.rows.min(right.rows) / 2.0,
+                SetOperation::Except | SetOperation::Union => left.rows / 2.0,
+            };
+            let total = left.total + right.total + (left.rows + right.rows) * BUILD;
+            Estimate::new(rows, total, total + rows * EMIT)
+        }
+    }
+}
+
+/// The column of a table that a column of a plan's rows is.
+pub(super) fn origin(plan: &Plan, column: usize) -> Option<Known<'_>> {
+    match plan {
+        Plan::Scan(scan) => {
+            (column < scan.table.columns.len()).then_some(Known { table: &scan.table, column })
+        }
+        Plan::Filter(input, _)
+        | Plan::Sort(input, _)
+        | Plan::Limit(input, ..)
+        | Plan::Ties(input, _)
+        | Plan::Distinct(input, _)
+        | Plan::DistinctOn(input, _)
+        | Plan::ProjectSet(input, _)
+        | Plan::Copied(input, _)
+        | Plan::Window(input, _) => origin(input, column),
+        Plan::Lock(input, _) => origin(input, column),
+        Plan::Project(input, exprs) => match exprs.get(column)? {
+            Expr::Column(n) => origin(input, *n),
+            _ => None,
+        },
+        Plan::Join(left, _, join) if column < join.left_width => origin(left, column),
+        Plan::Join(_, right, join) => origin(right, column - join.left_width),
+        Plan::Apply(left, _, apply) if column < apply.left_width => origin(left, column),
+        Plan::Aggregate(input, of) => match &of.keys.get(column)?.0 {
+            Expr::Column(n) => origin(input, *n),
+            _ => None,
+        },
+        Plan::Append(inputs, _) => origin(inputs.first()?, column),
+        _ => None,
+    }
+}
+
+fn of_scan(scan: &Scan) -> Estimate {
+    let table = &*scan.table;
+    let all = rows_of(table);
+    let mut filters = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut filters));
+    let rows = all * selectivity::of_all(&filters, &|column| Some(Known { table, column }));
+    match &scan.access {
+        Access::Table => Estimate::new(rows, 0.0, all * ROW),
+        Access::Inverted(_) => Estimate::new(rows, LOOKUP, LOOKUP + rows * LOOKUP),
+        Access::Index(access) => Estimate::new(rows, LOOKUP, by_index(table, &filters, access)),
+        Access::Few(access, _) => {
+            Estimate::new(rows, LOOKUP, by_index(table, &filters, access).min(all * ROW))
+        }
+    }
+}
+
+/// What it costs to read a table by an index.
+pub(super) fn by_index(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
+    let entered = match access.fixed.last() {
+        Some(Alternatives::Values(values)) => values.len().max(1) as f64,
+        _ => access.bounds.len().max(1) as f64,
+    };
+    let found = (rows_of(table) * found_by(table, filters, access)).max(1.0);
+    // Rows whose order in the table is that of the index lie beside each other.
+    let first = access.index.columns.first().and_then(|part| part.column());
+    let known = first.and_then(|column| table.column_statistics(column));
+    let order = known.map_or(0.0, |known| known.correlation * known.correlation);
+    LOOKUP * entered + found * (NEIGHBOUR * order + LOOKUP * (1.0 - order))
+}
+
+/// The share of a table's rows that an index leads to.
+pub(super) fn found_by(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
+    if access.is_point() && access.subquery().is_none() {
+        return 0.0;
+    }
+    let led: Vec<Expr> = filters.iter().filter(|filter| access.is_led_by(filter)).cloned().collect();
+    selectivity::of_all(&led, &|column| Some(Known { table, column }))
+}
+
+fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
+    let (first, second) = (estimate(left), estimate(right));
+    let distinct = |plan: &Plan, expr: &Expr, rows: f64| {
+        let known = selectivity::column_of(expr).and_then(|n| origin(plan, n));
+        known.map_or(rows / 10.0, Known::distinct).clamp(1.0, rows.max(1.0))
+    };
+    let mut share = 1.0;
+    for (a, b, _) in &join.keys {
+        share /= distinct(left, a, first.rows).max(distinct(right, b, second.rows));
+    }
+    // Several equal columns are most often a key.
+    share =
+        share.max(1.0 / first.rows.max(second.rows).max(1.0) * f64::from(u8::from(!join.keys.is_empty())));
+    if let Some(filter) = &join.filter {
+        let columns = |n: usize| match n.checked_sub(join.left_width) {
+            None => origin(left, n),
+            Some(n) => origin(right, n),
+        };
+        share *= selectivity::of_all(std::slice::from_ref(filter), &columns);
+    }
+    let pairs = first.rows * second.rows * share;
+    let found = (second.rows * share).min(1.0);
+    let rows = match join.kind {
+        JoinKind::Inner => pairs,
+        JoinKind::Left => pairs.max(first.rows),
+        JoinKind::Full => pairs.max(first.rows).max(second.rows),
+        JoinKind::Semi => first.rows * found,
+        JoinKind::Anti => first.rows * (1.0 - found).max(0.01),
+    };
+    let looked_up = join.lookup.as_ref().map(|lookup| {
+        let each = LOOKUP + second.rows * share * LOOKUP;
+        let is_way = lookup.always || first.rows <= few(rows_of(&lookup.table));
+        if is_way { first.total + first.rows * each } else { f64::INFINITY }
+    });
+    let met = if join.keys.is_empty() { first.rows * second.rows * COMPARE } else { first.rows * PROBE };
+    let startup = first.startup + second.total + second.rows * BUILD;
+    let hashed = startup + first.total - first.startup + met + rows * EMIT;
+    match looked_up.filter(|cost| cost.is_finite()) {
+        Some(cost) => Estimate::new(rows, first.startup + LOOKUP, cost + rows * EMIT),
+        None => Estimate::new(rows, startup, hashed),
+    }
+}
+
+/// So many left rows look theirs up; see `exec/join`.
+pub(super) fn few(rows: f64) -> f64 {
+    (rows * ROW / LOOKUP).min(10_000.0)
+}
+
+fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {
+    if of.keys.is_empty() { 1.0 } else { distinct(input, of.keys.iter().map(|(key, _)| key), rows) }
+}
+
+/// How many of so many rows are different, looking at these expressions.
+fn distinct<'e>(input: &Plan, keys: impl Iterator<Item = &'e Expr>, rows: f64) -> f64 {
+    let each = |key: &Expr| {
+        let known = selectivity::column_of(key).and_then(|n| origin(input, n));
+        known.map_or(200.0, Known::distinct)
+    };
+    keys.map(each).product::<f64>().clamp(1.0, rows)
+}
+
+/// Bytes of a row.
+pub(crate) fn width(plan: &Plan) -> f64 {
+    let column = |known: Option<Known<'_>>| match known {
+        Some(Known { table, column }) => {
+            let ty = table.columns[column].ty;
+            let known = table.column_statistics(column).map(|known| known.width);
+            known.unwrap_or(if ty.is_fixed() { f64::from(ty.len()) } else { 32.0 })
+        }
+        None => COMPUTED,
+    };
+    match plan {
+        Plan::One => 0.0,
+        Plan::Scan(scan) => {
+            let wanted = (0..scan.table.columns.len()).filter(|n| scan.wanted[*n]);
+            wanted.map(|n| column(origin(plan, n))).sum()
+        }
+        Plan::Project(input, exprs) => {
+            let of = |expr: &Expr| match expr {
+                Expr::Column(n) => column(origin(input, *n)),
+                _ => COMPUTED,
+            };
+            exprs.iter().map(of).sum()
+        }
+        Plan::Aggregate(input, of) => {
+            let keys = of.keys.iter().map(|(key, _)| selectivity::column_of(key));
+            let keys = keys.map(|n| column(n.and_then(|n| origin(input, n)))).sum::<f64>();
+            keys + of.calls.len() as f64 * COMPUTED
+        }
+        Plan::Join(left, _, join) if join.kind.gives_left() => width(left),
+        Plan::Join(left, right, _) => width(left) + width(right),
+        Plan::Apply(left, right, _) => width(left) + width(right),
+        Plan::Filter(input, _)
+        | Plan::Sort(input, _)
+        | Plan::Limit(input, ..)
+        | Plan::Ties(input, _)
+        | Plan::Distinct(input, _)
+        | Plan::DistinctOn(input, _)
+        | Plan::Copied(input, _)
+        | Plan::SetOp(input, ..) => width(input),
+        Plan::Lock(input, _) => width(input),
+        Plan::Window(input, of) => width(input) + of.calls.len() as f64 * COMPUTED,
+        Plan::ProjectSet(input, sets) => width(input) + sets.len() as f64 * COMPUTED,
+        Plan::Append(inputs, _) => inputs.first().map_or(0.0, width),
+        Plan::Values(_, columns) => *columns as f64 * COMPUTED,
+        Plan::Common(query, _) => query.width as f64 * COMPUTED,
+        Plan::Recursive(base, ..) => width(base),
+        Plan::Working(working) => working.width as f64 * COMPUTED,
+        Plan::Functions(items, _) => items.len() as f64 * COMPUTED,
+        Plan::System(relation) => relation.columns.len() as f64 * COMPUTED,
+    }
+}

@@ -1,0 +1,548 @@
+//! Plans as EXPLAIN shows them.
+
+mod columns;
+mod structured;
+
+use std::sync::Arc;
+
+use sextant_catalog::KeySource;
+pub use structured::{Field, Format, Value};
+
+use self::columns::{Columns, has_several};
+use super::estimate::{Estimate, estimate, width};
+use super::{Access, Alternatives, Bounds, IndexAccess, InvertedAccess, Join, Plan, Scan, Seen, Watch};
+use crate::bind::{JoinKind, SetOperation, SortKey};
+use crate::expr::Expr;
+use crate::expr::immutable::tree_of;
+
+/// An operator's name: as text has it, and in parts.
+struct Name {
+    text: String,
+    fields: Vec<Field>,
+}
+
+impl Name {
+    fn new(kind: &str) -> Name {
+        Name { text: kind.to_owned(), fields: vec![("Node Type", Value::Text(kind.to_owned()))] }
+    }
+
+    /// As text has it.
+    fn spelled(self, text: String) -> Name {
+        Name { text, ..self }
+    }
+
+    fn with(mut self, name: &'static str, value: &str) -> Name {
+        self.fields.push((name, Value::Text(value.to_owned())));
+        self
+    }
+}
+
+/// An operator.
+struct Operator {
+    depth: usize,
+    name: Name,
+    details: Vec<Field>,
+    /// What was expected of it, and how long its rows are.
+    expected: Option<(Estimate, f64)>,
+    /// What was seen of it.
+    seen: Option<Arc<Seen>>,
+}
+
+/// A plan, with its number if it is that of a sub-query, and what was seen of its values.
+#[derive(Default)]
+struct Part {
+    subquery: Option<(usize, Option<Arc<Seen>>)>,
+    /// From the top down, each before those below it.
+    operators: Vec<Operator>,
+}
+
+/// What EXPLAIN shows, with what was seen if the plan was run.
+pub struct Shown<'w> {
+    parts: Vec<Part>,
+    watch: Option<&'w Watch>,
+    /// Estimates are shown.
+    costs: bool,
+    /// That of the next operator.
+    expected: Option<(Estimate, f64)>,
+    /// Columns are called by their tables, too.
+    by_table: bool,
+}
+
+impl<'w> Shown<'w> {
+    pub fn new(watch: Option<&'w Watch>, costs: bool) -> Shown<'w> {
+        Shown { parts: vec![Part::default()], watch, costs, expected: None, by_table: false }
+    }
+
+    /// A plan.
+    pub fn plan(&mut self, plan: &Plan) {
+        self.by_table = has_several(plan);
+        show(plan, 0, self);
+    }
+
+    /// A change of a table's rows, which are made or found by the plan below.
+    pub fn change(&mut self, verb: &str, table: &str, place: usize, below: &Plan) {
+        self.by_table = has_several(below);
+        self.expect(below);
+        let name = Name::new("ModifyTable").spelled(format!("{verb} on {table}"));
+        self.operator(0, name.with("Operation", verb).with("Relation Name", table), place);
+        show(below, 1, self);
+    }
+
+    /// A sub-query that is run before the plan.
+    pub fn subquery(&mut self, n: usize, place: usize, plan: &Plan) {
+        let seen = self.watch.map(|watch| watch.of(place));
+        self.by_table = has_several(plan);
+        self.parts.push(Part { subquery: Some((n, seen)), operators: Vec::new() });
+        show(plan, 1, self);
+    }
+
+    /// The next operator is that of a plan.
+    fn expect(&mut self, plan: &Plan) {
+        self.expected = self.costs.then(|| (estimate(plan), width(plan)));
+    }
+
+    /// What the columns of a plan's rows are called.
+    fn columns<'p>(&self, plan: &'p Plan) -> Columns<'p> {
+        Columns::of(plan, self.by_table)
+    }
+
+    fn operator(&mut self, depth: usize, name: Name, place: usize) {
+        let seen = self.watch.map(|watch| watch.of(place));
+        let expected = self.expected.take();
+        if let Some(part) = self.parts.last_mut() {
+            part.operators.push(Operator { depth, name, details: Vec::new(), expected, seen });
+        }
+    }
+
+    /// What an operator does on its way, of which nothing is seen apart.
+    fn part(&mut self, depth: usize, name: Name) {
+        if let Some(part) = self.parts.last_mut() {
+            part.operators.push(Operator { depth, name, details: Vec::new(), expected: None, seen: None });
+        }
+    }
+
+    /// Of the last operator.
+    fn detail(&mut self, name: &'static str, value: Value) {
+        if let Some(operator) = self.parts.last_mut().and_then(|part| part.operators.last_mut()) {
+            operator.details.push((name, value));
+        }
+    }
+
+    /// Lines of text.
+    pub fn text(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for part in &self.parts {
+            let mut lead = "";
+            if let Some((n, seen)) = &part.subquery {
+                lead = "  ";
+                lines.push(format!("  SubPlan {n}"));
+                lines.extend(
+                    seen.as_ref().and_then(|seen| seen.memory()).map(|memory| format!("    {memory}")),
+                );
+            }
+            part.operators.iter().for_each(|operator| operator.text(lead, &mut lines));
+        }
+        lines
+    }
+
+    /// All of it in another format, with what there is to say of the whole statement.
+    pub fn structured(&self, format: Format, summary: Vec<Field>) -> String {
+        let (whole, subqueries) = match self.parts.split_first() {
+            Some((whole, subqueries)) => (tree(&whole.operators, None), subqueries),
+            None => (Vec::new(), &[][..]),
+        };
+        let mut plan = whole.into_iter().next().unwrap_or_default();
+        let below = subqueries.iter().flat_map(Part::as_subquery).collect();
+        add_plans(&mut plan, below);
+        let mut query = vec![("Plan", Value::Group(plan))];
+        query.extend(summary);
+        structured::render(format, &query)
+    }
+}
+
+impl Operator {
+    fn text(&self, lead: &str, lines: &mut Vec<String>) {
+        let depth = self.depth;
+        let arrow = if depth == 0 { String::new() } else { format!("{}->  ", "  ".repeat(3 * depth - 2)) };
+        let actual = self.seen.as_ref().map_or_else(String::new, |seen| seen.actual());
+        let expected = self.expected.map_or_else(String::new, |(of, width)| {
+            let Estimate { rows, startup, total } = of;
+            format!("  (cost={startup:.2}..{total:.2} rows={rows:.0} width={width:.0})")
+        });
+        lines.push(format!("{lead}{arrow}{}{expected}{actual}", self.name.text));
+        let indent = "  ".repeat(3 * depth + 1);
+        let memory = self.seen.as_ref().and_then(|seen| seen.memory());
+        lines.extend(memory.map(|memory| format!("{lead}{indent}{memory}")));
+        for (name, value) in &self.details {
+            let value = match value {
+                Value::Text(text) | Value::Bare(text) => text.clone(),
+                Value::Texts(texts) => texts.join(", "),
+                Value::Group(_) | Value::Groups(..) => continue,
+            };
+            lines.push(format!("{lead}{indent}{name}: {value}"));
+        }
+    }
+
+    fn fields(&self, relationship: Option<&str>) -> Vec<Field> {
+        // In PostgreSQL's order.
+        let comes_first =
+            |(name, _): &Field| matches!(*name, "Node Type" | "Strategy" | "Partial Mode" | "Operation");
+        let (mut fields, others): (Vec<Field>, Vec<Field>) =
+            self.name.fields.iter().cloned().partition(comes_first);
+        let related = relationship.map(|related| ("Parent Relationship", Value::Text(related.to_owned())));
+        fields.extend(related);
+        fields
+            .extend(["Parallel Aware", "Async Capable"].map(|name| (name, Value::Bare("false".to_owned()))));
+        fields.extend(others);
+        if let Some((Estimate { rows, startup, total }, width)) = self.expected {
+            fields.push(("Startup Cost", Value::Bare(format!("{startup:.2}"))));
+            fields.push(("Total Cost", Value::Bare(format!("{total:.2}"))));
+            fields.push(("Plan Rows", Value::Bare(format!("{rows:.0}"))));
+            fields.push(("Plan Width", Value::Bare(format!("{width:.0}"))));
+        }
+        fields.extend(self.seen.iter().flat_map(|seen| seen.fields()));
+        fields.extend(self.details.iter().cloned());
+        fields
+    }
+}
+
+impl Part {
+    fn as_subquery(&self) -> Vec<Vec<Field>> {
+        let mut plans = tree(&self.operators, Some("SubPlan"));
+        if let (Some(plan), Some((n, seen))) = (plans.first_mut(), &self.subquery) {
+            let behind =
+                plan.iter().position(|(name, _)| *name == "Parent Relationship").map_or(1, |at| at + 1);
+            plan.insert(behind, ("Subplan Name", Value::Text(format!("SubPlan {n}"))));
+            plan.extend(seen.iter().flat_map(|seen| seen.memory_fields()).map(of_list));
+        }
+        plans
+    }
+}
+
+/// What a list of values held, beside what the plan that gave them did.
+fn of_list((name, value): Field) -> Field {
+    match name {
+        "Peak Memory Usage" => ("List Peak Memory Usage", value),
+        _ => ("List Disk Usage", value),
+    }
+}
+
+/// Operators of one depth, each with those below it.
+fn tree(operators: &[Operator], relationship: Option<&str>) -> Vec<Vec<Field>> {
+    let mut plans: Vec<Vec<Field>> = Vec::new();
+    let mut rest = operators;
+    while let Some((first, others)) = rest.split_first() {
+        let below = others.iter().take_while(|operator| operator.depth > first.depth).count();
+        let (below, behind) = others.split_at(below);
+        let related = relationship.map(|related| match (related, plans.len()) {
+            ("Outer", 1) => "Inner",
+            _ => related,
+        });
+        let mut fields = first.fields(related);
+        let is_append = first.name.text == "Append";
+        add_plans(&mut fields, tree(below, Some(if is_append { "Member" } else { "Outer" })));
+        plans.push(fields);
+        rest = behind;
+    }
+    plans
+}
+
+fn add_plans(fields: &mut Vec<Field>, plans: Vec<Vec<Field>>) {
+    if plans.is_empty() {
+        return;
+    }
+    match fields.last_mut() {
+        Some(("Plans", Value::Groups(_, there))) => there.extend(plans),
+        _ => fields.push(("Plans", Value::Groups("Plan", plans))),
+    }
+}
+
+/// A scan by an index of what is inside of values.
+fn explain_inverted(scan: &Scan, access: &InvertedAccess, place: usize, depth: usize, shown: &mut Shown<'_>) {
+    let names = |n: usize| scan.table.columns[n].name.clone();
+    let alias = if scan.alias == scan.table.name { String::new() } else { format!(" {}", scan.alias) };
+    let name = Name::new("Bitmap Heap Scan").with("Relation Name", &scan.table.name);
+    let text = format!("Bitmap Heap Scan on {}{alias}", scan.table.name);
+    shown.operator(depth, name.with("Alias", &scan.alias).spelled(text), place);
+    let asked = Expr::and(access.asked.iter().map(|(condition, _)| condition.clone()).collect());
+    let asked = asked.map_or_else(String::new, |asked| asked.show(&names));
+    shown.detail("Recheck Cond", Value::Text(asked.clone()));
+    let mut others = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().conjuncts(&mut others));
+    others.retain(|filter| access.asked.iter().all(|(condition, _)| condition != filter));
+    if let Some(others) = Expr::and(others) {
+        shown.detail("Filter", Value::Text(others.show(&names)));
+    }
+    let index = &access.index.name;
+    let name = Name::new("Bitmap Index Scan").with("Index Name", index);
+    shown.part(depth + 1, name.spelled(format!("Bitmap Index Scan on {index}")));
+    shown.detail("Index Cond", Value::Text(asked));
+}
+
+/// A table's scan.
+fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) {
+    if let Access::Inverted(access) = &scan.access {
+        return explain_inverted(scan, access, place, depth, shown);
+    }
+    let table = &scan.table;
+    let names = |n: usize| table.columns[n].name.clone();
+    let alias = if scan.alias == table.name { String::new() } else { format!(" {}", scan.alias) };
+    let way = way(&scan.access);
+    let name = match scan.access.index() {
+        None => Name::new("Seq Scan"),
+        Some(access) => {
+            let direction = if access.backward { "Backward" } else { "Forward" };
+            Name::new("Index Scan").with("Scan Direction", direction).with("Index Name", &access.index.name)
+        }
+    };
+    let name = name.with("Relation Name", &table.name).with("Alias", &scan.alias);
+    shown.operator(depth, name.spelled(format!("{way} on {}{alias}", table.name)), place);
+    if let Some(access) = scan.access.index() {
+        let condition = condition(access, &names);
+        if !condition.is_empty() {
+            shown.detail("Index Cond", Value::Text(format!("({condition})")));
+        }
+    }
+    if let Access::Few(_, otherwise) = &scan.access {
+        shown.detail("Unless Few", Value::Text(self::way(otherwise)));
+    }
+    // What the index answers is asked again of rows that changed meanwhile alone.
+    if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.answered) {
+        shown.detail("Filter", Value::Text(filter.show(&names)));
+    }
+}
+
+fn way(access: &Access) -> String {
+    match access {
+        Access::Table | Access::Inverted(_) => "Seq Scan".to_owned(),
+        Access::Index(access) | Access::Few(access, _) => {
+            let direction = if access.backward { " Backward" } else { "" };
+            format!("Index Scan{direction} using {}", access.index.name)
+        }
+    }
+}
+
+fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
+    let column = |n: usize| match &access.index.columns[n].source {
+        KeySource::Column(column) => names(*column),
+        KeySource::Expr(formula) => tree_of(formula).show(names),
+    };
+    let mut parts: Vec<String> = Vec::new();
+    for (n, alternatives) in access.fixed.iter().enumerate() {
+        parts.push(match alternatives {
+            Alternatives::Values(values) => {
+                let values: Vec<String> = values.iter().map(|v| v.show(names)).collect();
+                match &values[..] {
+                    [one] => format!("{} = {one}", column(n)),
+                    many => format!("{} IN ({})", column(n), many.join(", ")),
+                }
+            }
+            Alternatives::Elements(array) => format!("{} = ANY ({})", column(n), array.show(names)),
+            Alternatives::Subquery(subquery) => format!("{} IN (SubPlan {subquery})", column(n)),
+        });
+    }
+    let behind = |bounds: &Bounds| {
+        if bounds.ends() == 0 {
+            return format!("{} IS NOT NULL", column(access.fixed.len()));
+        }
+        let ends = [(&bounds.lower, ">"), (&bounds.upper, "<")].into_iter();
+        let shown = ends.filter_map(|(end, symbol)| {
+            let (value, included) = end.as_ref()?;
+            let equal = if *included { "=" } else { "" };
+            Some(format!("{} {symbol}{equal} {}", column(access.fixed.len()), value.show(names)))
+        });
+        shown.collect::<Vec<_>>().join(" AND ")
+    };
+    match &access.bounds[..] {
+        [] => {}
+        [one] => parts.push(behind(one)),
+        several => {
+            let ways: Vec<String> = several.iter().map(|way| format!("({})", behind(way))).collect();
+            let any = ways.join(" OR ");
+            parts.push(if parts.is_empty() { any } else { format!("({any})") });
+        }
+    }
+    parts.join(" AND ")
+}
+
+fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
+    let place = plan.place();
+    shown.expect(plan);
+    match plan {
+        Plan::One => shown.operator(depth, Name::new("Result"), place),
+        Plan::Scan(scan) => explain_scan(scan, place, depth, shown),
+        Plan::Values(rows, _) if rows.is_empty() => {
+            shown.operator(depth, Name::new("Result"), place);
+            shown.detail("One-Time Filter", Value::Text("false".into()));
+        }
+        Plan::Values(..) => shown.operator(depth, Name::new("Values Scan"), place),
+        Plan::System(relation) => {
+            let name = Name::new("Seq Scan").with("Relation Name", relation.name);
+            shown.operator(depth, name.spelled(format!("Seq Scan on {}", relation.name)), place);
+        }
+        Plan::Functions(items, _) => {
+            let names: Vec<&str> = items.iter().map(|item| item.source.name()).collect();
+            let names = names.join(", ");
+            let name = Name::new("Function Scan").with("Function Name", &names);
+            shown.operator(depth, name.spelled(format!("Function Scan on {names}")), place);
+        }
+        Plan::ProjectSet(input, _) => {
+            shown.operator(depth, Name::new("ProjectSet"), place);
+            show(input, depth + 1, shown);
+        }
+        Plan::Filter(input, filter) => {
+            shown.operator(depth, Name::new("Filter"), place);
+            shown.detail("Filter", Value::Text(shown.columns(input).show(filter)));
+            show(input, depth + 1, shown);
+            show_subplans(std::slice::from_ref(filter), depth + 1, shown);
+        }
+        // A projection costs nothing worth a line of its own.
+        Plan::Project(input, exprs) => {
+            show(input, depth, shown);
+            show_subplans(exprs, depth + 1, shown);
+        }
+        Plan::Join(left, right, join) => {
+            show_join((left, right), join, place, depth, shown);
+            show(left, depth + 1, shown);
+            if let Some(lookup) = &join.lookup {
+                show(&lookup.right, depth + 1, shown);
+            }
+            show(right, depth + 1, shown);
+        }
+        Plan::Apply(left, right, apply) => {
+            let (of, text) = match apply.kind {
+                JoinKind::Left => ("Left", "Nested Loop Left Join"),
+                _ => ("Inner", "Nested Loop"),
+            };
+            let name = Name::new("Nested Loop").spelled(text.to_owned()).with("Join Type", of);
+            shown.operator(depth, name, place);
+            show(left, depth + 1, shown);
+            show(right, depth + 1, shown);
+        }
+        Plan::Common(query, _) => {
+            let name = Name::new("CTE Scan").with("CTE Name", &query.name);
+            shown.operator(depth, name.spelled(format!("CTE Scan on {}", query.name)), place);
+            show(query.plan(), depth + 1, shown);
+        }
+        Plan::Recursive(base, step, _) => {
+            shown.operator(depth, Name::new("Recursive Union"), place);
+            show(base, depth + 1, shown);
+            show(step, depth + 1, shown);
+        }
+        Plan::Working(_) => shown.operator(depth, Name::new("WorkTable Scan"), place),
+        Plan::Aggregate(input, aggregation) => {
+            let keys = &aggregation.keys;
+            let name = Name::new("Aggregate");
+            shown.operator(depth, if keys.is_empty() { plain(name) } else { hashed(name) }, place);
+            if !keys.is_empty() {
+                let columns = shown.columns(input);
+                shown.detail(
+                    "Group Key",
+                    Value::Texts(keys.iter().map(|(key, _)| columns.show(key)).collect()),
+                );
+            }
+            show(input, depth + 1, shown);
+        }
+        Plan::Window(input, _) => {
+            shown.operator(depth, Name::new("WindowAgg"), place);
+            show(input, depth + 1, shown);
+        }
+        Plan::Copied(input, _) => show(input, depth, shown),
+        Plan::Lock(input, _) => {
+            shown.operator(depth, Name::new("LockRows"), place);
+            show(input, depth + 1, shown);
+        }
+        Plan::Sort(input, keys) => {
+            shown.operator(depth, Name::new("Sort"), place);
+            let columns = shown.columns(input);
+            let key = |key: &SortKey| {
+                let direction = if key.order.descending { " DESC" } else { "" };
+                format!("{}{direction}", columns.show(&key.expr))
+            };
+            shown.detail("Sort Key", Value::Texts(keys.iter().map(key).collect()));
+            show(input, depth + 1, shown);
+        }
+        Plan::Limit(input, ..) | Plan::Ties(input, _) => {
+            shown.operator(depth, Name::new("Limit"), place);
+            show(input, depth + 1, shown);
+        }
+        Plan::Distinct(input, _) => {
+            shown.operator(depth, hashed(Name::new("Aggregate")), place);
+            show(input, depth + 1, shown);
+        }
+        Plan::DistinctOn(input, _) => {
+            shown.operator(depth, Name::new("Unique"), place);
+            show(input, depth + 1, shown);
+        }
+        Plan::Append(inputs, _) => {
+            shown.operator(depth, Name::new("Append"), place);
+            inputs.iter().for_each(|input| show(input, depth + 1, shown));
+        }
+        Plan::SetOp(left, right, operation, all, _) => {
+            let command = match operation {
+                SetOperation::Intersect => "Intersect",
+                SetOperation::Except | SetOperation::Union => "Except",
+            };
+            let command = format!("{command}{}", if *all { " All" } else { "" });
+            let name = Name::new("SetOp").spelled(format!("HashSetOp {command}"));
+            shown.operator(depth, name.with("Strategy", "Hashed").with("Command", &command), place);
+            show(left, depth + 1, shown);
+            show(right, depth + 1, shown);
+        }
+    }
+}
+
+/// The sub-queries that are run while expressions are evaluated.
+fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut Shown<'_>) {
+    let mut found = Vec::new();
+    for expr in exprs {
+        expr.any(&mut |part| {
+            if let Expr::SubPlan(plan) = part {
+                found.push(plan.query.clone());
+            }
+            false
+        });
+    }
+    for query in found {
+        shown.operator(depth, Name::new("SubPlan"), Arc::as_ptr(&query).addr());
+        show(query.planned().plan(), depth + 1, shown);
+    }
+}
+
+fn plain(name: Name) -> Name {
+    name.with("Strategy", "Plain").with("Partial Mode", "Simple")
+}
+
+fn hashed(name: Name) -> Name {
+    let text = format!("Hash{}", name.text);
+    name.spelled(text).with("Strategy", "Hashed").with("Partial Mode", "Simple")
+}
+
+fn show_join((left, right): (&Plan, &Plan), join: &Join, place: usize, depth: usize, shown: &mut Shown<'_>) {
+    let is_hashed = !join.keys.is_empty();
+    let (kind, how) = if is_hashed { ("Hash Join", "Hash") } else { ("Nested Loop", "Nested Loop") };
+    let (of, text) = match join.kind {
+        JoinKind::Inner => ("Inner", kind.to_owned()),
+        JoinKind::Left => ("Left", format!("{how} Left Join")),
+        JoinKind::Full => ("Full", format!("{how} Full Join")),
+        JoinKind::Semi => ("Semi", format!("{how} Semi Join")),
+        JoinKind::Anti => ("Anti", format!("{how} Anti Join")),
+    };
+    shown.operator(depth, Name::new(kind).spelled(text).with("Join Type", of), place);
+    if is_hashed {
+        let (left, right) = (shown.columns(left), shown.columns(right));
+        let pairs = join.keys.iter().map(|(a, b, _)| format!("({} = {})", left.show(a), right.show(b)));
+        shown.detail("Hash Cond", Value::Text(pairs.collect::<Vec<_>>().join(" AND ")));
+    }
+    if let Some(filter) = &join.filter {
+        let (left, right) = (shown.columns(left), shown.columns(right));
+        let name = |n: usize| match n.checked_sub(join.left_width) {
+            None => left.name(n),
+            Some(n) => right.name(n),
+        };
+        shown.detail("Join Filter", Value::Text(filter.show(&name)));
+    }
+    if join.lookup.is_some() {
+        shown.detail("If Few", Value::Text("Nested Loop".to_owned()));
+    }
+}

@@ -1,0 +1,75 @@
+//! Conditions on what is inside of values, which an index with an entry for each such thing answers.
+
+use std::sync::Arc;
+
+use sextant_catalog::{IndexInfo, TableInfo};
+use sextant_values::inverted::Question;
+
+use super::implies::implies;
+use super::term::is_value_of;
+use crate::expr::immutable::tree_of;
+use crate::expr::{Comparison, Expr};
+
+/// Reading such an index.
+#[derive(Debug)]
+pub struct InvertedAccess {
+    pub index: Arc<IndexInfo>,
+    /// Conditions on the row, and what each asks of the index. All must be so.
+    pub asked: Vec<(Expr, Asked)>,
+}
+
+/// What is asked of an index.
+#[derive(Debug)]
+pub enum Asked {
+    /// A column of the index, from 0, the question, and what it is about.
+    One(usize, Question, Expr),
+    All(Vec<Asked>),
+    Any(Vec<Asked>),
+}
+
+/// The index that answers most of some conditions.
+pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<InvertedAccess> {
+    let mut best: Option<InvertedAccess> = None;
+    for index in table.indexes.iter().filter(|index| index.is_inverted()) {
+        if index.predicate.as_ref().is_some_and(|predicate| !implies(filters, tree_of(predicate))) {
+            continue;
+        }
+        let asked = filters.iter().filter_map(|filter| Some((filter.clone(), asked(index, filter)?)));
+        let asked: Vec<(Expr, Asked)> = asked.collect();
+        if asked.len() > best.as_ref().map_or(0, |best| best.asked.len()) {
+            best = Some(InvertedAccess { index: index.clone(), asked });
+        }
+    }
+    best
+}
+
+fn asked(index: &IndexInfo, filter: &Expr) -> Option<Asked> {
+    match filter {
+        Expr::And(parts) => {
+            let parts: Vec<Asked> = parts.iter().filter_map(|part| asked(index, part)).collect();
+            (!parts.is_empty()).then_some(Asked::All(parts))
+        }
+        Expr::Or(ways) => ways.iter().map(|way| asked(index, way)).collect::<Option<_>>().map(Asked::Any),
+        Expr::Call(call) => match &call.args[..] {
+            [left, right] => one(index, Question::of_symbol(call.function.name)?, left, right),
+            _ => None,
+        },
+        Expr::Compare(Comparison::Eq, ty, pair) if ty.is_array() => {
+            one(index, Question::Equals, &pair.0, &pair.1)
+        }
+        _ => None,
+    }
+}
+
+fn one(index: &IndexInfo, question: Question, left: &Expr, right: &Expr) -> Option<Asked> {
+    let (of, question, about) = match (left.is_stable(), right.is_stable()) {
+        (false, true) => (left, question, right),
+        (true, false) => (right, question.mirrored()?, left),
+        _ => return None,
+    };
+    let helps = |part: &sextant_catalog::IndexColumn| {
+        part.class.is_some_and(|class| class.helps(question)) && is_value_of(part, of)
+    };
+    let column = index.columns.iter().position(helps)?;
+    Some(Asked::One(column, question, about.clone()))
+}

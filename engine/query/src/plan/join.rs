@@ -1,0 +1,161 @@
+//! Joins: which conditions go to which side, and which make the join's keys. Inner joins are put in order first (`order`).
+
+use std::sync::Arc;
+
+use sextant_values::SqlType;
+
+use super::apply::Lateral;
+use super::moved::Moved;
+use super::pushdown::implied;
+use super::{Join, Plan, Request, apply, filtered, lookup, order};
+use crate::bind::{JoinKind, Rel};
+use crate::expr::{Comparison, Expr};
+
+/// Which sides an expression looks at.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Side {
+    Neither,
+    Left,
+    Right,
+    Both,
+}
+
+pub(super) fn side(expr: &Expr, left_width: usize) -> Side {
+    let mut columns = Vec::new();
+    expr.columns(&mut columns);
+    let (left, right) = (columns.iter().any(|n| *n < left_width), columns.iter().any(|n| *n >= left_width));
+    match (left, right) {
+        (false, false) => Side::Neither,
+        (true, false) => Side::Left,
+        (false, true) => Side::Right,
+        (true, true) => Side::Both,
+    }
+}
+
+/// The columns that are needed of both sides, of those that the join gives.
+fn resized(needed: Option<Vec<bool>>, given: usize, width: usize) -> Vec<bool> {
+    let mut needed = needed.unwrap_or_else(|| vec![true; given]);
+    needed.resize(width, false);
+    needed
+}
+
+pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, request: Request) -> Moved {
+    if kind == JoinKind::Inner {
+        return order::build(left, right, on, request);
+    }
+    let (left_width, right_width) = (left.width(), right.width());
+    let width = left_width + right_width;
+    if on.as_ref().is_some_and(Expr::has_subplan) {
+        // Only where the right side is run can it be waited for.
+        let args = right.outer_arguments();
+        let plan = apply::build(Lateral { kind, left, right, args, on }, request);
+        return Moved::whole(plan, if kind.gives_left() { left_width } else { width });
+    }
+    let given = if kind.gives_left() { left_width } else { width };
+    let needed = Some(resized(request.needed, given, width));
+    let mut needed = Request { needed, ..Request::default() };
+    let mut conditions = Vec::new();
+    if let Some(on) = on {
+        on.conjuncts(&mut conditions);
+    }
+    let mut above = Vec::new();
+    let (mut to_left, mut to_right, mut here) = (Vec::new(), Vec::new(), Vec::new());
+    match kind {
+        JoinKind::Inner | JoinKind::Full => above.extend(request.filters),
+        JoinKind::Semi | JoinKind::Anti => to_left.extend(request.filters),
+        JoinKind::Left => {
+            for filter in request.filters {
+                // A condition on the side that may be missing is asked of what the join made.
+                match side(&filter, left_width) {
+                    Side::Left => to_left.push(filter),
+                    _ => above.push(filter),
+                }
+            }
+        }
+    }
+    for condition in conditions {
+        match side(&condition, left_width) {
+            Side::Left if kind == JoinKind::Semi => to_left.push(condition),
+            Side::Right if kind != JoinKind::Full => to_right.push(condition),
+            _ => here.push(condition),
+        }
+    }
+    if kind != JoinKind::Full && order::table_of(&right).is_none() {
+        to_right.extend(here.iter().flat_map(|equality| implied_on_right(equality, &to_left, left_width)));
+    }
+    for condition in above.iter().chain(&here) {
+        needed.mark(width, condition);
+    }
+    let needed = needed.needed.unwrap_or_default();
+    let of = |filters, needed: &[bool]| Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
+    let left = super::build_moved(left, of(to_left, &needed[..left_width])).narrowed(&needed[..left_width]);
+    let left = if kind == JoinKind::Full { left.materialized() } else { left };
+    let lookup = match kind {
+        JoinKind::Full => None,
+        _ => {
+            // Over the left rows as they are, and whole right ones.
+            let mut columns = left.columns(0);
+            columns.extend((left.width..left.width + right_width).map(Expr::Column));
+            let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
+            conditions.iter_mut().for_each(|condition| condition.substitute(&columns));
+            let is_equal = |condition: &Expr| matches!(condition, Expr::Compare(Comparison::Eq, ..));
+            let has_keys = here.iter().any(is_equal);
+            lookup::build(kind, &right, &conditions, (left.width, &needed[left_width..]), has_keys)
+        }
+    };
+    for condition in &mut to_right {
+        condition.shift_columns(&|n| n - left_width);
+    }
+    let right = super::build_moved(right, of(to_right, &needed[left_width..]));
+    let right = right.narrowed(&needed[left_width..]);
+    let right = if kind.gives_left() { right } else { right.materialized() };
+    let mut columns = left.columns(0);
+    columns.extend(right.columns(left.width));
+    here.iter_mut().chain(&mut above).for_each(|condition| condition.substitute(&columns));
+    let (keys, rest) = keys(here, left.width);
+    let (left_width, right_width) = (left.width, right.width);
+    let join = Join { kind, keys, filter: Expr::and(rest), left_width, right_width, lookup };
+    let is_whole = left.columns.is_none() && (kind.gives_left() || right.columns.is_none());
+    columns.truncate(given);
+    Moved {
+        plan: filtered(Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join)), above),
+        width: left_width + if kind.gives_left() { 0 } else { right_width },
+        columns: (!is_whole).then_some(columns),
+    }
+}
+
+/// What the conditions on the left rows say of the right rows that an equality joins to them.
+fn implied_on_right(equality: &Expr, on_left: &[Expr], left_width: usize) -> Vec<Expr> {
+    let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return Vec::new() };
+    let (Expr::Column(a), Expr::Column(b)) = **pair else { return Vec::new() };
+    let (left, right) = (a.min(b), a.max(b));
+    if left >= left_width || right < left_width {
+        return Vec::new();
+    }
+    on_left.iter().filter_map(|condition| implied(condition, (left, right), *ty)).collect()
+}
+
+/// Splits off conditions of the form left = right.
+#[allow(clippy::type_complexity, reason = "used once, named at its use")]
+pub(super) fn keys(conditions: Vec<Expr>, left_width: usize) -> (Vec<(Expr, Expr, SqlType)>, Vec<Expr>) {
+    let mut keys = Vec::new();
+    let mut rest = Vec::new();
+    for condition in conditions {
+        let Expr::Compare(Comparison::Eq, ty, pair) = &condition else {
+            rest.push(condition);
+            continue;
+        };
+        let (a, b) = (pair.0.clone(), pair.1.clone());
+        let (left, mut right) = match (side(&a, left_width), side(&b, left_width)) {
+            (Side::Left, Side::Right) => (a, b),
+            (Side::Right, Side::Left) => (b, a),
+            _ => {
+                rest.push(condition);
+                continue;
+            }
+        };
+        right.shift_columns(&|n| n - left_width);
+        keys.push((left, right, *ty));
+    }
+    (keys, rest)
+}

@@ -1,0 +1,636 @@
+//! The planner: from the logical tree to a plan, which says how rows are found and made. Plans are immutable and shared
+//! by all executions.
+//!
+//! Conditions are pushed down to the relation they speak of; a table's conditions choose its access path (`access`);
+//! a sort that an index gives for nothing is left out. Which relations are joined first is decided by what ANALYZE learned of them
+//! (`order`, `estimate`, `selectivity`).
+
+mod access;
+mod aggregate;
+mod apply;
+mod estimate;
+pub mod explain;
+mod extreme;
+mod failing;
+mod grouped;
+mod implies;
+mod inverted;
+mod join;
+mod late;
+mod literal;
+mod lookup;
+mod moved;
+mod order;
+mod prune;
+mod pushdown;
+mod selectivity;
+mod subplan;
+mod term;
+mod watch;
+mod window;
+
+use std::sync::Arc;
+
+pub use access::{Access, Alternatives, Bounds, IndexAccess};
+pub(crate) use estimate::{Estimate, estimate};
+pub use explain::{Format, Shown, Value};
+pub(crate) use implies::implies;
+pub use inverted::{Asked, InvertedAccess};
+pub use lookup::Lookup;
+pub use prune::Pruning;
+use sextant_catalog::{Partitions, TableInfo};
+use sextant_values::key::KeyOrder;
+use sextant_values::{Datum, SqlType, TextOrder};
+pub use watch::{Seen, Watch, millis};
+
+use self::apply::Lateral;
+use self::moved::Moved;
+use self::subplan::AsJoin;
+use super::bind::{
+    AggregateCall, CommonQuery, JoinKind, LockMark, Rel, RowLocking, SetOperation, SortKey, Windowing,
+    WorkingTable,
+};
+use super::expr::{Expr, RowsItem};
+use crate::expr::immutable;
+use crate::session::debug_switches::Rewrites;
+use crate::system::SystemRelation;
+
+/// Reading a table.
+#[derive(Debug)]
+pub struct Scan {
+    pub table: Arc<TableInfo>,
+    pub alias: String,
+    pub access: Access,
+    /// Every condition on the table, those that the access path answers too: a row that changed meanwhile is judged by
+    /// it again.
+    pub filter: Option<Expr>,
+    /// The access path answers all of it: a row that has the key of an entry in its ranges passes.
+    pub answered: bool,
+    /// Columns that somebody looks at; the others are not decoded.
+    pub wanted: Vec<bool>,
+    /// Those of them whose values are fetched when they lie outside the row.
+    pub fetched: Vec<bool>,
+    pub locking: Option<RowLocking>,
+    /// Rows end with their ids.
+    pub with_id: bool,
+    /// It finds the rows that a statement changes.
+    pub is_target: bool,
+    /// Nobody needs the order of an index that is read: rows that lie together are read together.
+    pub in_row_order: bool,
+}
+
+/// A join's condition.
+#[derive(Debug)]
+pub struct Join {
+    pub kind: JoinKind,
+    /// Equal expressions: over the left row, over the right row, compared as.
+    pub keys: Vec<(Expr, Expr, SqlType)>,
+    /// The rest, over both rows.
+    pub filter: Option<Expr>,
+    pub left_width: usize,
+    pub right_width: usize,
+    /// How few left rows find theirs.
+    pub lookup: Option<Lookup>,
+}
+
+/// A join whose right side is run for each left row.
+#[derive(Debug)]
+pub struct Apply {
+    pub kind: JoinKind,
+    /// What the right side looks at, over the left row.
+    pub args: Vec<Expr>,
+    pub left_width: usize,
+    pub right_width: usize,
+}
+
+/// FETCH FIRST ... WITH TIES.
+#[derive(Debug)]
+pub struct Ties {
+    pub keys: Vec<SortKey>,
+    pub limit: Expr,
+    pub offset: Option<Expr>,
+}
+
+/// How a recursive query goes on.
+#[derive(Debug)]
+pub struct Recursion {
+    pub working: Arc<WorkingTable>,
+    /// Types of the columns of UNION, which gives each row once.
+    pub distinct: Option<Vec<SqlType>>,
+}
+
+#[derive(Debug)]
+pub struct Aggregation {
+    pub keys: Vec<(Expr, SqlType)>,
+    pub calls: Vec<AggregateCall>,
+    /// Keys of groups that are there even without rows.
+    pub always: Vec<Vec<Datum>>,
+}
+
+/// A plan.
+#[derive(Debug)]
+pub enum Plan {
+    One,
+    Scan(Arc<Scan>),
+    Values(Arc<Vec<Vec<Expr>>>, usize),
+    /// Functions side by side; true: rows end with their number.
+    Functions(Arc<Vec<RowsItem>>, bool),
+    /// For each row what functions give for it.
+    ProjectSet(Box<Plan>, Arc<Vec<RowsItem>>),
+    System(&'static SystemRelation),
+    Filter(Box<Plan>, Arc<Expr>),
+    Project(Box<Plan>, Arc<Vec<Expr>>),
+    /// Left, right. The right side is read into memory: hashed when there are keys.
+    Join(Box<Plan>, Box<Plan>, Arc<Join>),
+    /// Left, right: run for each left row.
+    Apply(Box<Plan>, Arc<Plan>, Arc<Apply>),
+    /// A query of WITH that runs once, and what it looks at.
+    Common(Arc<CommonQuery>, Arc<Vec<Expr>>),
+    /// First part, recursive part.
+    Recursive(Box<Plan>, Arc<Plan>, Arc<Recursion>),
+    Working(Arc<WorkingTable>),
+    Aggregate(Box<Plan>, Arc<Aggregation>),
+    Window(Box<Plan>, Arc<Windowing>),
+    Sort(Box<Plan>, Arc<Vec<SortKey>>),
+    /// Shared, because a row that somebody changed is made again by a run of its own.
+    Lock(Arc<Plan>, Arc<Vec<LockMark>>),
+    /// See [`Rel::Copied`].
+    Copied(Box<Plan>, String),
+    /// Limit, offset.
+    Limit(Box<Plan>, Option<Arc<Expr>>, Option<Arc<Expr>>),
+    /// The same with the rows that are equal to the last one by these keys.
+    Ties(Box<Plan>, Arc<Ties>),
+    /// True for INTERSECT and EXCEPT's ALL.
+    SetOp(Box<Plan>, Box<Plan>, SetOperation, bool, Arc<Vec<SqlType>>),
+    Distinct(Box<Plan>, Arc<Vec<SqlType>>),
+    DistinctOn(Box<Plan>, Arc<Vec<(Expr, SqlType)>>),
+    /// What is left out of partitions when it runs.
+    Append(Vec<Plan>, Option<Arc<Pruning>>),
+}
+
+impl Plan {
+    /// No rows of so many columns.
+    fn nothing(width: usize) -> Plan {
+        Plan::Values(Arc::new(Vec::new()), width)
+    }
+
+    /// Which part of a plan it is: where it lies, for a plan does not move.
+    pub fn place(&self) -> usize {
+        match self {
+            Plan::Scan(scan) => Arc::as_ptr(scan).addr(),
+            other => std::ptr::from_ref(other).addr(),
+        }
+    }
+}
+
+/// An order of rows: columns with their direction, and with what orders their text.
+pub(crate) type Ordering = Vec<OrderedBy>;
+
+/// One of its columns.
+type OrderedBy = (usize, KeyOrder, TextOrder);
+
+/// The columns among what rows are sorted by, up to the first that is none.
+fn columns_of(keys: &[SortKey]) -> Ordering {
+    let column = |key: &SortKey| match key.expr {
+        Expr::Column(n) => Some((n, key.order, key.ty.text_order())),
+        _ => None,
+    };
+    keys.iter().map_while(column).collect()
+}
+
+/// What is asked of a plan from above.
+#[derive(Debug, Clone, Default)]
+struct Request {
+    /// Conditions on its rows. Their columns need not be among the `needed` ones: the node that applies a condition asks for them.
+    filters: Vec<Expr>,
+    /// Columns that are looked at; all when `None`.
+    needed: Option<Vec<bool>>,
+    /// An order that would be welcome.
+    order: Ordering,
+}
+
+impl Request {
+    fn needs(&self, column: usize) -> bool {
+        self.needed.as_ref().is_none_or(|needed| needed.get(column).copied().unwrap_or(false))
+    }
+
+    /// Takes the conditions out, for a node that applies them to its own rows of `width` columns, and asks for their columns.
+    fn keep_filters(&mut self, width: usize) -> Vec<Expr> {
+        let filters = std::mem::take(&mut self.filters);
+        filters.iter().for_each(|filter| self.mark(width, filter));
+        filters
+    }
+
+    fn mark(&mut self, width: usize, expr: &Expr) {
+        let Some(needed) = &mut self.needed else { return };
+        needed.resize(width, false);
+        let mut columns = Vec::new();
+        expr.columns(&mut columns);
+        for n in columns {
+            needed[n] = true;
+        }
+    }
+}
+
+/// Plans a query.
+pub fn plan(rel: Rel, rewrites: Rewrites) -> Plan {
+    match rewrites {
+        Rewrites::On => whole(rel),
+        Rewrites::Off => literal::build(rel),
+    }
+}
+
+/// Plans a relation with all of its rows and columns.
+fn whole(rel: Rel) -> Plan {
+    build(rel, Request::default())
+}
+
+/// Plans a query of whose columns only some are looked at.
+pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: Rewrites) -> Plan {
+    match rewrites {
+        Rewrites::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
+        Rewrites::Off => literal::build(rel),
+    }
+}
+
+/// Plans the reading of a table whose rows will be changed: all columns. Large values only of `looked_at`: the others stay
+/// where they are.
+pub fn plan_target(
+    table: Arc<TableInfo>,
+    alias: String,
+    filter: Option<Expr>,
+    looked_at: &[usize],
+    rewrites: Rewrites,
+) -> Arc<Scan> {
+    let mut filters = Vec::new();
+    if let Some(filter) = filter {
+        filter.conjuncts(&mut filters);
+    }
+    let access = match rewrites {
+        Rewrites::On => access::choose(&table, &filters, &[]),
+        Rewrites::Off => Access::Table,
+    };
+    Arc::new(Scan {
+        wanted: vec![true; table.columns.len()],
+        fetched: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
+        table,
+        alias,
+        answered: access.answers(&filters),
+        access,
+        filter: Expr::and(filters),
+        locking: None,
+        with_id: false,
+        is_target: true,
+        in_row_order: true,
+    })
+}
+
+fn filtered(plan: Plan, filters: Vec<Expr>) -> Plan {
+    match Expr::and(filters) {
+        Some(filter) => Plan::Filter(Box::new(plan), Arc::new(filter)),
+        None => plan,
+    }
+}
+
+fn build(rel: Rel, mut request: Request) -> Plan {
+    match rel {
+        Rel::One => filtered(Plan::One, request.filters),
+        Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
+        Rel::Lock(input, marks) => {
+            // What the rows are judged by again is all below.
+            let filters = std::mem::take(&mut request.filters);
+            let inner = Request { order: request.order, ..Request::default() };
+            let plan = Plan::Lock(Arc::new(build(*input, inner)), Arc::new(marks));
+            filtered(plan, filters)
+        }
+        Rel::Copied(input, alias) => Plan::Copied(Box::new(build(*input, request)), alias),
+        Rel::Values { rows, width } => filtered(Plan::Values(Arc::new(rows), width), request.filters),
+        Rel::System(relation) => filtered(Plan::System(relation), request.filters),
+        Rel::Functions(items, ordinality) => {
+            filtered(Plan::Functions(Arc::new(items), ordinality), request.filters)
+        }
+        Rel::ProjectSet(input, sets) => project_set(*input, sets, request),
+        Rel::Secured(input, condition) => secured(*input, condition, request),
+        Rel::Project(input, exprs) => project(*input, exprs, request),
+        rel @ (Rel::Join { .. } | Rel::Filter(..)) => build_moved(rel, request).restored(),
+        Rel::Aggregate { input, keys, calls, always } => {
+            aggregate::build(*input, Aggregation { keys, calls, always }, request)
+        }
+        Rel::Window { input, windowing } => window::build(*input, windowing, request),
+        Rel::Apply { kind, left, right, args, on } => {
+            apply::build(Lateral { kind, left: *left, right: *right, args, on }, request)
+        }
+        Rel::Common(query, args) => common(query, args, request),
+        Rel::Recursive { base, step, working, distinct } => {
+            let recursion = Arc::new(Recursion { working, distinct });
+            let plan = Plan::Recursive(Box::new(whole(*base)), Arc::new(whole(*step)), recursion);
+            filtered(plan, request.filters)
+        }
+        Rel::Working(table) => filtered(Plan::Working(table), request.filters),
+        Rel::Sort(input, keys) => match late::above_sort(*input, keys) {
+            Rel::Sort(input, keys) => sort(*input, keys, request),
+            rel => build(rel, request),
+        },
+        Rel::Limit { input, limit, offset } => match late::above_limit(*input, limit, offset) {
+            Rel::Limit { input, limit, offset } => {
+                let filters = request.keep_filters(input.width());
+                let plan = build(*input, request);
+                let plan = Plan::Limit(Box::new(plan), limit.map(Arc::new), offset.map(Arc::new));
+                filtered(plan, filters)
+            }
+            rel => build(rel, request),
+        },
+        Rel::Ties { input, keys, limit, offset } => {
+            let filters = request.keep_filters(input.width());
+            keys.iter().for_each(|key| request.mark(input.width(), &key.expr));
+            let plan = Plan::Ties(Box::new(build(*input, request)), Arc::new(Ties { keys, limit, offset }));
+            filtered(plan, filters)
+        }
+        Rel::Distinct(input, types) => {
+            // Below it a volatile condition would get one try for each duplicate.
+            let (above, filters) = request.filters.into_iter().partition(Expr::is_volatile);
+            let inner = Request { filters, ..Request::default() };
+            filtered(Plan::Distinct(Box::new(build(*input, inner)), Arc::new(types)), above)
+        }
+        Rel::DistinctOn(input, keys) => {
+            let key_type = |n| keys.iter().find(|(key, _)| *key == Expr::Column(n)).map(|(_, ty)| *ty);
+            let (filters, above) = request
+                .filters
+                .into_iter()
+                .partition(|filter| pushdown::keeps_groups_whole(filter, &key_type));
+            let inner = Request { filters, ..Request::default() };
+            filtered(Plan::DistinctOn(Box::new(build(*input, inner)), Arc::new(keys)), above)
+        }
+        Rel::Append(inputs) => {
+            let each = |input| build(input, Request { order: Vec::new(), ..request.clone() });
+            Plan::Append(inputs.into_iter().map(each).collect(), None)
+        }
+        Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, &request),
+        Rel::SetOp { operation, all, left, right, types } => {
+            let (left, right) = (whole(*left), whole(*right));
+            let plan = Plan::SetOp(Box::new(left), Box::new(right), operation, all, Arc::new(types));
+            filtered(plan, request.filters)
+        }
+    }
+}
+
+/// The same where it does not matter where the columns are.
+fn build_moved(rel: Rel, request: Request) -> Moved {
+    match rel {
+        Rel::Join { kind, left, right, on } => join::build(kind, *left, *right, on, request),
+        Rel::Filter(input, condition) => filter(*input, condition, request),
+        other => {
+            let width = other.width();
+            Moved::whole(build(other, request), width)
+        }
+    }
+}
+
+/// Conditions go down to what they speak of. Those with sub-queries that are better joined become joins.
+fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
+    let width = input.width();
+    if is_never_true(&condition) && !matches!(input, Rel::One) {
+        return Moved::whole(Plan::nothing(width), width);
+    }
+    request.mark(width, &condition);
+    // Its own come first: they may guard those from further out.
+    let outer = std::mem::take(&mut request.filters);
+    if !condition.has_subplan() {
+        condition.conjuncts(&mut request.filters);
+        request.filters.extend(outer);
+        return build_moved(input, request);
+    }
+    let (mut conditions, mut plain, mut rel) = (Vec::new(), Vec::new(), input);
+    condition.conjuncts(&mut conditions);
+    for condition in conditions {
+        match subplan::as_join(&condition, width) {
+            Some(AsJoin { kind, right, on }) => {
+                rel = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
+            }
+            None => match grouped::grouped(&condition, width) {
+                Some(grouped) => rel = grouped.join(rel, width),
+                None => plain.push(condition),
+            },
+        }
+    }
+    request.filters.extend(plain.into_iter().chain(outer));
+    build_moved(rel, request)
+}
+
+/// Tools ask for the columns of a query by `WHERE 1 = 0`, and expect it not to run.
+fn is_never_true(condition: &Expr) -> bool {
+    match condition {
+        Expr::And(parts) => parts.iter().any(is_never_true),
+        _ => condition.is_stable() && immutable::constant(condition).is_some_and(|value| !value.is_true()),
+    }
+}
+
+/// What policies want of rows is asked first, because whatever else is asked of a row may tell of it.
+fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
+    let width = input.width();
+    let asked = std::mem::take(&mut request.filters);
+    asked.iter().chain([&condition]).for_each(|filter| request.mark(width, filter));
+    // A view that is a barrier has chosen its rows itself, anywhere in its query.
+    let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
+    let is_barrier = !is_table && condition == Expr::Const(Datum::Bool(true));
+    if !is_barrier {
+        condition.conjuncts(&mut request.filters);
+    }
+    // Those with sub-queries are asked above the scan, and so are others then. What an index may answer tells nothing.
+    let is_late = is_barrier || request.filters.iter().any(Expr::has_subplan);
+    let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_stable();
+    let is_silent = |filter: &Expr| match filter {
+        Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
+        _ => false,
+    };
+    let (below, above): (Vec<Expr>, Vec<Expr>) =
+        asked.into_iter().partition(|filter| !is_late || is_silent(filter));
+    request.filters.extend(below);
+    filtered(build(input, request), above)
+}
+
+/// A query of WITH: where it is read, or once for all.
+fn common(query: Arc<CommonQuery>, args: Vec<Expr>, request: Request) -> Plan {
+    match query.inlined().cloned() {
+        Some(rel) if args.is_empty() => build(rel, request),
+        Some(right) => {
+            apply::build(Lateral { kind: JoinKind::Inner, left: Rel::One, right, args, on: None }, request)
+        }
+        None => filtered(Plan::Common(query, Arc::new(args)), request.filters),
+    }
+}
+
+/// All partitions of a table that may have what is asked for.
+fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, request: &Request) -> Plan {
+    let pruning = Pruning::new(of, &request.filters);
+    let planned = pruning.planned();
+    let inputs = inputs.into_iter().enumerate().filter(|(n, _)| planned.contains(n));
+    let each = |(_, input)| build(input, Request { order: Vec::new(), ..request.clone() });
+    let mut plans: Vec<Plan> = inputs.map(each).collect();
+    match plans.len() {
+        0 => Plan::nothing(width),
+        1 if !pruning.has_more() => plans.remove(0),
+        _ => {
+            let pruning = pruning.has_more().then(|| Arc::new(pruning));
+            Plan::Append(plans, pruning)
+        }
+    }
+}
+
+fn scan(
+    table: Arc<TableInfo>,
+    alias: String,
+    (locking, with_id): (Option<RowLocking>, bool),
+    mut request: Request,
+) -> Plan {
+    let width = table.columns.len();
+    for filter in request.filters.clone() {
+        request.mark(width + usize::from(with_id), &filter);
+    }
+    let mut wanted = match request.needed {
+        Some(mut needed) => {
+            needed.resize(width, false);
+            needed
+        }
+        None => vec![true; width],
+    };
+    // A row is asked before its id is behind it.
+    let names_id = |filter: &Expr| with_id && filter.any(&mut |part| *part == Expr::Column(width));
+    let is_above =
+        |filter: &Expr| filter.has_subplan() || names_id(filter) || locking.is_none() && filter.has_effect();
+    let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
+    let access = access::choose(&table, &filters, &request.order);
+    // An entry is checked against its row's key.
+    for n in access.indexes().iter().flat_map(|of| &of.index.inputs) {
+        wanted[*n] = true;
+    }
+    let answered = access.answers(&filters);
+    let filter = Expr::and(filters);
+    let fetched = wanted.clone();
+    let in_row_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
+    let scan = Scan {
+        table,
+        alias,
+        access,
+        filter,
+        answered,
+        wanted,
+        fetched,
+        locking,
+        with_id,
+        is_target: false,
+        in_row_order,
+    };
+    filtered(Plan::Scan(Arc::new(scan)), above)
+}
+
+fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
+    // A condition on the output is one on the input, unless it would run a volatile function twice.
+    let movable = exprs.iter().all(|e| e.is_stable() || matches!(e, Expr::Column(_)) || has_only_columns(e));
+    let (pushed, kept) = match movable {
+        true => (std::mem::take(&mut request.filters), Vec::new()),
+        false => (Vec::new(), request.keep_filters(exprs.len())),
+    };
+    let mut below =
+        Request { filters: Vec::new(), needed: Some(vec![false; input.width()]), order: Vec::new() };
+    let width = input.width();
+    for mut filter in pushed {
+        filter.substitute(&exprs);
+        below.filters.push(filter);
+    }
+    for (n, expr) in exprs.iter_mut().enumerate() {
+        if request.needs(n) || (!movable && expr.is_volatile()) {
+            below.mark(width, expr);
+        } else if !matches!(expr, Expr::Column(_)) {
+            // Its inputs are not read, and it could fail on the NULLs in their place.
+            *expr = Expr::Const(Datum::Null);
+        }
+    }
+    for (n, order, text) in &request.order {
+        match exprs.get(*n) {
+            Some(Expr::Column(column)) => below.order.push((*column, *order, *text)),
+            _ => break,
+        }
+    }
+    let input = build_moved(input, below);
+    exprs.iter_mut().for_each(|expr| input.enter(expr));
+    filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
+}
+
+/// Conditions on the input's columns choose among its rows before they are multiplied.
+fn project_set(input: Rel, sets: Vec<RowsItem>, request: Request) -> Plan {
+    let width = input.width();
+    let is_below = |filter: &Expr| {
+        let mut columns = Vec::new();
+        filter.columns(&mut columns);
+        !filter.is_volatile() && columns.iter().all(|n| *n < width)
+    };
+    let (filters, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_below);
+    let mut below = Request { filters, needed: request.needed, order: Vec::new() };
+    let of_sets = sets.iter().flat_map(|set| set.source.exprs());
+    for expr in of_sets.chain(&above) {
+        below.mark(width + sets.len(), expr);
+    }
+    if let Some(needed) = &mut below.needed {
+        needed.resize(width, false);
+    }
+    filtered(Plan::ProjectSet(Box::new(build(input, below)), Arc::new(sets)), above)
+}
+
+fn has_only_columns(expr: &Expr) -> bool {
+    !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
+}
+
+/// Computes those of the expressions below that may have to wait, for a sub-query or a sequence: they are columns then.
+fn computed_before<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
+    let width = input.width();
+    let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
+    for expr in exprs.filter(|expr| expr.has_subplan() || expr.is_volatile()) {
+        let n = columns.len();
+        columns.push(std::mem::replace(expr, Expr::Column(n)));
+    }
+    if columns.len() == width { input } else { Rel::Project(Box::new(input), columns) }
+}
+
+fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
+    let width = input.width();
+    for key in &keys {
+        request.mark(width, &key.expr);
+    }
+    request.order = columns_of(&keys);
+    if request.order.len() < keys.len() {
+        request.order.clear();
+    }
+    let wanted = request.order.clone();
+    let plan = build(input, request);
+    if !wanted.is_empty() && ordering(&plan).starts_with(&wanted) {
+        return plan;
+    }
+    Plan::Sort(Box::new(plan), Arc::new(keys))
+}
+
+/// The order that a plan's rows come in, as far as it is known.
+fn ordering(plan: &Plan) -> Ordering {
+    match plan {
+        Plan::Scan(scan) if scan.locking.is_none() && !scan.in_row_order => scan.access.ordering(),
+        Plan::Filter(input, _) | Plan::Limit(input, _, _) => ordering(input),
+        // Its own columns are behind those of its input.
+        Plan::Window(input, _) => ordering(input),
+        Plan::Sort(_, keys) => columns_of(keys),
+        Plan::Project(input, exprs) => {
+            let place = |column: usize| exprs.iter().position(|e| *e == Expr::Column(column));
+            ordering(input)
+                .into_iter()
+                .map_while(|(column, order, text)| place(column).map(|n| (n, order, text)))
+                .collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+impl Scan {
+    /// Columns of a row that it gives.
+    pub fn width(&self) -> usize {
+        self.table.columns.len() + usize::from(self.with_id)
+    }
+}

@@ -1,0 +1,350 @@
+//! The order of inner joins. All relations that inner joins put together, across projections and filters between them, are one group: what
+//! WHERE and ON ask of one relation goes down to it, what ties several together decides the order.
+//!
+//! | module | idea |
+//! | --- | --- |
+//! | `group` | the relations of nested joins, and all conditions over them |
+//! | `equal` | columns that equal each other, however that was written |
+//! | `graph` | how many rows relations give together |
+//! | `search` | the cheapest order |
+
+mod equal;
+mod graph;
+mod group;
+mod search;
+
+use std::sync::Arc;
+
+use sextant_values::Datum;
+
+use self::equal::{Classes, Column};
+use self::graph::{Edge, Graph, Leaf, Lookup, Set};
+use self::group::Group;
+use self::search::{Tree, as_written, search};
+use super::estimate::{self, estimate};
+use super::moved::{Moved, kept, with_columns};
+use super::selectivity::Known;
+use super::{Join, Plan, Request, filtered, join, lookup, selectivity};
+use crate::bind::{JoinKind, Rel};
+use crate::expr::{Comparison, Expr};
+
+/// A relation of the group, planned.
+struct Planned {
+    rel: Rel,
+    /// Its first column among those of the group.
+    first: usize,
+    /// What is asked of it alone, over its own columns.
+    filters: Vec<Expr>,
+    needed: Vec<bool>,
+    plan: Plan,
+    /// Where its columns are.
+    width: usize,
+    columns: Option<Vec<Expr>>,
+}
+
+/// A part of the join, and the columns of the group that its rows have.
+struct Part {
+    plan: Plan,
+    columns: Vec<usize>,
+    set: Set,
+    /// The relation, if it is one.
+    leaf: Option<usize>,
+}
+
+pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Request) -> Moved {
+    let (group, outputs) = Group::of(left, right, on);
+    let mut conditions = group.conditions;
+    for mut filter in std::mem::take(&mut request.filters) {
+        filter.substitute(&outputs);
+        filter.conjuncts(&mut conditions);
+    }
+    let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
+    conditions.extend(shared);
+    // What has to be waited for is asked last.
+    let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::has_subplan);
+    let outputs: Vec<Option<Expr>> =
+        outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
+
+    let mut classes = Classes::default();
+    let leaf_of = |column: usize| group.leaves.partition_point(|(first, _)| *first <= column) - 1;
+    let set_of = |expr: &Expr| {
+        let mut columns = Vec::new();
+        expr.columns(&mut columns);
+        columns.into_iter().fold(0, |set: Set, column| set | 1 << leaf_of(column))
+    };
+    let alternatives: Vec<Expr> = conditions.iter().flat_map(|of| alternatives(of, &set_of)).collect();
+    let mut alone = vec![Vec::new(); group.leaves.len()];
+    let mut several = Vec::new();
+    for condition in conditions.into_iter().chain(alternatives) {
+        let set = set_of(&condition);
+        if set.count_ones() == 1 && !condition.is_volatile() {
+            alone[set.trailing_zeros() as usize].push(condition);
+        } else if !classes.take(&condition, &leaf_of) {
+            several.push((set, condition));
+        }
+    }
+    // A table is looked up by the join itself. Any other relation would compute rows that nobody asks for, and might fail on them.
+    let implied = classes.implied(&alone, &|leaf| table_of(&group.leaves[leaf].1).is_none());
+    for (leaf, condition) in classes.within().into_iter().chain(implied) {
+        alone[leaf].push(condition);
+    }
+    let mut needed = vec![false; group.width];
+    {
+        let mut mark = |expr: &Expr| {
+            let mut columns = Vec::new();
+            expr.columns(&mut columns);
+            columns.into_iter().for_each(|n| needed[n] = true);
+        };
+        outputs.iter().flatten().chain(&above).chain(several.iter().map(|(_, on)| on)).for_each(&mut mark);
+        classes.columns().for_each(|n| mark(&Expr::Column(n)));
+    }
+    let leaves = group.leaves.into_iter().zip(alone).map(|((first, rel), mut filters)| {
+        let width = rel.width();
+        filters.iter_mut().for_each(|filter| filter.shift_columns(&|n| n - first));
+        let needed = needed[first..first + width].to_vec();
+        let request = Request { filters: filters.clone(), needed: Some(needed.clone()), order: Vec::new() };
+        let Moved { plan, width, columns } = super::build_moved(rel.clone(), request);
+        Planned { rel, first, filters, needed, plan, width, columns }
+    });
+    let leaves: Vec<Planned> = leaves.collect();
+    let graph = graph(&leaves, &classes, &several);
+    // Programs that read the catalog rely on the order in which PostgreSQL happens to give its rows.
+    let is_of_catalog = leaves.iter().any(|leaf| matches!(leaf.rel, Rel::System(_)));
+    let tree = if is_of_catalog { as_written(&graph) } else { search(&graph) };
+    let width = needed.len();
+    let mut assembly =
+        Assembly { leaves: leaves.into_iter().map(Some).collect(), classes, several, places: vec![0; width] };
+    let part = assembly.part(&tree);
+    assembly.place(&part.columns, 0);
+    let places = assembly.places;
+    let moved = |mut expr: Expr| {
+        expr.shift_columns(&|n| places[n]);
+        expr
+    };
+    let plan = filtered(part.plan, above.into_iter().map(moved).collect());
+    let columns = outputs.into_iter().map(|output| output.map_or(Expr::Const(Datum::Null), moved)).collect();
+    Moved { plan, width: part.columns.len(), columns: Some(columns) }
+}
+
+/// What every way to fulfil a condition asks: `a = b AND c OR a = b AND d` ties a to b.
+fn shared(condition: &Expr) -> Vec<Expr> {
+    let Expr::Or(ways) = condition else { return Vec::new() };
+    let mut parts = ways.iter().map(|way| {
+        let mut parts = Vec::new();
+        way.clone().conjuncts(&mut parts);
+        parts
+    });
+    let mut shared = parts.next().unwrap_or_default();
+    parts.for_each(|others| shared.retain(|part| others.contains(part)));
+    shared.retain(|part| !part.is_volatile());
+    shared
+}
+
+/// What the ways to fulfil a condition ask of each relation alone: `a.x = 1 AND b.y = 2 OR a.x = 3 AND b.y = 4` asks for 1 or 3 of `a`, and for
+/// 2 or 4 of `b`.
+fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
+    let Expr::Or(ways) = condition else { return Vec::new() };
+    let set = set_of(condition);
+    if set.count_ones() < 2 {
+        return Vec::new();
+    }
+    let shared = shared(condition);
+    let ways = ways.iter().map(|way| {
+        let mut parts = Vec::new();
+        way.clone().conjuncts(&mut parts);
+        parts.retain(|part| !part.is_volatile() && !shared.contains(part));
+        parts
+    });
+    let ways: Vec<Vec<Expr>> = ways.collect();
+    let of_leaf = |leaf: usize| {
+        let asked = |parts: &Vec<Expr>| {
+            Expr::and(parts.iter().filter(|part| set_of(part) == 1 << leaf).cloned().collect())
+        };
+        ways.iter().map(asked).collect::<Option<Vec<Expr>>>().map(Expr::Or)
+    };
+    graph::members(set).filter_map(of_leaf).collect()
+}
+
+/// What is known of the relations and of what ties them together.
+fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Graph {
+    let known = |column: usize| {
+        let leaf = &leaves[leaves.partition_point(|leaf| leaf.first <= column) - 1];
+        let own = column - leaf.first;
+        let place = match &leaf.columns {
+            None => Some(own),
+            Some(columns) => selectivity::column_of(&columns[own]),
+        };
+        place.and_then(|n| estimate::origin(&leaf.plan, n))
+    };
+    let set = |expr: &Expr| {
+        let mut columns = Vec::new();
+        expr.columns(&mut columns);
+        let leaf = |column| leaves.partition_point(|leaf| leaf.first <= column) - 1;
+        columns.into_iter().fold(0, |set: Set, column| set | 1 << leaf(column))
+    };
+    let share = |condition: &Expr| selectivity::of_all(std::slice::from_ref(condition), &known);
+    let edge = |(on, condition): &(Set, Expr)| {
+        let sides = match condition {
+            Expr::Compare(Comparison::Eq, _, pair) => {
+                let (a, b) = (set(&pair.0), set(&pair.1));
+                (a != 0 && b != 0 && a & b == 0).then_some((a, b))
+            }
+            _ => None,
+        };
+        // What follows from it was asked before, and counts once.
+        let before =
+            shared(condition).iter().chain(&alternatives(condition, &set)).map(share).product::<f64>();
+        Edge { on: *on, share: (share(condition) / before).min(1.0), sides }
+    };
+    let distinct = |column: &Column| known(column.place).map_or(200.0, Known::distinct);
+    let class = |columns: &Vec<Column>| graph::Class {
+        members: columns.iter().map(|column| (column.leaf, distinct(column))).collect(),
+    };
+    let leaf = |(n, planned): (usize, &Planned)| {
+        let known = estimate(&planned.plan);
+        let of = table_of(&planned.rel).map(estimate::rows_of);
+        let (unique, lookups) = ways(n, planned, classes, &distinct);
+        Leaf { rows: known.rows, cost: known.total, of, unique, lookups }
+    };
+    Graph {
+        leaves: leaves.iter().enumerate().map(leaf).collect(),
+        classes: classes.all().iter().map(class).collect(),
+        edges: several.iter().map(edge).collect(),
+    }
+}
+
+pub(super) fn table_of(rel: &Rel) -> Option<&sextant_catalog::TableInfo> {
+    match rel {
+        Rel::Secured(rows, _) => table_of(rows),
+        Rel::Table { table, locking: None, .. } => Some(table),
+        _ => None,
+    }
+}
+
+/// The unique keys of a table that are equal to something of others, and the indexes that lead into it from there.
+fn ways(
+    leaf: usize,
+    planned: &Planned,
+    classes: &Classes,
+    distinct: &dyn Fn(&Column) -> f64,
+) -> (Vec<Vec<usize>>, Vec<Lookup>) {
+    let (mut unique, mut lookups) = (Vec::new(), Vec::new());
+    let Some(table) = table_of(&planned.rel) else { return (unique, lookups) };
+    let is_fixed = |column: usize| {
+        planned.filters.iter().any(|filter| match filter {
+            Expr::Compare(Comparison::Eq, _, pair) => {
+                let is_it = |expr: &Expr| *expr == Expr::Column(column);
+                (is_it(&pair.0) && pair.1.is_stable()) || (is_it(&pair.1) && pair.0.is_stable())
+            }
+            _ => false,
+        })
+    };
+    for index in table.indexes.iter().filter(|index| index.is_read() && index.predicate.is_none()) {
+        let class = |column: usize| classes.of(planned.first + column);
+        let (mut key, mut shares) = (Vec::new(), 1.0);
+        // Relations that the values may come from: one for each column.
+        let mut from: Vec<Set> = vec![0];
+        let mut is_whole = true;
+        for part in &index.columns {
+            let Some(column) = part.column() else {
+                is_whole = false;
+                break;
+            };
+            if is_fixed(column) {
+                continue;
+            }
+            let Some(n) = class(column) else {
+                is_whole = false;
+                break;
+            };
+            key.push(n);
+            let others = classes.all()[n].iter().filter(|other| other.leaf != leaf);
+            let others: Vec<Set> = others.map(|other| 1 << other.leaf).collect();
+            from = from.iter().flat_map(|set| others.iter().map(move |other| set | other)).take(16).collect();
+            shares /= distinct(&Column { leaf, place: planned.first + column }).max(1.0);
+            lookups.extend(from.iter().map(|from| Lookup { from: *from, share: shares }));
+        }
+        if is_whole && !key.is_empty() && index.is_always_unique() {
+            unique.push(key);
+        }
+    }
+    (unique, lookups)
+}
+
+/// Joins being put together.
+struct Assembly {
+    leaves: Vec<Option<Planned>>,
+    classes: Classes,
+    several: Vec<(Set, Expr)>,
+    /// Where the columns of the group are, of the parts at hand.
+    places: Vec<usize>,
+}
+
+impl Assembly {
+    fn place(&mut self, columns: &[usize], before: usize) {
+        columns.iter().enumerate().for_each(|(n, column)| self.places[*column] = before + n);
+    }
+
+    fn part(&mut self, tree: &Tree) -> Part {
+        let (left, right) = match tree {
+            Tree::Leaf(n) => return self.leaf(*n),
+            Tree::Join(left, right) => (self.part(left), self.part(right)),
+        };
+        let set = left.set | right.set;
+        let is_last = set.count_ones() as usize == self.leaves.len();
+        // What can be asked now, and could not before.
+        let (now, later): (Vec<_>, Vec<_>) = std::mem::take(&mut self.several)
+            .into_iter()
+            .partition(|(on, _)| on & !set == 0 && (is_last || *on != 0));
+        self.several = later;
+        let mut here: Vec<Expr> = self.classes.between(left.set, right.set);
+        here.extend(now.into_iter().map(|(_, condition)| condition));
+        let left_width = left.columns.len();
+        self.place(&left.columns, 0);
+        let lookup = right.leaf.and_then(|leaf| self.lookup(leaf, &here, left_width));
+        self.place(&right.columns, left_width);
+        here.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
+        let (keys, rest) = join::keys(here, left_width);
+        let right_width = right.columns.len();
+        let join =
+            Join { kind: JoinKind::Inner, keys, filter: Expr::and(rest), left_width, right_width, lookup };
+        let plan = Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join));
+        Part { plan, columns: [left.columns, right.columns].concat(), set, leaf: None }
+    }
+
+    /// How few left rows find those of a table.
+    fn lookup(&mut self, leaf: usize, here: &[Expr], left_width: usize) -> Option<super::Lookup> {
+        let Planned { rel, first, filters, needed, .. } = self.leaves[leaf].take()?;
+        (first..first + rel.width()).for_each(|n| self.places[n] = left_width + n - first);
+        let mut conditions = here.to_vec();
+        conditions.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
+        let has_keys = conditions.iter().any(|on| matches!(on, Expr::Compare(Comparison::Eq, ..)));
+        conditions.extend(filters.into_iter().map(|mut filter| {
+            filter.shift_columns(&|n| n + left_width);
+            filter
+        }));
+        lookup::build(JoinKind::Inner, &rel, &conditions, (left_width, &needed), has_keys)
+    }
+
+    /// A relation with the columns that are needed of it.
+    fn leaf(&mut self, n: usize) -> Part {
+        let set = 1 << n;
+        let none = Part { plan: Plan::One, columns: Vec::new(), set, leaf: None };
+        let Some(planned) = &mut self.leaves[n] else { return none };
+        let plan = std::mem::replace(&mut planned.plan, Plan::One);
+        let first = planned.first;
+        let (plan, columns) = match planned.columns.take() {
+            // As `lookup` has them.
+            None => match kept(&planned.needed) {
+                Some(kept) => (with_columns(plan, &kept), kept),
+                None => (plan, (0..planned.width).collect()),
+            },
+            Some(mut exprs) => {
+                let kept: Vec<usize> = (0..exprs.len()).filter(|n| planned.needed[*n]).collect();
+                let exprs = kept.iter().map(|n| std::mem::replace(&mut exprs[*n], Expr::Const(Datum::Null)));
+                (Plan::Project(Box::new(plan), Arc::new(exprs.collect())), kept)
+            }
+        };
+        Part { plan, columns: columns.iter().map(|n| first + n).collect(), set, leaf: Some(n) }
+    }
+}

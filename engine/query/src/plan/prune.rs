@@ -1,0 +1,186 @@
+//! Which partitions may have rows that meet some conditions: what is known when a query is planned leaves some out, and what is
+//! known when it runs (parameters, now()) others.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use sextant_catalog::{Limit, Part, PartitionBound, Partitions, against};
+use sextant_values::{Datum, SqlResult, compare};
+
+use super::access::{Bound, Bounds};
+use super::term::{Term, TermKind, terms};
+use crate::expr::{Comparison, EvalCx, Expr};
+
+/// Values of which longer lists leave nothing out.
+const VALUES_MAX: usize = 1000;
+
+/// What conditions say of a key.
+#[derive(Debug)]
+enum Restriction {
+    OneOf(Vec<Expr>),
+    Within(Vec<Bounds>),
+}
+
+/// See the module.
+#[derive(Debug)]
+pub struct Pruning {
+    of: Arc<Partitions>,
+    /// By key.
+    restrictions: Vec<Vec<Restriction>>,
+    /// The partitions that the plan reads, by their places.
+    planned: Vec<usize>,
+}
+
+/// The value of an expression, if it is known yet.
+type Known<'a> = &'a dyn Fn(&Expr) -> Option<Datum>;
+
+impl Pruning {
+    pub(super) fn new(of: &Arc<Partitions>, filters: &[Expr]) -> Pruning {
+        let terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
+        let restrictions = of.partitioning.keys.iter().map(|key| {
+            let own = terms.iter().filter(|term| term.is_of(key));
+            own.filter_map(|term| match &term.kind {
+                TermKind::Compare(Comparison::Eq, value) => Some(Restriction::OneOf(vec![(*value).clone()])),
+                TermKind::Compare(op, value) => {
+                    let mut bounds = Bounds::default();
+                    bounds.narrow(*op, value);
+                    Some(Restriction::Within(vec![bounds]))
+                }
+                TermKind::In(values) => Some(Restriction::OneOf(values.to_vec())),
+                TermKind::Ranges(ranges) => Some(Restriction::Within(ranges.clone())),
+                TermKind::AnyOf(_) | TermKind::NotNull | TermKind::InSubquery(_) => None,
+            })
+            .collect()
+        });
+        let mut pruning =
+            Pruning { of: of.clone(), restrictions: restrictions.collect(), planned: Vec::new() };
+        if of.inherited {
+            pruning.planned = (0..of.parts.len()).collect();
+            return pruning;
+        }
+        let constant = |expr: &Expr| match expr {
+            Expr::Const(value) => Some(value.clone()),
+            _ => None,
+        };
+        pruning.planned =
+            (0..of.parts.len()).filter(|n| pruning.may_have(&of.parts[*n], &constant)).collect();
+        pruning
+    }
+
+    /// The partitions that the plan reads, by their places.
+    pub(super) fn planned(&self) -> &[usize] {
+        &self.planned
+    }
+
+    /// Whether more is known when it runs.
+    pub(super) fn has_more(&self) -> bool {
+        let open = |expr: &Expr| !matches!(expr, Expr::Const(_));
+        let end = |bound: &Bound| bound.as_ref().is_some_and(|(value, _)| open(value));
+        self.restrictions.iter().flatten().any(|restriction| match restriction {
+            Restriction::OneOf(values) => values.iter().any(open),
+            Restriction::Within(ranges) => ranges.iter().any(|range| end(&range.lower) || end(&range.upper)),
+        })
+    }
+
+    /// Of what the plan reads, in its order: whether there may be rows now.
+    pub fn now(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
+        // A value that cannot be computed is an error of the row that needs it.
+        let known = |expr: &Expr| expr.eval(&[], cx).ok().map(std::borrow::Cow::into_owned);
+        Ok(self.planned.iter().map(|n| self.may_have(&self.of.parts[*n], &known)).collect())
+    }
+
+    fn may_have(&self, part: &Part, known: Known<'_>) -> bool {
+        self.of.broken.is_some() || self.may_go_on(part, &mut Vec::new(), known)
+    }
+
+    /// Whether the partition may have rows whose leading keys are these.
+    fn may_go_on(&self, part: &Part, prefix: &mut Vec<Datum>, known: Known<'_>) -> bool {
+        let Some(restrictions) = self.restrictions.get(prefix.len()) else {
+            return self.of.part_of(prefix).is_some_and(|found| std::ptr::eq(found, part));
+        };
+        let fixed = restrictions.iter().find_map(|restriction| match restriction {
+            Restriction::OneOf(values) if values.len() <= VALUES_MAX => {
+                values.iter().map(known).collect::<Option<Vec<Datum>>>()
+            }
+            _ => None,
+        });
+        if let Some(values) = fixed {
+            return values.into_iter().filter(|value| !value.is_null()).any(|value| {
+                prefix.push(value);
+                let may = self.may_go_on(part, prefix, known);
+                prefix.pop();
+                may
+            });
+        }
+        let ranges: Vec<&[Bounds]> = restrictions
+            .iter()
+            .filter_map(|restriction| match restriction {
+                Restriction::Within(ranges) => Some(&ranges[..]),
+                Restriction::OneOf(_) => None,
+            })
+            .collect();
+        match &part.bound {
+            PartitionBound::Default | PartitionBound::Hash { .. } | PartitionBound::Unreadable(_) => true,
+            PartitionBound::In(values) => values.iter().any(|value| match value {
+                // No comparison lets NULL through.
+                Datum::Null => restrictions.is_empty(),
+                value => {
+                    ranges.iter().all(|ranges| ranges.iter().any(|range| self.is_within(value, range, known)))
+                }
+            }),
+            PartitionBound::Range(from, to) => {
+                let end = (&from[..], &to[..]);
+                self.may_touch(end, prefix, &ranges, known)
+            }
+        }
+    }
+
+    fn is_within(&self, value: &Datum, range: &Bounds, known: Known<'_>) -> bool {
+        let ty = self.of.partitioning.keys[0].ty;
+        let meets = |bound: &Bound, wanted: Ordering| {
+            let Some((limit, included)) = bound else { return true };
+            let Some(limit) = known(limit) else { return true };
+            compare(value, &limit, ty).is_some_and(|order| order == wanted || (*included && order.is_eq()))
+        };
+        meets(&range.lower, Ordering::Greater) && meets(&range.upper, Ordering::Less)
+    }
+
+    /// Whether a range of keys has some that begin so and go on within the ranges of the next key.
+    fn may_touch(
+        &self,
+        (from, to): (&[Limit], &[Limit]),
+        prefix: &[Datum],
+        ranges: &[&[Bounds]],
+        known: Known<'_>,
+    ) -> bool {
+        let (keys, at) = (&self.of.partitioning.keys, prefix.len());
+        let (above, below) = (against(prefix, from, keys), against(prefix, to, keys));
+        if above.is_lt() || below.is_gt() {
+            return false;
+        }
+        let against_next = |value: &Datum, limit: &Limit| {
+            against(std::slice::from_ref(value), std::slice::from_ref(limit), &keys[at..])
+        };
+        let touches = |range: &Bounds| {
+            let value = |bound: &Bound| {
+                let (expr, included) = bound.as_ref()?;
+                known(expr).map(|value| (value, *included))
+            };
+            if let (Some((high, included)), true) = (value(&range.upper), above.is_eq()) {
+                let order = against_next(&high, &from[at]);
+                if high.is_null() || order.is_lt() || (order.is_eq() && !included) {
+                    return false;
+                }
+            }
+            if let (Some((low, _)), true) = (value(&range.lower), below.is_eq()) {
+                let order = against_next(&low, &to[at]);
+                // The end of the last key does not belong to it.
+                if low.is_null() || order.is_gt() || (order.is_eq() && at + 1 == keys.len()) {
+                    return false;
+                }
+            }
+            true
+        };
+        ranges.iter().all(|ranges| ranges.iter().any(touches))
+    }
+}

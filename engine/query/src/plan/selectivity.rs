@@ -1,0 +1,309 @@
+//! What share of rows passes conditions, by what ANALYZE learned of their columns. Where nothing is known, PostgreSQL's guesses stand in.
+
+use std::cmp::Ordering;
+
+use sextant_catalog::{ColumnStatistics, TableInfo};
+use sextant_values::{Datum, SqlType, compare};
+
+use crate::expr::{Comparison, Expr, immutable};
+
+/// Of rows whose column equals a value that nobody knows.
+const EQUAL: f64 = 0.005;
+/// Of rows beyond a value, and between two. PostgreSQL takes a third for the first: who asks for a range by a parameter seldom wants so many,
+/// and joins that expect few rows cope with many better than the other way round.
+const BEYOND: f64 = 0.05;
+const BETWEEN: f64 = 0.005;
+/// Of rows that pass a condition nothing is known of.
+const OTHER: f64 = 1.0 / 3.0;
+/// Of rows with a value out of a list that is made when the statement runs.
+const LISTED: f64 = 0.02;
+/// Values of a column that nothing is known of.
+const VALUES: f64 = 200.0;
+
+/// A column of a table.
+#[derive(Clone, Copy)]
+pub(super) struct Known<'a> {
+    pub(super) table: &'a TableInfo,
+    pub(super) column: usize,
+}
+
+/// Says which column of a table a column of rows is.
+pub(super) type Columns<'c, 'a> = &'c dyn Fn(usize) -> Option<Known<'a>>;
+
+impl<'a> Known<'a> {
+    fn statistics(self) -> Option<&'a ColumnStatistics> {
+        self.table.column_statistics(self.column)
+    }
+
+    /// How many values it has.
+    pub(super) fn distinct(self) -> f64 {
+        let rows = super::estimate::rows_of(self.table);
+        let is_unique = self.table.indexes.iter().any(|index| {
+            let is_whole = index.is_always_unique() && index.predicate.is_none();
+            is_whole && index.columns.len() == 1 && index.columns[0].column() == Some(self.column)
+        });
+        match self.statistics() {
+            _ if is_unique => rows,
+            Some(known) if known.distinct != 0.0 => known.values_among(rows),
+            _ => VALUES.min(rows),
+        }
+    }
+}
+
+/// The share of rows that pass all conditions.
+pub(super) fn of_all(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
+    // Both ends of a range belong together.
+    let mut ranges: Vec<(usize, Option<f64>, Option<f64>, f64)> = Vec::new();
+    let mut share = 1.0;
+    for filter in filters {
+        let Some((n, op, value)) = against_value(filter).filter(|(_, op, _)| op_of_range(*op)) else {
+            share *= of(filter, columns);
+            continue;
+        };
+        let known = columns(n).and_then(Known::statistics);
+        let below = known.zip(value).and_then(|(known, value)| below(known, &value));
+        let at = match ranges.iter().position(|(column, ..)| *column == n) {
+            Some(at) => at,
+            None => {
+                ranges.push((n, None, None, 1.0 - known.map_or(0.0, |known| known.nulls)));
+                ranges.len() - 1
+            }
+        };
+        // Below 0: not known where.
+        let end = below.unwrap_or(-1.0);
+        match op {
+            Comparison::Gt | Comparison::Ge => {
+                ranges[at].1 = Some(ranges[at].1.map_or(end, |old| old.max(end)))
+            }
+            _ => {
+                ranges[at].2 =
+                    Some(ranges[at].2.map_or(end, |old| if old < 0.0 { end } else { old.min(end) }))
+            }
+        }
+    }
+    for (_, from, to, all) in ranges {
+        share *= match (from, to) {
+            (Some(from), Some(to)) if from >= 0.0 && to >= 0.0 => (to - from).max(0.0001),
+            (Some(_), Some(_)) => BETWEEN,
+            (Some(from), None) if from >= 0.0 => all - from,
+            (None, Some(to)) if to >= 0.0 => to,
+            _ => BEYOND,
+        };
+    }
+    share.clamp(1e-9, 1.0)
+}
+
+fn op_of_range(op: Comparison) -> bool {
+    !matches!(op, Comparison::Eq | Comparison::Ne)
+}
+
+/// A value that a column is compared with.
+struct Value {
+    value: Datum,
+    ty: SqlType,
+    /// What is made of the column's own value (column 0) before, where the types differ: `day < timestamp '...'`.
+    cast: Option<Expr>,
+}
+
+impl Value {
+    /// How a value of the column compares with it.
+    fn order(&self, other: &Datum) -> Option<Ordering> {
+        match &self.cast {
+            None => compare(other, &self.value, self.ty),
+            Some(cast) => {
+                compare(&immutable::value(cast, std::slice::from_ref(other))?, &self.value, self.ty)
+            }
+        }
+    }
+}
+
+/// A column that is compared with something that is the same for every row; its value if it is known.
+fn against_value(filter: &Expr) -> Option<(usize, Comparison, Option<Value>)> {
+    let Expr::Compare(op, ty, pair) = filter else { return None };
+    let (n, op, of, value) = match (column_of(&pair.0), column_of(&pair.1)) {
+        (Some(n), None) if pair.1.is_stable() => (n, *op, &pair.0, &pair.1),
+        (None, Some(n)) if pair.0.is_stable() => (n, op.mirrored(), &pair.1, &pair.0),
+        _ => return None,
+    };
+    Some((n, op, immutable::constant(value).map(|value| Value { value, ty: *ty, cast: cast_of(of) })))
+}
+
+/// What an expression that [`column_of`] knows makes of the column's value, over that alone.
+fn cast_of(expr: &Expr) -> Option<Expr> {
+    if matches!(expr, Expr::Column(_)) || !expr.is_immutable() {
+        return None;
+    }
+    let mut cast = expr.clone();
+    cast.shift_columns(&|_| 0);
+    Some(cast)
+}
+
+/// The column that an expression is, but for its type.
+pub(super) fn column_of(expr: &Expr) -> Option<usize> {
+    match expr {
+        Expr::Column(n) => Some(*n),
+        Expr::Cast(cast) => column_of(&cast.expr),
+        _ => None,
+    }
+}
+
+/// The share of rows that pass one condition.
+fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
+    let share = match filter {
+        Expr::Const(value) => f64::from(u8::from(*value == Datum::Bool(true))),
+        Expr::And(parts) => of_all(parts, columns),
+        Expr::Or(parts) => 1.0 - parts.iter().map(|part| 1.0 - of(part, columns)).product::<f64>(),
+        Expr::Not(part) => 1.0 - of(part, columns),
+        Expr::Compare(op, _, pair) => compared(*op, filter, pair, columns),
+        Expr::IsNull(not, part) => {
+            let known = column_of(part).and_then(columns).and_then(Known::statistics);
+            let nulls = known.map_or(EQUAL, |known| known.nulls);
+            if *not { 1.0 - nulls } else { nulls }
+        }
+        Expr::In(needle, list, ty, not) => {
+            let known = column_of(needle).and_then(columns);
+            let cast = cast_of(needle);
+            let each = |value: &Expr| {
+                let value = immutable::constant(value);
+                equal(known, value.map(|value| Value { value, ty: *ty, cast: cast.clone() }).as_ref())
+            };
+            let share = list.iter().map(each).sum::<f64>().min(1.0);
+            if *not { 1.0 - share } else { share }
+        }
+        Expr::InSubquery(.., not) => {
+            if *not {
+                1.0 - LISTED
+            } else {
+                LISTED
+            }
+        }
+        Expr::Quantified(_) => 10.0 * EQUAL,
+        Expr::SubPlan(_) => 0.5,
+        _ => tried(filter, columns).unwrap_or(OTHER),
+    };
+    share.clamp(1e-9, 1.0)
+}
+
+fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns<'_, '_>) -> f64 {
+    if let Some((n, op, value)) = against_value(filter) {
+        let known = columns(n);
+        return match op {
+            Comparison::Eq => equal(known, value.as_ref()),
+            Comparison::Ne => 1.0 - equal(known, value.as_ref()),
+            _ => of_all(std::slice::from_ref(filter), columns),
+        };
+    }
+    let distinct = |expr: &Expr| column_of(expr).and_then(columns).map(Known::distinct);
+    let equal = match (distinct(&pair.0), distinct(&pair.1)) {
+        (Some(a), Some(b)) => 1.0 / a.max(b),
+        (Some(n), None) | (None, Some(n)) => 1.0 / n,
+        (None, None) => EQUAL,
+    };
+    match op {
+        Comparison::Eq => equal,
+        Comparison::Ne => 1.0 - equal,
+        _ => tried(filter, columns).unwrap_or(BEYOND),
+    }
+}
+
+/// The share of rows whose column has a value, one that is known or any.
+fn equal(known: Option<Known<'_>>, value: Option<&Value>) -> f64 {
+    let Some(known) = known else { return EQUAL };
+    let any = 1.0 / known.distinct();
+    let (Some(statistics), Some(value)) = (known.statistics(), value) else { return any };
+    let is = |other: &Datum| value.order(other) == Some(Ordering::Equal);
+    if let Some((_, share)) = statistics.common.iter().find(|(other, _)| is(other)) {
+        return *share;
+    }
+    let common: f64 = statistics.common.iter().map(|(_, share)| share).sum();
+    let others = known.distinct() - statistics.common.len() as f64;
+    let rest = (1.0 - statistics.nulls - common).max(0.0);
+    if others < 1.0 { rest.min(any) } else { rest / others }
+}
+
+/// The share of rows whose value lies below another.
+fn below(known: &ColumnStatistics, value: &Value) -> Option<f64> {
+    let order = |other: &Datum| value.order(other);
+    let mut share = 0.0;
+    let mut common = 0.0;
+    for (other, rows) in &known.common {
+        common += rows;
+        match order(other)? {
+            Ordering::Less => share += rows,
+            // Whether the end belongs to the range hardly matters.
+            Ordering::Equal => share += rows / 2.0,
+            Ordering::Greater => {}
+        }
+    }
+    let ends = &known.histogram;
+    if ends.len() < 2 {
+        return (!known.common.is_empty()).then_some(share);
+    }
+    let behind = ends.partition_point(|end| order(end) == Some(Ordering::Less));
+    let parts = (ends.len() - 1) as f64;
+    let place = match behind {
+        0 => 0.0,
+        n if n == ends.len() => parts,
+        n => (n - 1) as f64 + between(&ends[n - 1], &ends[n], &value.value),
+    };
+    Some(share + (1.0 - known.nulls - common).max(0.0) * place / parts)
+}
+
+/// How far a value lies from one to another, from 0 to 1.
+fn between(from: &Datum, to: &Datum, value: &Datum) -> f64 {
+    match (scalar(from), scalar(to), scalar(value)) {
+        (Some(from), Some(to), Some(value)) if to > from => ((value - from) / (to - from)).clamp(0.0, 1.0),
+        _ => 0.5,
+    }
+}
+
+/// A value on a line.
+fn scalar(value: &Datum) -> Option<f64> {
+    const DAY: f64 = 86_400e6;
+    Some(match value {
+        Datum::Int2(n) => f64::from(*n),
+        Datum::Int4(n) => f64::from(*n),
+        Datum::Int8(n) | Datum::Money(n) => *n as f64,
+        Datum::Float4(n) => f64::from(*n),
+        Datum::Float8(n) => *n,
+        Datum::Oid(n) => f64::from(*n),
+        Datum::Numeric(n) => n.to_f64(),
+        Datum::Date(days) => f64::from(*days) * DAY,
+        Datum::Timestamp(at) | Datum::TimestampTz(at) | Datum::Time(at) => *at as f64,
+        _ => return None,
+    })
+}
+
+/// The share of the known values of one column that pass a condition on it alone: how common it is that a text contains another.
+fn tried(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
+    let mut asked = Vec::new();
+    filter.columns(&mut asked);
+    asked.sort_unstable();
+    asked.dedup();
+    let [n] = asked[..] else { return None };
+    let known = columns(n)?.statistics()?;
+    if !filter.is_immutable() || known.common.len() + known.histogram.len() < 10 {
+        return None;
+    }
+    let mut row = vec![Datum::Null; n + 1];
+    let mut passes = |value: &Datum| {
+        row[n] = value.clone();
+        immutable::holds(filter, &row)
+    };
+    let mut share = 0.0;
+    let mut rest = 1.0 - known.nulls;
+    for (value, rows) in &known.common {
+        rest -= rows;
+        share += if passes(value)? { *rows } else { 0.0 };
+    }
+    let others = known.histogram.len() as f64;
+    if others > 0.0 {
+        let mut passing = 0.0;
+        for value in &known.histogram {
+            passing += f64::from(u8::from(passes(value)?));
+        }
+        // None of so few says little about one in a thousand.
+        share += rest.max(0.0) * (passing / others).max(0.25 / others);
+    }
+    Some(share)
+}

@@ -1,0 +1,222 @@
+//! Conditions that an index can answer.
+
+use sextant_catalog::{IndexColumn, KeySource};
+use sextant_values::{Datum, SqlType};
+
+use super::access::Bounds;
+use crate::expr::immutable::tree_of;
+use crate::expr::{Comparison, Expr};
+use crate::functions::LIKE;
+
+/// Something about one column that a row must fulfil.
+pub(super) struct Term<'a> {
+    /// A column, or another expression over the row.
+    of: &'a Expr,
+    pub(super) kind: TermKind<'a>,
+    /// `None` where that does not matter.
+    compared: Option<SqlType>,
+}
+
+pub(super) enum TermKind<'a> {
+    Compare(Comparison, &'a Expr),
+    In(&'a [Expr]),
+    /// It is an element of an array.
+    AnyOf(&'a Expr),
+    NotNull,
+    /// It is one of what a sub-query gives, by its number.
+    InSubquery(usize),
+    /// It lies in one of several ranges.
+    Ranges(Vec<Bounds>),
+}
+
+/// What a condition says of columns.
+pub(super) fn terms(filter: &Expr) -> Vec<Term<'_>> {
+    match filter {
+        Expr::Or(ways) => either(ways),
+        _ => term(filter).into_iter().collect(),
+    }
+}
+
+fn term(filter: &Expr) -> Option<Term<'_>> {
+    match filter {
+        Expr::Compare(..) => {
+            let Compared { of, op, value, ty } = comparison(filter)?;
+            Some(Term { of, kind: TermKind::Compare(op, value), compared: Some(ty) })
+        }
+        Expr::In(needle, list, ty, false) => {
+            let answerable = !needle.is_stable() && list.iter().all(Expr::is_stable);
+            answerable.then_some(Term { of: needle, kind: TermKind::In(list), compared: Some(*ty) })
+        }
+        Expr::InSubquery(needle, n, ty, false) => (!needle.is_stable()).then_some(Term {
+            of: needle,
+            kind: TermKind::InSubquery(*n),
+            compared: Some(*ty),
+        }),
+        Expr::Quantified(of) if !of.all => {
+            let ty = of.membership()?;
+            let answerable = !of.left.is_stable() && of.array.is_stable();
+            answerable.then_some(Term { of: &of.left, kind: TermKind::AnyOf(&of.array), compared: Some(ty) })
+        }
+        Expr::IsNull(true, of) => {
+            (!of.is_stable()).then_some(Term { of, kind: TermKind::NotNull, compared: None })
+        }
+        Expr::Call(call) if call.function.name == LIKE.name => like(&call.args),
+        _ => None,
+    }
+}
+
+/// `a LIKE 'abc%'`: it lies between `abc` and `abd`.
+fn like(args: &[Expr]) -> Option<Term<'_>> {
+    let [of, Expr::Const(Datum::Text(pattern))] = args else { return None };
+    let (start, is_whole) = literal_start(pattern);
+    if of.is_stable() || start.is_empty() {
+        return None;
+    }
+    let bound = |text: String, included| Some((Expr::Const(Datum::text(text)), included));
+    let upper = match is_whole {
+        true => bound(start.clone(), true),
+        false => after(&start).and_then(|next| bound(next, false)),
+    };
+    let kind = TermKind::Ranges(vec![Bounds { lower: bound(start, true), upper }]);
+    Some(Term { of, kind, compared: Some(SqlType::TEXT) })
+}
+
+/// The characters of a pattern before its first wildcard, and whether there is none.
+fn literal_start(pattern: &str) -> (String, bool) {
+    let (mut start, mut chars) = (String::new(), pattern.chars());
+    while let Some(c) = chars.next() {
+        match c {
+            '%' | '_' => return (start, false),
+            '\\' => start.extend(chars.next()),
+            c => start.push(c),
+        }
+    }
+    (start, true)
+}
+
+/// The least string behind all that start with this one.
+fn after(start: &str) -> Option<String> {
+    let (n, last) = start.char_indices().rfind(|(_, c)| *c != char::MAX)?;
+    // Between the two lie no characters.
+    let next = if last == '\u{d7ff}' { Some('\u{e000}') } else { char::from_u32(u32::from(last) + 1) };
+    Some(format!("{}{}", &start[..n], next?))
+}
+
+/// A comparison of something that changes from row to row with something that does not.
+struct Compared<'a> {
+    of: &'a Expr,
+    op: Comparison,
+    value: &'a Expr,
+    ty: SqlType,
+}
+
+fn comparison(filter: &Expr) -> Option<Compared<'_>> {
+    let Expr::Compare(op, ty, pair) = filter else { return None };
+    let (of, op, value) = match (pair.0.is_stable(), pair.1.is_stable()) {
+        _ if *op == Comparison::Ne => return None,
+        (false, true) => (&pair.0, *op, &pair.1),
+        (true, false) => (&pair.1, op.mirrored(), &pair.0),
+        _ => return None,
+    };
+    Some(Compared { of, op, value, ty: *ty })
+}
+
+fn comparisons(way: &Expr) -> impl Iterator<Item = Compared<'_>> {
+    let parts = match way {
+        Expr::And(parts) => parts.as_slice(),
+        one => std::slice::from_ref(one),
+    };
+    parts.iter().filter_map(comparison)
+}
+
+/// Columns that every one of several ways to fulfil a condition bounds.
+fn either(ways: &[Expr]) -> Vec<Term<'_>> {
+    let Some((first, _)) = ways.split_first() else { return Vec::new() };
+    comparisons(first)
+        .filter_map(|Compared { of, ty, .. }| {
+            let ranges = ways.iter().map(|way| range_of(of, ty, way)).collect::<Option<Vec<Bounds>>>()?;
+            Some(Term { of, kind: TermKind::Ranges(ranges), compared: Some(ty) })
+        })
+        .collect()
+}
+
+fn range_of(of: &Expr, ty: SqlType, way: &Expr) -> Option<Bounds> {
+    let mut bounds = Bounds::default();
+    comparisons(way).filter(|c| c.of == of && c.ty == ty).for_each(|c| bounds.narrow(c.op, c.value));
+    (bounds.ends() > 0).then_some(bounds)
+}
+
+impl Term<'_> {
+    /// Whether the values of a column of an index decide it.
+    pub(super) fn is_of(&self, part: &IndexColumn) -> bool {
+        let is_equality = match &self.kind {
+            TermKind::Compare(op, _) => *op == Comparison::Eq,
+            TermKind::In(_) | TermKind::AnyOf(_) | TermKind::InSubquery(_) => true,
+            // `a = 1 OR a = 2`
+            TermKind::Ranges(ranges) => ranges.iter().all(|of| of.lower.is_some() && of.lower == of.upper),
+            TermKind::NotNull => false,
+        };
+        let is_ordered_as = |compared: SqlType| {
+            let by_order = part.ty.text_order() == compared.text_order();
+            by_order || (is_equality && part.ty.tells_apart_as(compared))
+        };
+        let fits = |compared| comparable_as(part.ty, compared) && is_ordered_as(compared);
+        is_value_of(part, self.of) && self.compared.is_none_or(fits)
+    }
+
+    /// Whether a column of an index and what it is compared with are integers.
+    pub(super) fn is_of_integers(&self, part: &IndexColumn) -> bool {
+        is_integer(part.ty) && self.compared.is_some_and(is_integer)
+    }
+}
+
+/// Whether an expression over the row is what a column of an index has.
+pub(super) fn is_value_of(part: &IndexColumn, expr: &Expr) -> bool {
+    match (&part.source, expr) {
+        (KeySource::Column(n), Expr::Column(m)) => n == m,
+        (KeySource::Expr(formula), of) => tree_of(formula) == of,
+        (KeySource::Column(_), _) => false,
+    }
+}
+
+fn is_integer(ty: SqlType) -> bool {
+    use sextant_values::oids::{INT2, INT4, INT8};
+    matches!(ty.oid, INT2 | INT4 | INT8)
+}
+
+/// True when the column's keys are ordered as the comparison orders its values.
+fn comparable_as(column: SqlType, compared: SqlType) -> bool {
+    column.oid == compared.oid
+        || (is_integer(column) && is_integer(compared))
+        || (column.is_string()
+            && compared.is_string()
+            && !column.is_loose_string()
+            && !compared.is_loose_string())
+        || (compared.oid == SqlType::OID.oid
+            && column.class() == compared.class()
+            && column.len() == 4
+            && !is_integer(column))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pattern_begins_with_what_stands_before_its_wildcards() {
+        let start = |pattern: &str| literal_start(pattern);
+        assert_eq!(start("abc%"), ("abc".to_owned(), false));
+        assert_eq!(start("a_c"), ("a".to_owned(), false));
+        assert_eq!(start("a\\%b%"), ("a%b".to_owned(), false));
+        assert_eq!(start("abc"), ("abc".to_owned(), true));
+        assert_eq!(start("%"), (String::new(), false));
+    }
+
+    #[test]
+    fn the_next_string_lies_behind_all_with_the_same_start() {
+        assert_eq!(after("abc").as_deref(), Some("abd"));
+        assert_eq!(after("a\u{10ffff}").as_deref(), Some("b"));
+        assert_eq!(after("\u{d7ff}").as_deref(), Some("\u{e000}"));
+        assert_eq!(after("\u{10ffff}"), None);
+    }
+}

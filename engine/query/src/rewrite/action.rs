@@ -1,0 +1,202 @@
+//! An action of a rule as a statement of its own.
+
+use std::collections::BTreeSet;
+
+use sextant_catalog::{CatalogView, RuleInfo, stored_expr};
+use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
+use sextant_parser::{Node, walk_expression, walk_statement};
+use sextant_values::{SqlError, SqlResult};
+
+use super::rows::{Change, ROWS, Side, called, named_by, named_in, side};
+use super::tree::{column, expr, item, select, target};
+use crate::bind::figured_name;
+
+/// Puts the columns of [`ROWS`] in the place of those of `old` and `new`.
+fn substitute(rule: &RuleInfo, view: &CatalogView, node: Node<'_>) {
+    let Node::Expr(expr) = node else { return };
+    let (ExprKind::Column(names) | ExprKind::Star(names)) = &expr.kind else { return };
+    let Some(is_new) = side(names) else { return };
+    let known = rule.columns(view);
+    let of = |n: usize| column(ROWS, &called((is_new, n)));
+    let kind = match &names[1..] {
+        [name] => known.iter().find(|one| one.0 == *name).map(|one| of(one.1).kind),
+        _ => {
+            let fields = known.iter().map(|one| of(one.1)).collect();
+            Some(ExprKind::Row { fields, explicit: true })
+        }
+    };
+    if let Some(kind) = kind {
+        expr.kind = kind;
+    }
+}
+
+/// Parameters from here on stand for what an action returns.
+const FIRST_OWN: u32 = 1 << 30;
+
+impl Change<'_> {
+    /// What an action does for this change; and whether its RETURNING answers that of the change.
+    pub(super) fn action(
+        &self,
+        rule: &RuleInfo,
+        action: &str,
+        returning: &[Target],
+    ) -> SqlResult<(Statement, bool)> {
+        let mut action = stored_expr::statement(action)?;
+        if let Statement::Notify(notify) = &action {
+            let text = |text: &str| expr(ExprKind::Literal(Literal::String(text.to_owned())));
+            let args =
+                [&notify.channel, notify.payload.as_ref().unwrap_or(&String::new())].map(|one| text(one));
+            let call = stored_expr::query(&format!("SELECT pg_notify({}, {})", args[0], args[1]))?;
+            return Ok((Statement::Query(Box::new(call)), false));
+        }
+        let condition = rule.condition.as_deref().map(stored_expr::expression).transpose()?;
+        let mut sides = named_by(rule, self.view, &action);
+        sides.extend(condition.iter().flat_map(|condition| named_in(rule, self.view, condition)));
+        walk_statement(&mut action, &mut |node| substitute(rule, self.view, node));
+        let rows = self.rows_for(rule, condition, &sides)?;
+        let mut answers = false;
+        let own = match &mut action {
+            Statement::Insert(insert) => Some(&mut insert.returning),
+            Statement::Update(update) => Some(&mut update.returning),
+            Statement::Delete(delete) => Some(&mut delete.returning),
+            _ => None,
+        };
+        if let Some(own) = own {
+            answers = !own.is_empty() && !returning.is_empty();
+            *own = if answers { self.answered(own, returning)? } else { Vec::new() };
+        }
+        if let Some(rows) = rows {
+            read_rows(&mut action, item(rows, ROWS, Vec::new()))?;
+        }
+        Ok((action, answers))
+    }
+
+    /// The rows that meet a rule's condition.
+    fn rows_for(
+        &self,
+        rule: &RuleInfo,
+        condition: Option<Expr>,
+        sides: &BTreeSet<Side>,
+    ) -> SqlResult<Option<Query>> {
+        let rows = self.rows(sides)?;
+        let Some(mut condition) = condition else { return Ok(rows) };
+        walk_expression(&mut condition, &mut |node| substitute(rule, self.view, node));
+        let all = target(expr(ExprKind::Star(Vec::new())), None);
+        let from = rows.map(|rows| item(rows, ROWS, Vec::new()));
+        let all = if from.is_some() { all } else { target(condition.clone(), None) };
+        Ok(Some(select(vec![all], from.into_iter().collect(), Some(condition))))
+    }
+
+    /// RETURNING of the change, over what the action returns: a value for each column of the relation.
+    fn answered(&self, own: &[Target], returning: &[Target]) -> SqlResult<Vec<Target>> {
+        let live: Vec<&str> = self.columns.iter().filter(|c| !c.dropped).map(|c| c.name.as_str()).collect();
+        let place = |name: &str| live.iter().position(|one| *one == name).filter(|n| *n < own.len());
+        let mut answered = Vec::with_capacity(returning.len());
+        for Target { value: wanted, alias } in returning {
+            if let ExprKind::Star(names) = &wanted.kind
+                && names.last().is_none_or(|name| *name == self.alias)
+            {
+                let all = live.iter().zip(own);
+                answered.extend(all.map(|(name, own)| target(own.value.clone(), Some((*name).to_owned()))));
+                continue;
+            }
+            let name = alias.clone().or_else(|| figured_name(wanted));
+            let mut wanted = wanted.clone();
+            walk_expression(&mut wanted, &mut |node| {
+                let Node::Expr(part) = node else { return };
+                let ExprKind::Column(names) = &part.kind else { return };
+                let found = match &names[..] {
+                    [name] => place(name),
+                    [.., table, name] if *table == self.alias => place(name),
+                    _ => None,
+                };
+                if let Some(n) = found {
+                    part.kind = ExprKind::Parameter(FIRST_OWN + n as u32);
+                }
+            });
+            // Only now: what is put there has names of the action, which mean something else.
+            walk_expression(&mut wanted, &mut |node| {
+                if let Node::Expr(part) = node
+                    && let ExprKind::Parameter(number) = part.kind
+                    && let Some(own) = number.checked_sub(FIRST_OWN).and_then(|n| own.get(n as usize))
+                {
+                    *part = own.value.clone();
+                }
+            });
+            answered.push(target(wanted, name));
+        }
+        Ok(answered)
+    }
+}
+
+/// Lets a statement read the rows that the change is about.
+fn read_rows(action: &mut Statement, rows: FromItem) -> SqlResult<()> {
+    match action {
+        Statement::Query(query) => **query = beside(&rows, query),
+        Statement::Update(update) => update.from.insert(0, rows),
+        Statement::Delete(delete) => delete.using.insert(0, rows),
+        Statement::Insert(insert) => return insert_rows(insert, rows),
+        _ => {}
+    }
+    Ok(())
+}
+
+/// A query for each of the rows.
+fn beside(rows: &FromItem, query: &Query) -> Query {
+    if let QueryBody::Select(select) = &query.body {
+        let is_star =
+            |target: &Target| matches!(&target.value.kind, ExprKind::Star(names) if names.is_empty());
+        if !select.targets.iter().any(is_star) {
+            let mut query = query.clone();
+            if let QueryBody::Select(select) = &mut query.body {
+                select.from.insert(0, rows.clone());
+            }
+            return query;
+        }
+    }
+    let own = FromItem::Query {
+        lateral: true,
+        query: Box::new(query.clone()),
+        alias: Some(sextant_parser::ast::Alias { name: "*ACTION*".to_owned(), columns: Vec::new() }),
+        at: super::tree::NOWHERE,
+    };
+    let all = target(expr(ExprKind::Star(vec!["*ACTION*".to_owned()])), None);
+    select(vec![all], vec![rows.clone(), own], None)
+}
+
+fn insert_rows(insert: &mut Insert, rows: FromItem) -> SqlResult<()> {
+    let Some(source) = &mut insert.source else {
+        // Defaults for each row.
+        insert.source = Some(Box::new(select(Vec::new(), vec![rows], None)));
+        return Ok(());
+    };
+    let QueryBody::Values(values) = &source.body else {
+        **source = beside(&rows, source);
+        return Ok(());
+    };
+    let is_default = |value: &Expr| matches!(value.kind, ExprKind::Default);
+    let given: Vec<usize> =
+        (0..values[0].len()).filter(|n| !values.iter().all(|row| is_default(&row[*n]))).collect();
+    if given.iter().any(|n| values.iter().any(|row| is_default(&row[*n]))) {
+        return Err(SqlError::unsupported("DEFAULT for some of the rows that a rule inserts"));
+    }
+    if given.len() < values[0].len() {
+        if insert.columns.is_empty() {
+            return Err(SqlError::unsupported("DEFAULT in a rule's INSERT that names no columns"));
+        }
+        let columns = std::mem::take(&mut insert.columns).into_iter().enumerate();
+        insert.columns = columns.filter(|(n, _)| given.contains(n)).map(|(_, column)| column).collect();
+    }
+    let mut kept = values.iter().map(|row| given.iter().map(|n| row[*n].clone()).collect::<Vec<Expr>>());
+    **source = match (values.len(), kept.next()) {
+        (1, Some(row)) => {
+            select(row.into_iter().map(|value| target(value, None)).collect(), vec![rows], None)
+        }
+        // All of them for one row, then all for the next.
+        (_, first) => {
+            let all = first.into_iter().chain(kept).collect();
+            beside(&rows, &super::tree::query(QueryBody::Values(all)))
+        }
+    };
+    Ok(())
+}

@@ -1,0 +1,200 @@
+//! Changes of relations that have rules (CREATE RULE). Such a statement becomes several, which run one after the other.
+//!
+//! An action of a rule is a statement over `old` and `new`. It gets one item of FROM more: a query that gives these of all rows that the
+//! change is about. Each statement finds the rows anew, so an INSERT goes before what its rules do, and an UPDATE or DELETE behind it.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `rows` | the query that gives `old` and `new` |
+//! | `action` | an action as a statement of its own |
+//! | `own` | what is left of the change itself |
+//! | `spell` | `*` in an action that is kept |
+//! | `tree` | parts of trees |
+
+mod action;
+mod own;
+mod rows;
+mod spell;
+mod tree;
+
+use std::sync::Arc;
+
+use rows::Change;
+pub(crate) use rows::ROWS;
+use sextant_catalog::{Events, Relation, Rights, RuleInfo};
+use sextant_parser::ast::{ObjectName, Query, Statement, Target};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+pub use spell::spelled_out;
+
+use crate::bind::Binder;
+
+/// A change of a relation that has become several statements.
+#[derive(Debug)]
+pub struct Fired {
+    relation: u32,
+    event: Events,
+    /// The statement is the change itself, which is not put to the rules again.
+    is_own: bool,
+    /// What that came from.
+    before: Option<Arc<Fired>>,
+}
+
+/// What a change becomes.
+#[derive(Debug, Default)]
+pub struct Rewritten {
+    /// In the order in which they run.
+    pub steps: Vec<(Statement, Arc<Fired>)>,
+    /// The one whose rows are counted.
+    pub counted: Option<usize>,
+    /// The one whose RETURNING answers that of the change.
+    pub returned: Option<usize>,
+    /// All that the change gives, for the types of parameters.
+    pub whole: Option<Query>,
+    /// Why it cannot stand in WITH or COPY, if it cannot.
+    pub(crate) is_not_one: Option<&'static str>,
+}
+
+impl Rewritten {
+    /// The one statement that it is; 0A000 where it is several, or none.
+    pub fn alone(self, place: &str) -> SqlResult<Statement> {
+        if let Some(what) = self.is_not_one {
+            // As PostgreSQL words it.
+            let the = if (what, place) == ("DO ALSO rules", "COPY") { "the " } else { "" };
+            let message = format!("{what} are not supported for {the}{place}");
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        let first = self.steps.into_iter().next().map(|(statement, _)| statement);
+        first.ok_or_else(|| SqlError::internal("a change without a statement"))
+    }
+}
+
+impl Fired {
+    /// The relation whose owner's rights count for an action.
+    pub fn owned_by(&self) -> Option<u32> {
+        (!self.is_own).then_some(self.relation)
+    }
+}
+
+/// The relation that a statement changes, and how.
+fn change_of(statement: &Statement) -> Option<(&ObjectName, Events, &[Target])> {
+    match statement {
+        Statement::Insert(insert) => Some((&insert.table, Events::INSERT, &insert.returning)),
+        Statement::Update(update) => Some((&update.table.name, Events::UPDATE, &update.returning)),
+        Statement::Delete(delete) => Some((&delete.table.name, Events::DELETE, &delete.returning)),
+        _ => None,
+    }
+}
+
+/// What a change becomes by the rules of its relation; `None` where none apply.
+pub fn rewrite(
+    binder: &Binder<'_>,
+    statement: &Statement,
+    fired: Option<&Arc<Fired>>,
+) -> SqlResult<Option<Rewritten>> {
+    if !binder.view.has_rules() {
+        return Ok(None);
+    }
+    if let Statement::Merge(merge) = statement {
+        let found = binder.find(&merge.table.name)?;
+        return match found.filter(|found| !binder.view.rules_on(found.oid()).is_empty()) {
+            Some(found) => {
+                let message = format!("cannot execute MERGE on relation \"{}\"", found.name().1);
+                Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                    .detail("MERGE is not supported for relations with rules."))
+            }
+            None => Ok(None),
+        };
+    }
+    let Some((name, event, returning)) = change_of(statement) else { return Ok(None) };
+    let Some(relation) = binder.find(name)? else { return Ok(None) };
+    let view = binder.view.clone();
+    let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
+    let all: Vec<&RuleInfo> = all.filter(|rule| binder.fires(&rule.state)).collect();
+    if let Statement::Insert(insert) = statement
+        && insert.on_conflict.is_some()
+        && all.iter().any(|rule| rule.event != Events::DELETE)
+    {
+        let message =
+            "INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules";
+        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+    }
+    let rules: Vec<&RuleInfo> = all.into_iter().filter(|rule| rule.event == event).collect();
+    let is_own = fired.is_some_and(|of| of.is_own && (of.relation, of.event) == (relation.oid(), event));
+    if rules.is_empty() || is_own {
+        return Ok(None);
+    }
+    let mut around = fired;
+    while let Some(one) = around {
+        if (one.relation, one.event) == (relation.oid(), event) {
+            let message =
+                format!("infinite recursion detected in rules for relation \"{}\"", relation.name().1);
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        around = one.before.as_ref();
+    }
+    binder.use_changed(
+        relation.oid(),
+        match event {
+            Events::INSERT => Rights::INSERT,
+            Events::UPDATE => Rights::UPDATE,
+            _ => Rights::DELETE,
+        },
+    );
+    let change = Change::new(binder, &relation, statement)?;
+    let of = |is_own| Arc::new(Fired { relation: relation.oid(), event, is_own, before: fired.cloned() });
+    put_together(&change, &relation, &rules, returning, &of).map(Some)
+}
+
+fn put_together(
+    change: &Change<'_>,
+    relation: &Relation,
+    rules: &[&RuleInfo],
+    returning: &[Target],
+    of: &dyn Fn(bool) -> Arc<Fired>,
+) -> SqlResult<Rewritten> {
+    let mut made = Rewritten { whole: change.whole()?, ..Rewritten::default() };
+    let (mut instead, mut conditions) = (false, Vec::new());
+    for rule in rules {
+        instead |= rule.instead && rule.condition.is_none();
+        if let (true, Some(condition)) = (rule.instead, &rule.condition) {
+            conditions.push((*rule, condition.as_str()));
+        }
+        for action in &rule.actions {
+            let (step, answers) = change.action(rule, action, returning)?;
+            if answers && made.returned.replace(made.steps.len()).is_some() {
+                let message = "cannot have RETURNING lists in multiple rules";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            if rule.instead && change_of(&step).is_some_and(|(_, event, _)| event == rule.event) {
+                made.counted = Some(made.steps.len());
+            }
+            made.steps.push((step, of(false)));
+        }
+    }
+    made.is_not_one = match rules {
+        _ if !instead && !conditions.is_empty() => Some("conditional DO INSTEAD rules"),
+        _ if !instead => Some("DO ALSO rules"),
+        _ if made.steps.is_empty() => Some("DO INSTEAD NOTHING rules"),
+        _ if made.steps.len() > 1 => Some("multi-statement DO INSTEAD rules"),
+        _ => None,
+    };
+    if !returning.is_empty() && (instead || !conditions.is_empty()) && made.returned.is_none() {
+        let (word, on) = (rules[0].event.name(), relation.name().1);
+        let message = format!("cannot perform {word} RETURNING on relation \"{on}\"");
+        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .hint(format!("You need an unconditional ON {word} DO INSTEAD rule with a RETURNING clause.")));
+    }
+    if instead {
+        return Ok(made);
+    }
+    let own = (change.left(&conditions)?, of(true));
+    let place = if rules[0].event == Events::INSERT { 0 } else { made.steps.len() };
+    made.steps.insert(place, own);
+    made.counted = Some(place);
+    if made.returned.is_none() && !returning.is_empty() {
+        made.returned = Some(place);
+    } else if let Some(returned) = &mut made.returned {
+        *returned += usize::from(place == 0);
+    }
+    Ok(made)
+}

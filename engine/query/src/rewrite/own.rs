@@ -1,0 +1,73 @@
+//! What is left of a change beside its rules: rows that meet the condition of an INSTEAD rule are not changed.
+
+use std::collections::BTreeSet;
+
+use sextant_catalog::{RuleInfo, stored_expr};
+use sextant_parser::ast::{ColumnTarget, Expr, ExprKind, Statement};
+use sextant_parser::{Node, walk_expression};
+use sextant_values::{SqlError, SqlResult};
+
+use super::rows::{Change, ROWS, called, named_in, side};
+use super::tree::{NOWHERE, both, column, expr, item, select, target};
+
+impl Change<'_> {
+    pub(super) fn left(&self, conditions: &[(&RuleInfo, &str)]) -> SqlResult<Statement> {
+        let mut own = self.statement.clone();
+        if conditions.is_empty() {
+            return Ok(own);
+        }
+        let is_insert = matches!(own, Statement::Insert(_));
+        let (mut unmet, mut sides) = (None, BTreeSet::new());
+        for (rule, text) in conditions {
+            let mut condition = stored_expr::expression(text)?;
+            sides.extend(named_in(rule, self.view, &condition));
+            let mut failed = None;
+            walk_expression(&mut condition, &mut |node| {
+                if let Err(error) = self.over_own(rule, node, is_insert) {
+                    failed = Some(error);
+                }
+            });
+            if let Some(error) = failed {
+                return Err(error);
+            }
+            let not = ExprKind::IsBool { arg: Box::new(condition), value: Some(true), negated: true };
+            unmet = both(unmet, Some(expr(not)));
+        }
+        match &mut own {
+            Statement::Update(update) => update.filter = both(update.filter.take(), unmet),
+            Statement::Delete(delete) => delete.filter = both(delete.filter.take(), unmet),
+            Statement::Insert(insert) => {
+                let given: Vec<usize> = self.set.iter().map(|(n, _)| *n).collect();
+                sides.extend(given.iter().map(|n| (true, *n)));
+                let rows = self.rows(&sides)?.ok_or_else(|| SqlError::internal("an INSERT without rows"))?;
+                let value = |n: &usize| target(column(ROWS, &called((true, *n))), None);
+                let values = given.iter().map(value).collect();
+                let named = |n: &usize| ColumnTarget {
+                    name: self.columns[*n].name.clone(),
+                    path: Vec::new(),
+                    at: NOWHERE,
+                };
+                insert.columns = given.iter().map(named).collect();
+                insert.source = Some(Box::new(select(values, vec![item(rows, ROWS, Vec::new())], unmet)));
+                insert.with = None;
+            }
+            _ => {}
+        }
+        Ok(own)
+    }
+
+    /// A column of `old` or `new` over what the change itself reads.
+    fn over_own(&self, rule: &RuleInfo, node: Node<'_>, is_insert: bool) -> SqlResult<()> {
+        let Node::Expr(part) = node else { return Ok(()) };
+        let ExprKind::Column(names) = &part.kind else { return Ok(()) };
+        let (Some(is_new), [_, name]) = (side(names), &names[..]) else { return Ok(()) };
+        let known = rule.columns(self.view);
+        let Some((_, n, _)) = known.iter().find(|one| one.0 == *name) else { return Ok(()) };
+        let value: Expr = match is_insert {
+            true => column(ROWS, &called((is_new, *n))),
+            false => self.value((is_new, *n))?,
+        };
+        *part = value;
+        Ok(())
+    }
+}

@@ -1,0 +1,263 @@
+//! The rows that a change is about, as a query: `old.n` is column n before, `new.n` the same behind.
+//!
+//! Only what a rule names is in it. So a sequence gives no value that nobody asks for, though it gives another one than the change gets.
+
+use std::collections::BTreeSet;
+
+use sextant_catalog::{CatalogView, ColumnInfo, Relation, RuleInfo, stored_expr};
+use sextant_parser::ast::{
+    Assignment, Expr, ExprKind, FromItem, Insert, Query, QueryBody, Statement, Target, With,
+};
+use sextant_parser::{Node, walk_expression, walk_statement};
+use sextant_values::{SqlError, SqlResult};
+
+use super::tree::{column, expr, item, null, select, target, typed};
+use crate::bind::Binder;
+
+/// The name of the query in the statements that rules make.
+pub(crate) const ROWS: &str = "*RULE*";
+const SOURCE: &str = "*SOURCE*";
+
+/// A change of a relation's rows.
+pub(super) struct Change<'a> {
+    pub(super) view: &'a CatalogView,
+    pub(super) statement: &'a Statement,
+    pub(super) columns: &'a [ColumnInfo],
+    /// What the statement calls the relation.
+    pub(super) alias: String,
+    /// The columns that get values, by number, with these; of an INSERT they are columns of its source.
+    pub(super) set: Vec<(usize, Expr)>,
+}
+
+/// A column of the old row, or of the new one (true).
+pub(super) type Side = (bool, usize);
+
+/// Which columns of the rows something names.
+pub(super) fn named(
+    rule: &RuleInfo,
+    view: &CatalogView,
+    visit: impl FnOnce(&mut dyn FnMut(Node<'_>)),
+) -> BTreeSet<Side> {
+    let (known, mut found) = (rule.columns(view), BTreeSet::new());
+    visit(&mut |node| {
+        let Node::Expr(Expr { kind: ExprKind::Column(names) | ExprKind::Star(names), .. }) = node else {
+            return;
+        };
+        let Some(is_new) = side(names) else { return };
+        match &names[1..] {
+            [name] => found.extend(known.iter().filter(|one| one.0 == *name).map(|one| (is_new, one.1))),
+            _ => found.extend(known.iter().map(|one| (is_new, one.1))),
+        }
+    });
+    found
+}
+
+/// Whether names begin with `old` (false) or `new`.
+pub(super) fn side(names: &[String]) -> Option<bool> {
+    match names.first().map(String::as_str) {
+        Some("old") => Some(false),
+        Some("new") => Some(true),
+        _ => None,
+    }
+}
+
+pub(super) fn called((is_new, n): Side) -> String {
+    format!("{}.{}", if is_new { "new" } else { "old" }, n + 1)
+}
+
+impl<'a> Change<'a> {
+    pub(super) fn new(
+        binder: &'a Binder<'_>,
+        relation: &'a Relation,
+        statement: &'a Statement,
+    ) -> SqlResult<Change<'a>> {
+        let view = &*binder.view;
+        let columns = match relation {
+            Relation::Table(table) => &table.columns[..],
+            Relation::View(view) => &view.columns[..],
+            _ => &[],
+        };
+        let (name, alias) = match statement {
+            Statement::Insert(insert) => (&insert.table, insert.alias.as_deref()),
+            Statement::Update(update) => {
+                (&update.table.name, update.alias.as_ref().map(|alias| alias.name.as_str()))
+            }
+            Statement::Delete(delete) => {
+                (&delete.table.name, delete.alias.as_ref().map(|alias| alias.name.as_str()))
+            }
+            _ => return Err(SqlError::internal("a rule for what changes no rows")),
+        };
+        let alias = alias.unwrap_or(name.name()).to_owned();
+        let mut change = Change { view, statement, columns, alias, set: Vec::new() };
+        change.set = match statement {
+            Statement::Insert(insert) => change.inserted(insert, binder)?,
+            Statement::Update(update) => change.assigned(&update.assignments)?,
+            _ => Vec::new(),
+        };
+        Ok(change)
+    }
+
+    fn place(&self, name: &str) -> SqlResult<usize> {
+        let found = self.columns.iter().position(|column| column.name == name && !column.dropped);
+        found.ok_or_else(|| {
+            let message = format!("column \"{name}\" of relation \"{}\" does not exist", self.alias);
+            SqlError::new(sextant_values::sqlstate::UNDEFINED_COLUMN, message)
+        })
+    }
+
+    /// The columns of an INSERT, each with what its source calls it.
+    fn inserted(&self, insert: &Insert, binder: &Binder<'_>) -> SqlResult<Vec<(usize, Expr)>> {
+        let Some(source) = &insert.source else { return Ok(Vec::new()) };
+        if insert.columns.iter().any(|column| !column.path.is_empty()) {
+            return Err(SqlError::unsupported("INSERT into a part of a column of a relation with rules"));
+        }
+        let places: Vec<usize> = match insert.columns.is_empty() {
+            true => (0..self.columns.len()).filter(|n| !self.columns[*n].dropped).collect(),
+            false => {
+                insert.columns.iter().map(|column| self.place(&column.name)).collect::<SqlResult<_>>()?
+            }
+        };
+        let count = match &source.body {
+            QueryBody::Values(rows) => rows.first().map_or(0, Vec::len),
+            _ if insert.columns.is_empty() => binder.width_of(source, insert.with.as_ref())?,
+            _ => places.len(),
+        };
+        let value = |(n, place): (usize, usize)| (place, column(SOURCE, &format!("column{}", n + 1)));
+        Ok(places.into_iter().take(count).enumerate().map(value).collect())
+    }
+
+    fn assigned(&self, assignments: &[Assignment]) -> SqlResult<Vec<(usize, Expr)>> {
+        let unsupported = || SqlError::unsupported("this SET of a relation with rules");
+        let mut set = Vec::new();
+        for assignment in assignments {
+            let (columns, values) = match assignment {
+                Assignment::Column(column, value) => {
+                    (std::slice::from_ref(column), std::slice::from_ref(value))
+                }
+                Assignment::Columns(columns, value) => match &value.kind {
+                    ExprKind::Row { fields, .. } if fields.len() == columns.len() => {
+                        (&columns[..], &fields[..])
+                    }
+                    _ => return Err(unsupported()),
+                },
+            };
+            for (column, value) in columns.iter().zip(values) {
+                if !column.path.is_empty() {
+                    return Err(unsupported());
+                }
+                let place = self.place(&column.name)?;
+                let is_default = matches!(value.kind, ExprKind::Default);
+                set.push((place, if is_default { self.default_of(place)? } else { value.clone() }));
+            }
+        }
+        Ok(set)
+    }
+
+    /// What a column gets where nothing is given.
+    pub(super) fn default_of(&self, n: usize) -> SqlResult<Expr> {
+        let column = &self.columns[n];
+        let own = column.default.as_deref().filter(|_| !column.generated);
+        let of_domain = || {
+            let domain = column.declared.as_ref()?.domain()?;
+            domain.default.as_deref()
+        };
+        own.or_else(of_domain).map_or_else(|| Ok(null()), stored_expr::expression)
+    }
+
+    /// A column of the old or new row, over what the change itself reads.
+    pub(super) fn value(&self, (is_new, n): Side) -> SqlResult<Expr> {
+        let given = self.set.iter().find(|(place, _)| is_new && *place == n);
+        let own = || match self.statement {
+            Statement::Insert(_) if is_new => Ok(typed(self.default_of(n)?, &self.columns[n])),
+            // There is none before.
+            Statement::Insert(_) => Ok(null()),
+            Statement::Delete(_) if is_new => Ok(null()),
+            _ => Ok(column(&self.alias, &self.columns[n].name)),
+        };
+        match given {
+            Some((_, value)) => Ok(typed(value.clone(), &self.columns[n])),
+            None => own(),
+        }
+    }
+
+    /// What the change reads: FROM, WHERE and WITH.
+    fn read(&self) -> SqlResult<(Vec<FromItem>, Option<Expr>, Option<With>)> {
+        let own = |relation: &sextant_parser::ast::RelationName,
+                   alias: &Option<sextant_parser::ast::Alias>| {
+            FromItem::Table { relation: relation.clone(), alias: alias.clone(), sample: None }
+        };
+        Ok(match self.statement {
+            Statement::Insert(insert) => {
+                let Some(source) = &insert.source else { return Ok((Vec::new(), None, None)) };
+                let names = (1..=self.set.len()).map(|n| format!("column{n}")).collect();
+                (vec![item(self.source(source)?, SOURCE, names)], None, insert.with.clone())
+            }
+            Statement::Update(update) => {
+                let from = std::iter::once(own(&update.table, &update.alias)).chain(update.from.clone());
+                (from.collect(), update.filter.clone(), update.with.clone())
+            }
+            Statement::Delete(delete) => {
+                let from = std::iter::once(own(&delete.table, &delete.alias)).chain(delete.using.clone());
+                (from.collect(), delete.filter.clone(), delete.with.clone())
+            }
+            _ => (Vec::new(), None, None),
+        })
+    }
+
+    /// The source of an INSERT, with defaults where DEFAULT stands.
+    fn source(&self, source: &Query) -> SqlResult<Query> {
+        let mut source = source.clone();
+        if let QueryBody::Values(rows) = &mut source.body {
+            for row in rows {
+                for (value, (place, _)) in row.iter_mut().zip(&self.set) {
+                    if matches!(value.kind, ExprKind::Default) {
+                        *value = typed(self.default_of(*place)?, &self.columns[*place]);
+                    }
+                }
+            }
+        }
+        Ok(source)
+    }
+
+    /// The rows with all columns that are given.
+    pub(super) fn whole(&self) -> SqlResult<Option<Query>> {
+        self.rows(&self.set.iter().map(|(n, _)| (true, *n)).collect())
+    }
+
+    /// The rows with these columns; `None` where a rule that names none of them applies once, to the whole statement.
+    pub(super) fn rows(&self, sides: &BTreeSet<Side>) -> SqlResult<Option<Query>> {
+        let (from, filter, with) = self.read()?;
+        let is_insert = matches!(self.statement, Statement::Insert(_));
+        if sides.is_empty() && !is_insert && filter.is_none() && from.len() == 1 {
+            return Ok(None);
+        }
+        let mut targets: Vec<Target> = Vec::with_capacity(sides.len().max(1));
+        for side in sides {
+            targets.push(target(self.value(*side)?, Some(called(*side))));
+        }
+        if targets.is_empty() {
+            let one = expr(ExprKind::Literal(sextant_parser::ast::Literal::Bool(true)));
+            targets.push(target(one, Some("is there".to_owned())));
+        }
+        let mut rows = select(targets, from, filter);
+        if with
+            .iter()
+            .flat_map(|with| &with.queries)
+            .any(|one| !matches!(*one.statement, Statement::Query(_)))
+        {
+            return Err(SqlError::unsupported("a change of rows in WITH of a relation with rules"));
+        }
+        rows.with = with;
+        Ok(Some(rows))
+    }
+}
+
+/// The columns that a condition names.
+pub(super) fn named_in(rule: &RuleInfo, view: &CatalogView, condition: &Expr) -> BTreeSet<Side> {
+    named(rule, view, |visit| walk_expression(&mut condition.clone(), visit))
+}
+
+/// Those that a statement names.
+pub(super) fn named_by(rule: &RuleInfo, view: &CatalogView, action: &Statement) -> BTreeSet<Side> {
+    named(rule, view, |visit| walk_statement(&mut action.clone(), visit))
+}

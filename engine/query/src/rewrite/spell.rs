@@ -1,0 +1,53 @@
+//! `new.*` in an action becomes the columns that the relation has when the rule is made.
+
+use sextant_parser::ast::{Expr, ExprKind, QueryBody, Statement, Target};
+use sextant_parser::{Node, walk_statement};
+
+use super::rows::side;
+use super::tree::{column, target};
+
+fn columns(expr: &Expr, known: &[String]) -> Option<Vec<Expr>> {
+    let ExprKind::Star(names) = &expr.kind else { return None };
+    side(names)?;
+    Some(known.iter().filter(|name| !name.is_empty()).map(|name| column(&names[0], name)).collect())
+}
+
+fn in_list(list: &mut Vec<Expr>, known: &[String]) {
+    let spelled = std::mem::take(list).into_iter();
+    *list = spelled.flat_map(|one| columns(&one, known).unwrap_or_else(|| vec![one])).collect();
+}
+
+fn in_targets(targets: &mut Vec<Target>, known: &[String]) {
+    let spelled = std::mem::take(targets).into_iter();
+    let one = |one: Target| match columns(&one.value, known) {
+        Some(all) => all.into_iter().map(|value| target(value, None)).collect(),
+        None => vec![one],
+    };
+    *targets = spelled.flat_map(one).collect();
+}
+
+/// See the module. `known` are the names of the relation's columns.
+pub fn spelled_out(action: &Statement, known: &[String]) -> Statement {
+    let mut action = action.clone();
+    let in_query = |body: &mut QueryBody| match body {
+        QueryBody::Select(select) => in_targets(&mut select.targets, known),
+        QueryBody::Values(rows) => rows.iter_mut().for_each(|row| in_list(row, known)),
+        QueryBody::SetOperations { .. } => {}
+    };
+    match &mut action {
+        Statement::Query(query) => in_query(&mut query.body),
+        Statement::Insert(insert) => {
+            insert.source.iter_mut().for_each(|source| in_query(&mut source.body));
+            in_targets(&mut insert.returning, known);
+        }
+        Statement::Update(update) => in_targets(&mut update.returning, known),
+        Statement::Delete(delete) => in_targets(&mut delete.returning, known),
+        _ => {}
+    }
+    walk_statement(&mut action, &mut |node| {
+        if let Node::Expr(Expr { kind: ExprKind::Row { fields, .. }, .. }) = node {
+            in_list(fields, known);
+        }
+    });
+    action
+}

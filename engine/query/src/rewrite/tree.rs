@@ -1,0 +1,78 @@
+//! Parts of trees.
+
+use sextant_catalog::ColumnInfo;
+use sextant_parser::ast::{
+    Alias, At, Expr, ExprKind, FromItem, Literal, Query, QueryBody, Select, Target, TypeName,
+};
+use sextant_values::{SqlType, oids};
+
+pub(super) const NOWHERE: At = At(0);
+
+pub(super) fn expr(kind: ExprKind) -> Expr {
+    Expr { kind, at: NOWHERE }
+}
+
+pub(super) fn column(table: &str, name: &str) -> Expr {
+    expr(ExprKind::Column(vec![table.to_owned(), name.to_owned()]))
+}
+
+pub(super) fn null() -> Expr {
+    expr(ExprKind::Literal(Literal::Null))
+}
+
+pub(super) fn target(value: Expr, alias: Option<String>) -> Target {
+    Target { value, alias }
+}
+
+pub(super) fn query(body: QueryBody) -> Query {
+    Query {
+        with: None,
+        body,
+        order_by: Vec::new(),
+        limit: None,
+        offset: None,
+        locking: Vec::new(),
+        at: NOWHERE,
+    }
+}
+
+pub(super) fn select(targets: Vec<Target>, from: Vec<FromItem>, filter: Option<Expr>) -> Query {
+    query(QueryBody::Select(Box::new(Select { targets, from, filter, ..Select::default() })))
+}
+
+pub(super) fn item(query: Query, name: &str, columns: Vec<String>) -> FromItem {
+    let alias = Some(Alias { name: name.to_owned(), columns });
+    FromItem::Query { lateral: false, query: Box::new(query), alias, at: NOWHERE }
+}
+
+pub(super) fn both(a: Option<Expr>, b: Option<Expr>) -> Option<Expr> {
+    match (a, b) {
+        (Some(a), Some(b)) => Some(expr(ExprKind::And(vec![a, b]))),
+        (a, b) => a.or(b),
+    }
+}
+
+/// A value as one of a column's type, so that what looks at it sees that type.
+pub(super) fn typed(value: Expr, column: &ColumnInfo) -> Expr {
+    match type_of(column) {
+        Some(ty) => expr(ExprKind::Cast { arg: Box::new(value), ty: Box::new(ty) }),
+        None => value,
+    }
+}
+
+fn type_of(column: &ColumnInfo) -> Option<TypeName> {
+    let text = match &column.declared {
+        Some(info) if info.is_element_of(column.ty) => format!("pg_type.\"{}\"[]", info.oid),
+        Some(info) => format!("pg_type.\"{}\"", info.oid),
+        // By the names that say no length: `character` alone is one character.
+        None => match (column.ty.element().unwrap_or(column.ty).oid, column.ty.is_array()) {
+            (oids::BPCHAR, false) => "bpchar".to_owned(),
+            (oids::BPCHAR, true) => "bpchar[]".to_owned(),
+            (oids::BIT, false) => "pg_catalog.\"bit\"".to_owned(),
+            (oids::BIT, true) => "pg_catalog.\"bit\"[]".to_owned(),
+            _ if SqlType::from_oid(column.ty.oid).is_some() => column.ty.plain().spelled(),
+            _ => return None,
+        },
+    };
+    sextant_parser::parse_types(&text).ok()?.into_iter().next()
+}

@@ -1,0 +1,278 @@
+//! What an auditor hears of statements that change the catalog: whoever runs them, a client, a function or a DO block.
+//!
+//! What must hold: a change is told with what came of it, so only once its transaction has ended, or its savepoint was rolled back;
+//! passwords are told to nobody; statements that change no catalog cost nothing.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use sextant_parser::ast::{AlterTableAction, DatabaseChange, ObjectKind, RoleOption, Statement};
+use sextant_redo::Lsn;
+use sextant_tables::txn::{Attached, Transaction};
+use sextant_values::{SqlError, SqlResult};
+
+use crate::{OpenDatabase, SessionContext};
+
+/// Statements of a transaction whose end is awaited; what comes behind them is told at once.
+const PENDING_MAX: usize = 1000;
+/// Stands for a password.
+const MASK: &str = "***";
+
+/// What a statement changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChangeClass {
+    /// Roles, memberships, rights, ownership, policies, and settings of roles and databases.
+    Role,
+    /// Anything else in the catalog.
+    Ddl,
+}
+
+/// A statement that changed the catalog, or was to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AuditedChange {
+    /// What it changes.
+    pub class: ChangeClass,
+    /// Its first words: `ALTER ROLE`.
+    pub command: String,
+    /// All of it, without passwords.
+    pub text: String,
+    /// The role whose rights counted, unless it is the one that logged in.
+    pub role: Option<String>,
+    /// What came of it.
+    pub outcome: String,
+}
+
+/// Who hears of them.
+pub trait AuditTrail: Debug + Send + Sync {
+    /// Whether it wants to.
+    fn wants(&self, class: ChangeClass) -> bool;
+
+    /// Tells it.
+    fn note(&self, change: AuditedChange);
+}
+
+/// What a transaction has changed so far.
+struct Changes {
+    trail: Arc<dyn AuditTrail>,
+    /// With their numbers.
+    pending: Vec<(u64, AuditedChange)>,
+    begun: u64,
+}
+
+impl Changes {
+    fn tell(&mut self, from: usize, outcome: &str) {
+        for (_, mut change) in self.pending.drain(from..) {
+            if change.outcome.is_empty() {
+                outcome.clone_into(&mut change.outcome);
+            }
+            self.trail.note(change);
+        }
+    }
+}
+
+impl Attached for Changes {
+    fn committed(&mut self, _: Lsn) {
+        self.tell(0, "committed");
+    }
+
+    fn mark(&self) -> usize {
+        self.pending.len()
+    }
+
+    fn rollback_to(&mut self, mark: usize) {
+        self.tell(mark.min(self.pending.len()), "rolled back");
+    }
+}
+
+impl Drop for Changes {
+    fn drop(&mut self) {
+        self.tell(0, "rolled back");
+    }
+}
+
+/// A statement begins; its number, if somebody wants to hear of it.
+pub fn begin(
+    db: &OpenDatabase,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    statement: &Statement,
+) -> Option<u64> {
+    let trail = ctx.audit()?;
+    let class = class(statement).filter(|class| trail.wants(*class))?;
+    let session = ctx.session();
+    let role = (session.role != session.login_role)
+        .then(|| ctx.role_shown(&db.catalog.view(Some(txn)), session.role).into_owned());
+    let text = masked(statement);
+    let change = AuditedChange { class, command: first_words(&text), text, role, outcome: String::new() };
+    if txn.attached::<Changes>().is_none() {
+        txn.attach(Box::new(Changes { trail: Arc::clone(trail), pending: Vec::new(), begun: 0 }));
+    }
+    let changes = txn.attached_mut::<Changes>()?;
+    if changes.pending.len() >= PENDING_MAX {
+        trail.note(AuditedChange { outcome: "its transaction went on".to_owned(), ..change });
+        return None;
+    }
+    changes.begun += 1;
+    changes.pending.push((changes.begun, change));
+    Some(changes.begun)
+}
+
+/// It has ended.
+pub fn end<T>(txn: &mut Transaction, number: u64, done: &SqlResult<T>) {
+    if let Err(error) = done
+        && let Some(changes) = txn.attached_mut::<Changes>()
+        && let Some((_, change)) = changes.pending.iter_mut().find(|(pending, _)| *pending == number)
+    {
+        change.outcome = failed(error);
+    }
+}
+
+/// How an error is told.
+#[must_use]
+pub fn failed(error: &SqlError) -> String {
+    format!("{}: {}", error.sqlstate, error.message)
+}
+
+fn class(statement: &Statement) -> Option<ChangeClass> {
+    use ObjectKind as Of;
+    use Statement as S;
+    let is_of_roles = match statement {
+        S::Discard(_) => return None,
+        S::CreateRole(_) | S::AlterRole(_) | S::AlterRoleSet(_) | S::DropRole(_) | S::GrantRole(_) => true,
+        S::Grant(_) | S::AlterDefaultPrivileges(_) | S::DropOwned(_) | S::ReassignOwned(_) => true,
+        S::SetOwner(_) | S::CreatePolicy(_) | S::AlterPolicy(_) | S::AlterSystem(_) => true,
+        S::AlterDatabase(alter) => !matches!(alter.change, DatabaseChange::RefreshCollationVersion),
+        S::Drop(drop) => drop.kind == Of::Policy,
+        S::Rename(rename) => matches!(rename.kind, Of::Role | Of::Database | Of::Policy),
+        S::AlterTable(alter) => alter.actions.iter().any(|action| {
+            use AlterTableAction as A;
+            matches!(action, A::RowSecurity(_) | A::ForceRowSecurity(_) | A::SetOwner(_))
+        }),
+        _ => false,
+    };
+    Some(if is_of_roles { ChangeClass::Role } else { ChangeClass::Ddl })
+}
+
+/// A statement's text without the passwords in it.
+fn masked(statement: &Statement) -> String {
+    let hide = |options: &mut Vec<RoleOption>| {
+        for option in options {
+            if let RoleOption::Password(Some(password)) = option {
+                MASK.clone_into(password);
+            }
+        }
+    };
+    match statement {
+        Statement::CreateRole(create) => {
+            let mut create = create.clone();
+            hide(&mut create.options);
+            create.to_string()
+        }
+        Statement::AlterRole(alter) => {
+            let mut alter = alter.clone();
+            hide(&mut alter.options);
+            alter.to_string()
+        }
+        // What a routine will do may name one, too.
+        Statement::CreateFunction(create) => without_passwords(&create.to_string()),
+        other => other.to_string(),
+    }
+}
+
+/// A text in which no string stands behind the word PASSWORD.
+fn without_passwords(text: &str) -> String {
+    const WORD: &str = "password";
+    let lower = text.to_ascii_lowercase();
+    let (mut out, mut told) = (String::with_capacity(text.len()), 0);
+    while let Some(found) = lower[told..].find(WORD) {
+        let behind = told + found + WORD.len();
+        let gap = lower[behind..].len() - lower[behind..].trim_start_matches([' ', '\t', '\n', 'e']).len();
+        out.push_str(&text[told..behind + gap]);
+        told = behind + gap;
+        // Within a string its quotes are doubled, once for each string around it.
+        let quotes = run_of_quotes(&text[told..]);
+        if quotes > 0 {
+            let quote = "'".repeat(quotes);
+            out.push_str(&format!("{quote}{MASK}{quote}"));
+            told = end_of_string(text, told + quotes, quotes);
+        }
+    }
+    out.push_str(&text[told..]);
+    out
+}
+
+fn run_of_quotes(text: &str) -> usize {
+    text.len() - text.trim_start_matches('\'').len()
+}
+
+/// Behind the string that goes on at `at` and ends with so many quotes. Twice as many are one in it.
+fn end_of_string(text: &str, mut at: usize, quotes: usize) -> usize {
+    while let Some(found) = text[at..].find('\'') {
+        let run = run_of_quotes(&text[at + found..]);
+        at += found + run;
+        if run / quotes % 2 == 1 {
+            return at;
+        }
+    }
+    text.len()
+}
+
+/// `ALTER ROLE` of `ALTER ROLE ann ...`, `GRANT` of `GRANT SELECT ...`.
+fn first_words(text: &str) -> String {
+    const WITH_OBJECT: [&str; 7] = ["CREATE", "ALTER", "DROP", "REASSIGN", "REFRESH", "TRUNCATE", "COMMENT"];
+    const BETWEEN: [&str; 8] =
+        ["OR", "REPLACE", "TEMPORARY", "UNLOGGED", "UNIQUE", "MATERIALIZED", "RECURSIVE", "CONSTRAINT"];
+    let mut words = text.split_whitespace();
+    let first = words.next().unwrap_or_default();
+    if !WITH_OBJECT.contains(&first) {
+        return first.to_owned();
+    }
+    match words.find(|word| !BETWEEN.contains(word)) {
+        Some(object) if object.bytes().all(|byte| byte.is_ascii_uppercase()) => format!("{first} {object}"),
+        _ => first.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn seen(text: &str) -> (Option<ChangeClass>, String, String) {
+        let statement = sextant_parser::parse(text).expect("SQL").remove(0).statement;
+        let text = masked(&statement);
+        (class(&statement), first_words(&text), text)
+    }
+
+    #[test]
+    fn statements_are_told_by_class_without_passwords() {
+        use ChangeClass::{Ddl, Role};
+        let (ddl, role) = (Some(Ddl), Some(Role));
+        for (text, class, command) in [
+            ("create role ann login password 'se''cret'", role, "CREATE ROLE"),
+            ("alter user ann with encrypted password 'secret' valid until 'infinity'", role, "ALTER ROLE"),
+            ("alter role ann set work_mem = '1MB'", role, "ALTER ROLE"),
+            ("grant select on t to ann", role, "GRANT"),
+            ("revoke staff from ann", role, "REVOKE"),
+            ("alter table t owner to ann", role, "ALTER TABLE"),
+            ("alter table t enable row level security", role, "ALTER TABLE"),
+            ("drop policy p on t", role, "DROP POLICY"),
+            ("drop table t", ddl, "DROP TABLE"),
+            ("create temp table t (secretary int)", ddl, "CREATE TABLE"),
+            ("create unique index i on t (a)", ddl, "CREATE INDEX"),
+            ("create or replace view v as select 1", ddl, "CREATE VIEW"),
+            (
+                "create function f() returns void language plpgsql as $$ begin execute 'alter role a Password ''secret'''; \
+                 alter role b password 'secret'; end $$",
+                ddl,
+                "CREATE FUNCTION",
+            ),
+        ] {
+            let (seen_class, seen_command, seen_text) = seen(text);
+            assert_eq!((seen_class, seen_command.as_str()), (class, command), "{seen_text}");
+            assert!(!seen_text.contains("secret'") && !seen_text.contains("se'"), "{seen_text}");
+        }
+        assert_eq!(seen("discard temp").0, None);
+        assert_eq!(without_passwords("a password 'x' b PASSWORD  null"), "a password '***' b PASSWORD  null");
+        assert_eq!(without_passwords("password e'x''y' is it"), "password e'***' is it");
+    }
+}

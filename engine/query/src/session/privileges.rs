@@ -1,0 +1,95 @@
+//! The schemas that a session may look into, and make things in.
+
+use sextant_catalog::{CHECKPOINT, CatalogView, Commented, PG_CATALOG, Rights};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::{OpenDatabase, SessionContext};
+
+/// Whether a role may have sessions on the database: CONNECT, which everybody has unless it was taken.
+///
+/// # Errors
+/// 42501.
+pub fn may_connect(db: &OpenDatabase, role: u32) -> SqlResult<()> {
+    let view = db.catalog.view(None);
+    if view.rights(role, view.this_database()).has(Rights::CONNECT) {
+        return Ok(());
+    }
+    let name = db.name().unwrap_or_default();
+    let message = format!("permission denied for database \"{name}\"");
+    Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+        .detail("User does not have CONNECT privilege."))
+}
+
+/// CHECKPOINT, which has nothing to do: what was acknowledged is on storage, and no log is replayed at a start.
+///
+/// # Errors
+/// 42501.
+pub fn checkpoint(db: &OpenDatabase, context: &SessionContext) -> SqlResult<()> {
+    match db.catalog.view(None).has_privs_of(context.role(), CHECKPOINT) {
+        true => Ok(()),
+        false => {
+            let message = "must be superuser or have privileges of pg_checkpoint";
+            Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
+        }
+    }
+}
+
+impl SessionContext {
+    /// The rights that the session's role has on a schema. On the one of its temporary tables it has all, if it may have such tables.
+    pub(crate) fn rights_on_schema(&self, view: &CatalogView, schema: u32) -> Rights {
+        if schema == PG_CATALOG {
+            return Rights::USAGE;
+        }
+        let own = view.namespace(self.temporary_schema());
+        if own != Some(schema) || view.is_superuser(self.role()) {
+            return view.rights(self.role(), Commented::Schema(schema));
+        }
+        match view.rights(self.role(), view.this_database()).has(Rights::TEMPORARY) {
+            true => Rights::USAGE | Rights::CREATE,
+            false => Rights::USAGE,
+        }
+    }
+
+    /// A schema that a statement names, if there is one; 42501 where it may not look into it.
+    pub fn schema_named(&self, view: &CatalogView, name: &str) -> SqlResult<Option<u32>> {
+        let Some(schema) = view.namespace(self.schema(name)) else { return Ok(None) };
+        if view.is_superuser(self.role()) || self.rights_on_schema(view, schema).has(Rights::USAGE) {
+            return Ok(Some(schema));
+        }
+        Err(view.denied(Commented::Schema(schema)))
+    }
+
+    /// The schemas along the search path that there are and that it may look into.
+    pub fn path<'a>(&'a self, view: &'a CatalogView) -> impl Iterator<Item = u32> + 'a {
+        let is_free = view.is_superuser(self.role());
+        let path = self.session().search_path.iter().filter_map(|schema| view.namespace(schema));
+        path.filter(move |schema| is_free || self.rights_on_schema(view, *schema).has(Rights::USAGE))
+    }
+
+    /// 42501 where its role may not make anything in a schema.
+    pub fn may_create_in(&self, view: &CatalogView, schema: u32) -> SqlResult<()> {
+        if view.is_superuser(self.role()) || self.rights_on_schema(view, schema).has(Rights::CREATE) {
+            return Ok(());
+        }
+        Err(view.denied(Commented::Schema(schema)))
+    }
+
+    /// The OID of a database by the name that it has in this session.
+    pub fn database_named(&self, view: &CatalogView, name: &str) -> Option<u32> {
+        match view.has_several_databases() {
+            true => view.database_named(name).map(|database| database.oid),
+            false => (self.session().database == name).then_some(view.own_database()),
+        }
+    }
+
+    /// A database's name as this session sees it.
+    pub fn database_name<'a>(&'a self, view: &'a CatalogView, oid: u32) -> &'a str {
+        view.database(oid).map_or(&self.session().database, |database| &database.name)
+    }
+
+    /// `permission denied for database d`
+    pub fn denied_on_database(&self, view: &CatalogView, oid: u32) -> SqlError {
+        let message = format!("permission denied for database {}", self.database_name(view, oid));
+        SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+    }
+}

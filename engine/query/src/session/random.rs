@@ -1,0 +1,41 @@
+//! `random()`: the numbers that PostgreSQL gives after the same `setseed` (xoroshiro128**, seeded by splitmix64).
+
+use std::hash::{BuildHasher, RandomState};
+
+/// Where a session is in its sequence of numbers.
+#[derive(Debug)]
+pub struct Chance([u64; 2]);
+
+impl Default for Chance {
+    fn default() -> Chance {
+        Chance::seeded(RandomState::new().hash_one(0))
+    }
+}
+
+impl Chance {
+    fn seeded(mut seed: u64) -> Chance {
+        Chance([splitmix(&mut seed), splitmix(&mut seed)])
+    }
+
+    /// `setseed`, with a number from -1 to 1.
+    pub(crate) fn of_seed(seed: f64) -> Chance {
+        Chance::seeded((((1_u64 << 52) - 1) as f64 * seed) as i64 as u64)
+    }
+
+    /// The next number, from 0 to below 1.
+    pub fn next(&mut self) -> f64 {
+        let [first, second] = self.0;
+        let mixed = second ^ first;
+        let value = first.wrapping_mul(5).rotate_left(7).wrapping_mul(9);
+        self.0 = [first.rotate_left(24) ^ mixed ^ (mixed << 16), mixed.rotate_left(37)];
+        (value >> 12) as f64 / (1_u64 << 52) as f64
+    }
+}
+
+fn splitmix(state: &mut u64) -> u64 {
+    *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let mut value = *state;
+    value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    value = (value ^ (value >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    value ^ (value >> 31)
+}

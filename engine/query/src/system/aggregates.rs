@@ -1,0 +1,174 @@
+//! Aggregates and operators in pg_aggregate and pg_operator.
+
+use sextant_catalog::{
+    AggregateInfo, Commented, PG_CATALOG, RoutineInfo, Steps, operators, rows, stored_expr,
+};
+use sextant_parser::ast::ExprKind;
+use sextant_values::{Datum, SqlResult};
+
+use super::{Definition, Seen, SystemRelation, char, procedures};
+use crate::aggregates;
+use crate::aggregates::Takes;
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        2600,
+        "pg_aggregate",
+        "aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, aggfinalfn regproc, aggcombinefn regproc, \
+         aggserialfn regproc, aggdeserialfn regproc, aggmtransfn regproc, aggminvtransfn regproc, aggmfinalfn regproc, \
+         aggfinalextra bool, aggmfinalextra bool, aggfinalmodify char, aggmfinalmodify char, aggsortop oid, aggtranstype oid, \
+         aggtransspace int4, aggmtranstype oid, aggmtransspace int4, agginitval text, aggminitval text",
+        of_aggregates,
+    ),
+    (
+        2617,
+        "pg_operator",
+        "oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind char, oprcanmerge bool, oprcanhash bool, \
+         oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid, oprcode regproc, oprrest regproc, \
+         oprjoin regproc",
+        of_operators,
+    ),
+];
+
+/// The function of a kept call, and how many arguments it has.
+pub(super) fn called(text: &str) -> (u32, usize) {
+    let Ok(tree) = stored_expr::expression(text) else { return (0, 0) };
+    let ExprKind::Call(call) = &tree.kind else { return (0, 0) };
+    let systems = || procedures::named(call.name.name()).first().map_or(0, |known| known.oid);
+    (stored_expr::routine_of_name(&call.name).unwrap_or_else(systems), call.args.len())
+}
+
+/// An OID where there is something.
+fn function(text: Option<&String>) -> Datum {
+    Datum::Oid(text.map_or(0, |text| called(text).0))
+}
+
+fn of_aggregates(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let systems = procedures::all().filter(|known| known.kind == "a").map(|known| {
+        let takes = aggregates::named(&known.name).first().map(|of| of.run.takes);
+        let (kind, direct) = match takes {
+            Some(Takes::Sorted(direct)) => ("o", direct as i16),
+            Some(Takes::Hypothetical) => ("h", 1),
+            _ => ("n", 0),
+        };
+        relation.row(&[
+            ("aggfnoid", Datum::Oid(known.oid)),
+            ("aggkind", char(kind)),
+            ("aggnumdirectargs", Datum::Int2(direct)),
+            ("aggfinalmodify", char("r")),
+            ("aggmfinalmodify", char("r")),
+        ])
+    });
+    let made = seen.view.routines().filter_map(|routine| Some((routine, routine.aggregate()?)));
+    Ok(systems.chain(made.map(|(routine, of)| made_row(relation, routine, of))).collect())
+}
+
+fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo) -> Vec<Datum> {
+    let text = |text: &Option<String>| text.as_deref().map_or(Datum::Null, Datum::text);
+    // FINALFUNC_EXTRA is seen by the arguments behind the state.
+    let given = 1 + of.direct.map_or(0, |(count, _)| count);
+    let sees_types = |steps: &Steps| steps.finish.as_ref().is_some_and(|call| called(call).1 > given);
+    let sort_operator = of.sort_operator.as_ref().and_then(|symbol| {
+        let side = routine.inputs().next()?.of.ty;
+        operators::exact(symbol, &[side, side]).map(|operator| operator.oid)
+    });
+    let mut row = vec![
+        ("aggfnoid", Datum::Oid(routine.oid)),
+        (
+            "aggkind",
+            char(match of.direct {
+                None => "n",
+                Some((_, false)) => "o",
+                Some((_, true)) => "h",
+            }),
+        ),
+        ("aggnumdirectargs", Datum::Int2(of.direct.map_or(0, |(count, _)| count as i16))),
+        ("aggtransfn", function(Some(&of.plain.transition))),
+        ("aggfinalfn", function(of.plain.finish.as_ref())),
+        ("aggcombinefn", function(of.parts[0].as_ref())),
+        ("aggfinalextra", Datum::Bool(sees_types(&of.plain))),
+        ("aggfinalmodify", char(&of.plain.modify)),
+        ("aggmfinalmodify", char(of.moving.as_ref().map_or("r", |moving| moving.modify.as_str()))),
+        ("aggsortop", Datum::Oid(sort_operator.unwrap_or(0))),
+        ("aggtranstype", Datum::Oid(of.plain.state.oid)),
+        ("aggtransspace", Datum::Int4(of.plain.space)),
+        ("agginitval", text(&of.plain.initial)),
+    ];
+    if let Some(moving) = &of.moving {
+        row.extend([
+            ("aggmtransfn", function(Some(&moving.transition))),
+            ("aggminvtransfn", function(moving.inverse.as_ref())),
+            ("aggmfinalfn", function(moving.finish.as_ref())),
+            ("aggmfinalextra", Datum::Bool(sees_types(moving))),
+            ("aggmtranstype", Datum::Oid(moving.state.oid)),
+            ("aggmtransspace", Datum::Int4(moving.space)),
+            ("aggminitval", text(&moving.initial)),
+        ]);
+    }
+    relation.row(&row)
+}
+
+fn of_operators(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let kind = |sides: usize| char(if sides == 2 { "b" } else { "l" });
+    let systems = operators::all().iter().map(|operator| {
+        let types: Vec<u32> = operator.sides.iter().map(|side| side.oid).collect();
+        let (left, right) = sides(&types);
+        relation.row(&[
+            ("oid", Datum::Oid(operator.oid)),
+            ("oprname", Datum::text(operator.symbol)),
+            ("oprnamespace", Datum::Oid(PG_CATALOG)),
+            ("oprowner", Datum::Oid(rows::OWNER)),
+            ("oprkind", kind(operator.sides.len())),
+            ("oprcanmerge", Datum::Bool(operator.merges)),
+            ("oprcanhash", Datum::Bool(operator.hashes)),
+            ("oprleft", left),
+            ("oprright", right),
+            ("oprresult", Datum::Oid(operator.result.oid)),
+            ("oprcom", Datum::Oid(operator.commutator)),
+            ("oprnegate", Datum::Oid(operator.negator)),
+            ("oprcode", Datum::Oid(procedures::of_operator(operator))),
+        ])
+    });
+    let made = seen.view.routines().filter_map(|routine| {
+        let (of, types) = (routine.operator()?, routine.input_oids());
+        let (left, right) = sides(&types);
+        let other = |symbol: &Option<String>, reversed: bool| {
+            let mut types = types.clone();
+            if reversed {
+                types.reverse();
+            }
+            let named = seen.view.routines_named(symbol.as_deref()?).iter();
+            named.clone().find(|one| one.operator().is_some() && one.input_oids() == types).map(|one| one.oid)
+        };
+        let named = |name: &Option<String>| {
+            let found = name.as_ref().and_then(|name| procedures::named(name).first());
+            Datum::Oid(found.map_or(0, |known| known.oid))
+        };
+        Some(relation.row(&[
+            ("oid", Datum::Oid(routine.oid)),
+            ("oprname", Datum::text(routine.name.as_str())),
+            ("oprnamespace", Datum::Oid(routine.namespace)),
+            ("oprowner", Datum::Oid(seen.view.owner_of(Commented::Routine(routine.oid)))),
+            ("oprkind", kind(types.len())),
+            ("oprcanmerge", Datum::Bool(of.merges)),
+            ("oprcanhash", Datum::Bool(of.hashes)),
+            ("oprleft", left),
+            ("oprright", right),
+            ("oprresult", Datum::Oid(routine.result.oid)),
+            ("oprcom", Datum::Oid(other(&of.commutator, true).unwrap_or(0))),
+            ("oprnegate", Datum::Oid(other(&of.negator, false).unwrap_or(0))),
+            ("oprcode", function(Some(&of.call))),
+            ("oprrest", named(&of.restrict)),
+            ("oprjoin", named(&of.join)),
+        ]))
+    });
+    Ok(systems.chain(made).collect())
+}
+
+/// Left and right; a prefix has nothing on the left.
+fn sides(types: &[u32]) -> (Datum, Datum) {
+    match types {
+        [left, right] => (Datum::Oid(*left), Datum::Oid(*right)),
+        _ => (Datum::Oid(0), Datum::Oid(types.first().copied().unwrap_or(0))),
+    }
+}

@@ -1,0 +1,114 @@
+//! Conversions between the built-in types, as expressions know them. None is a function here.
+
+use sextant_catalog::CAST;
+use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
+
+use super::aggregates::called;
+use super::{Definition, Seen, SystemRelation, char};
+use crate::expr::cast;
+use crate::expr::cast::Context;
+
+pub(super) const ALL: &[Definition] = &[(
+    2605,
+    "pg_cast",
+    "oid oid, castsource oid, casttarget oid, castfunc oid, castcontext char, castmethod char",
+    casts,
+)];
+
+/// The first OID of a conversion: they count as the system's own.
+const FIRST: u32 = 10_000;
+
+/// What is converted to itself, to change its length or precision.
+const OF_LENGTH: [u32; 9] = [
+    oids::BPCHAR,
+    oids::VARCHAR,
+    oids::NUMERIC,
+    oids::BIT,
+    oids::VARBIT,
+    oids::TIME,
+    oids::TIMESTAMP,
+    oids::TIMESTAMPTZ,
+    oids::INTERVAL,
+];
+
+/// Every type is read from text and written as text, which PostgreSQL does not call a conversion; these pairs are more than that.
+fn is_listed(from: SqlType, to: SqlType) -> bool {
+    let is_string = |ty: SqlType| ty.class() == TypeClass::String;
+    let pair = (from.oid, to.oid);
+    match (is_string(from), is_string(to)) {
+        _ if from.oid == to.oid => OF_LENGTH.contains(&from.oid),
+        (true, true) => !matches!(pair, (oids::CHAR, oids::NAME) | (oids::NAME, oids::CHAR)),
+        (false, true) => {
+            matches!(from.oid, oids::BOOL | oids::INET | oids::CIDR)
+                && !matches!(to.oid, oids::CHAR | oids::NAME)
+                || pair == (oids::INT4, oids::CHAR)
+        }
+        (true, false) => to.oid == oids::REGCLASS || pair == (oids::CHAR, oids::INT4),
+        (false, false) => true,
+    }
+}
+
+/// Whether the type has conversions here: those of extensions once these were made, numbers of transactions and commands none.
+fn has_casts(ty: SqlType, seen: &Seen<'_>) -> bool {
+    match ty.oid {
+        oids::CITEXT => seen.view.has_extension("citext"),
+        oids::HSTORE => seen.view.has_extension("hstore"),
+        oids::XID | oids::CID => false,
+        _ => true,
+    }
+}
+
+/// Whether the value stays as it is.
+fn is_same_value(from: SqlType, to: SqlType) -> bool {
+    let is_text = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
+    let is_number = |ty: SqlType| ty.is_oid() || ty.oid == oids::INT4;
+    from.oid != to.oid
+        && (is_text(from) && (is_text(to) || to.oid == oids::BPCHAR)
+            || is_number(from) && is_number(to)
+            || matches!(
+                (from.oid, to.oid),
+                (oids::CIDR, oids::INET) | (oids::BIT, oids::VARBIT) | (oids::VARBIT, oids::BIT)
+            ))
+}
+
+fn casts(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let types = || {
+        let all = SqlType::all().map(|(ty, _)| ty);
+        let all = all.filter(|ty| !ty.is_array() && has_casts(*ty, seen));
+        all.filter(|ty| !matches!(ty.class(), TypeClass::Pseudo | TypeClass::Unknown))
+    };
+    let pairs = types().flat_map(|from| types().map(move |to| (from, to)));
+    let known = pairs.filter(|(from, to)| is_listed(*from, *to));
+    let known = known.filter_map(|(from, to)| Some((from, to, cast::context(from, to)?)));
+    let row = |((from, to, context), oid): ((SqlType, SqlType, Context), u32)| {
+        let context = match context {
+            Context::Implicit => "i",
+            Context::Assignment => "a",
+            Context::Explicit => "e",
+        };
+        relation.row(&[
+            ("oid", Datum::Oid(oid)),
+            ("castsource", Datum::Oid(from.oid)),
+            ("casttarget", Datum::Oid(to.oid)),
+            ("castcontext", char(context)),
+            ("castmethod", char(if is_same_value(from, to) { "b" } else { "f" })),
+        ])
+    };
+    let made = seen.view.routines_named(CAST).iter().filter_map(|routine| {
+        let (of, types) = (routine.cast()?, routine.input_oids());
+        let method = match (&of.call, of.is_same) {
+            (Some(_), _) => "f",
+            (None, true) => "b",
+            (None, false) => "i",
+        };
+        Some(relation.row(&[
+            ("oid", Datum::Oid(routine.oid)),
+            ("castsource", Datum::Oid(types[0])),
+            ("casttarget", Datum::Oid(types[1])),
+            ("castfunc", Datum::Oid(of.call.as_deref().map_or(0, |call| called(call).0))),
+            ("castcontext", char(&of.context.to_string())),
+            ("castmethod", char(method)),
+        ]))
+    });
+    Ok(known.zip(FIRST..).map(row).chain(made).collect())
+}

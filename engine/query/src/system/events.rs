@@ -1,0 +1,97 @@
+//! Event triggers, and what they are told.
+
+use sextant_catalog::{CatalogEvent, Commented, EventObject, EventTrigger};
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
+
+use super::{Definition, Seen};
+
+const PROTOCOL_VIOLATED: &str = "39P03";
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        3466,
+        "pg_event_trigger",
+        "oid oid, evtname name, evtevent name, evtowner oid, evtfoid oid, evtenabled char, evttags _text",
+        |relation, seen| {
+            let row = |one: EventTrigger| {
+                let tags = match one.tags.is_empty() {
+                    true => Datum::Null,
+                    false => texts(&one.tags),
+                };
+                relation.row(&[
+                    ("oid", Datum::Oid(one.oid)),
+                    ("evtname", Datum::text(one.name)),
+                    ("evtevent", Datum::text(one.event)),
+                    ("evtowner", Datum::Oid(seen.view.owner_of(Commented::EventTrigger(one.oid)))),
+                    ("evtfoid", Datum::Oid(one.function)),
+                    ("evtenabled", Datum::text(one.state)),
+                    ("evttags", tags),
+                ])
+            };
+            Ok(seen.view.event_triggers().into_iter().map(row).collect())
+        },
+    ),
+    (
+        12_401,
+        "pg_event_trigger_ddl_commands",
+        "classid oid, objid oid, objsubid int4, command_tag text, object_type text, schema_name text, \
+         object_identity text, in_extension bool, command text",
+        |relation, seen| {
+            let event = event(seen, "ddl_command_end", "an event trigger function", relation.name)?;
+            let row = |(tag, object): &(String, EventObject)| {
+                let own = [("command_tag", Datum::text(tag.as_str())), ("in_extension", Datum::Bool(false))];
+                relation.row(&[&of_object(object)[..], &own].concat())
+            };
+            Ok(event.changed.iter().map(row).collect())
+        },
+    ),
+    (
+        12_402,
+        "pg_event_trigger_dropped_objects",
+        "classid oid, objid oid, objsubid int4, original bool, normal bool, is_temporary bool, object_type text, \
+         schema_name text, object_name text, object_identity text, address_names _text, address_args _text",
+        |relation, seen| {
+            let event = event(seen, "sql_drop", "a sql_drop event trigger function", relation.name)?;
+            let row = |object: &EventObject| {
+                let is_part = matches!(object.kind, "index" | "trigger");
+                let is_column = object.place.2 != 0;
+                let name = object.address.last().filter(|_| !is_column && object.args.is_empty());
+                let own = [
+                    ("original", Datum::Bool(!is_part)),
+                    ("normal", Datum::Bool(false)),
+                    ("is_temporary", Datum::Bool(object.is_temporary())),
+                    ("object_name", name.map_or(Datum::Null, |name| Datum::text(name.as_str()))),
+                    ("address_names", texts(&object.address)),
+                    ("address_args", texts(&object.args)),
+                ];
+                relation.row(&[&of_object(object)[..], &own].concat())
+            };
+            Ok(event.dropped.iter().map(row).collect())
+        },
+    ),
+];
+
+fn texts(all: &[String]) -> Datum {
+    Datum::array(Array::of(SqlType::TEXT, all.iter().map(|one| Datum::text(one.as_str())).collect()))
+}
+
+/// What the event trigger is called for that asks; 39P03 for anybody else.
+fn event<'a>(seen: &Seen<'a>, name: &str, whom: &str, asked: &str) -> SqlResult<&'a CatalogEvent> {
+    seen.cx
+        .ctx
+        .event()
+        .filter(|event| event.name == name)
+        .ok_or_else(|| SqlError::new(PROTOCOL_VIOLATED, format!("{asked}() can only be called in {whom}")))
+}
+
+fn of_object(object: &EventObject) -> [(&'static str, Datum); 6] {
+    let (class, oid, part) = object.place;
+    [
+        ("classid", Datum::Oid(class)),
+        ("objid", Datum::Oid(oid)),
+        ("objsubid", Datum::Int4(part)),
+        ("object_type", Datum::text(object.kind)),
+        ("schema_name", object.schema().map_or(Datum::Null, Datum::text)),
+        ("object_identity", Datum::text(object.identity.as_str())),
+    ]
+}

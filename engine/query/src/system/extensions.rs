@@ -1,0 +1,47 @@
+//! Extensions: those that were made, and those that can be.
+
+use sextant_catalog::rows::OWNER;
+use sextant_catalog::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
+use sextant_values::Datum;
+
+use super::Definition;
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        PG_EXTENSION,
+        "pg_extension",
+        "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, extversion text, extconfig _oid, \
+         extcondition _text",
+        |relation, seen| {
+            let row = |(of, namespace): (&Extension, u32)| {
+                relation.row(&[
+                    ("oid", Datum::Oid(of.oid)),
+                    ("extname", Datum::text(of.name)),
+                    ("extowner", Datum::Oid(OWNER)),
+                    ("extnamespace", Datum::Oid(namespace)),
+                    ("extrelocatable", Datum::Bool(of.name != PLPGSQL.name)),
+                    ("extversion", Datum::text(of.version)),
+                ])
+            };
+            let made = EXTENSIONS.iter().filter_map(|of| Some((of, seen.view.extension_schema(of)?)));
+            Ok(made.map(row).collect())
+        },
+    ),
+    (
+        12_081,
+        "pg_available_extensions",
+        "name name, default_version text, installed_version text, comment text",
+        |relation, seen| {
+            let row = |of: &Extension| {
+                let is_made = seen.view.extension_schema(of).is_some();
+                relation.row(&[
+                    ("name", Datum::text(of.name)),
+                    ("default_version", Datum::text(of.version)),
+                    ("installed_version", if is_made { Datum::text(of.version) } else { Datum::Null }),
+                    ("comment", Datum::text(of.about)),
+                ])
+            };
+            Ok(EXTENSIONS.iter().map(row).collect())
+        },
+    ),
+];

@@ -1,0 +1,99 @@
+//! Locks that are held and waited for, and what statements took.
+
+use std::collections::HashMap;
+
+use sextant_catalog::rows::OWNER;
+use sextant_tables::txn::{LockEntry, Locked};
+use sextant_values::{Datum, SqlResult};
+
+use super::cluster::HIDDEN;
+use super::{Definition, Seen, SystemRelation};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        12_073,
+        "pg_locks",
+        "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid oid, classid oid, \
+         objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, \
+         waitstart timestamptz",
+        locks,
+    ),
+    (
+        12_300,
+        "pg_stat_statements",
+        "userid oid, dbid oid, toplevel bool, queryid int8, query text, plans int8, total_plan_time float8, \
+         min_plan_time float8, max_plan_time float8, mean_plan_time float8, stddev_plan_time float8, calls int8, \
+         total_exec_time float8, min_exec_time float8, max_exec_time float8, mean_exec_time float8, \
+         stddev_exec_time float8, rows int8",
+        statements,
+    ),
+];
+
+/// Rows of a table on one page, as the row's place is shown.
+const ROWS: u64 = 1 << 15;
+
+fn locks(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
+    let pids: HashMap<_, i32> = sessions.iter().filter_map(|of| Some((of.owner?, of.pid))).collect();
+    let row = |lock: LockEntry| {
+        let number = |n: u64| Datum::Oid(n as u32);
+        let (kind, on) = match lock.on {
+            Locked::Table(oid) => ("relation", vec![("relation", Datum::Oid(oid))]),
+            Locked::Row(oid, row) => {
+                let place =
+                    [("page", Datum::Int4((row / ROWS) as i32)), ("tuple", Datum::Int2((row % ROWS) as i16))];
+                ("tuple", [("relation", Datum::Oid(oid))].into_iter().chain(place).collect())
+            }
+            Locked::Advisory(is_pair, n) => {
+                let parts = [("classid", number(n >> 32)), ("objid", number(n & 0xffff_ffff))];
+                let sub = Datum::Int2(if is_pair { 2 } else { 1 });
+                ("advisory", parts.into_iter().chain([("objsubid", sub)]).collect())
+            }
+        };
+        let nothing = ["relation", "page", "tuple", "transactionid", "classid", "objid", "objsubid"];
+        let mut set = on;
+        for name in nothing {
+            if !set.iter().any(|(other, _)| *other == name) {
+                set.push((name, Datum::Null));
+            }
+        }
+        set.extend([
+            ("locktype", Datum::text(kind)),
+            ("database", Datum::Oid(lock.database)),
+            ("virtualtransaction", Datum::text(format!("{}/0", lock.owner.0))),
+            ("pid", pids.get(&lock.owner).map_or(Datum::Null, |pid| Datum::Int4(*pid))),
+            ("mode", Datum::text(lock.mode)),
+            ("granted", Datum::Bool(lock.granted)),
+        ]);
+        relation.row(&set)
+    };
+    Ok(seen.cx.db()?.txns.locks_now().into_iter().map(row).collect())
+}
+
+fn statements(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let all = seen.cx.db()?.statements.all();
+    let may_watch = seen.may_watch(OWNER);
+    let row = |tally: &std::sync::Arc<crate::database::statement_stats::Tally>| {
+        let counts = tally.counts();
+        relation.row(&[
+            ("userid", Datum::Oid(OWNER)),
+            ("dbid", Datum::Oid(seen.view.own_database())),
+            ("toplevel", Datum::Bool(true)),
+            ("queryid", Datum::Int8(tally.id)),
+            ("query", Datum::text(if may_watch { tally.text.as_str() } else { HIDDEN })),
+            ("total_plan_time", Datum::Float8(0.0)),
+            ("min_plan_time", Datum::Float8(0.0)),
+            ("max_plan_time", Datum::Float8(0.0)),
+            ("mean_plan_time", Datum::Float8(0.0)),
+            ("stddev_plan_time", Datum::Float8(0.0)),
+            ("calls", Datum::Int8(counts.calls as i64)),
+            ("total_exec_time", Datum::Float8(counts.total)),
+            ("min_exec_time", Datum::Float8(counts.least)),
+            ("max_exec_time", Datum::Float8(counts.most)),
+            ("mean_exec_time", Datum::Float8(counts.mean())),
+            ("stddev_exec_time", Datum::Float8(counts.deviation())),
+            ("rows", Datum::Int8(counts.rows as i64)),
+        ])
+    };
+    Ok(all.iter().map(row).collect())
+}

@@ -1,0 +1,207 @@
+//! The system's relations as SQL shows them: PostgreSQL's tables and columns, made of the catalog's state when they are read.
+//!
+//! What the catalog keeps on storage (`catalog::system`) is a format of its own, so both can change apart from each other, and a
+//! transaction sees what it has changed itself.
+//!
+//! | module | shows |
+//! | --- | --- |
+//! | `relations` | tables, columns, indexes, constraints |
+//! | `types` | types, their labels, operator classes |
+//! | `casts` | which type becomes which |
+//! | `procedures`, `aggregates` | functions, aggregates, operators |
+//! | `dependencies` | what depends on what |
+//! | `extensions` | extensions |
+//! | `cluster` | databases, sessions, settings |
+//! | `connections` | how sessions are protected |
+//! | `host_rules` | who may log in from where |
+//! | `roles`, `policies` | roles, and which rows they see |
+//! | `ownership` | who owns what, and what was given on it |
+//! | `replication` | who follows the engine that writes |
+//! | `locks` | locks, and what statements took |
+//! | `search` | what text search is made of |
+//! | `statistics` | what PostgreSQL counts of tables |
+//! | `views` | what PostgreSQL defines as views |
+//! | `typed_views`, `privilege_views`, `usage_views` | more of information_schema: data types, rights, what uses what |
+//! | `empty` | what PostgreSQL has and Sextant has not |
+
+pub mod aggregates;
+mod casts;
+mod cluster;
+mod connections;
+mod dependencies;
+mod empty;
+mod events;
+mod extensions;
+mod host_rules;
+mod locks;
+mod ownership;
+mod policies;
+pub(crate) mod privilege_views;
+pub mod procedures;
+mod relations;
+mod replication;
+mod roles;
+mod search;
+mod statistics;
+pub(crate) mod typed_views;
+mod types;
+pub(crate) mod usage_views;
+pub(crate) mod views;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
+
+pub use host_rules::{HostRule, HostRuleColumns};
+use sextant_catalog::CatalogView;
+use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, oids};
+
+use crate::expr::EvalCx;
+
+/// A relation whose rows are made when they are read.
+pub struct SystemRelation {
+    pub oid: u32,
+    pub name: &'static str,
+    /// Names and types.
+    pub columns: Vec<(&'static str, SqlType)>,
+    rows: Rows,
+}
+
+/// Makes the rows of a relation.
+type Rows = fn(&SystemRelation, &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>>;
+
+/// What rows are made of.
+pub struct Seen<'a> {
+    view: Arc<CatalogView>,
+    cx: &'a EvalCx<'a>,
+}
+
+/// OID, name, columns as `name type, name type`, rows.
+type Definition = (u32, &'static str, &'static str, Rows);
+
+static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| {
+    let defined = [
+        relations::ALL,
+        dependencies::ALL,
+        ownership::ALL,
+        types::ALL,
+        casts::ALL,
+        procedures::ALL,
+        aggregates::ALL,
+        cluster::ALL,
+        connections::ALL,
+        extensions::ALL,
+        roles::ALL,
+        policies::ALL,
+        search::ALL,
+        statistics::ALL,
+        locks::ALL,
+        replication::ALL,
+        host_rules::ALL,
+        events::ALL,
+    ];
+    let defined = defined.into_iter().flatten().copied();
+    let empty = empty::ALL
+        .iter()
+        .map(|(oid, name, columns)| -> Definition { (*oid, name, columns, |_, _| Ok(Vec::new())) });
+    let relation = |(oid, name, columns, rows): Definition| {
+        (name, SystemRelation { oid, name, columns: columns.split(", ").map(column).collect(), rows })
+    };
+    defined.chain(empty).map(relation).collect()
+});
+
+fn column(text: &'static str) -> (&'static str, SqlType) {
+    let (name, ty) = text.split_once(' ').unwrap_or((text, "text"));
+    // Types that only the system's columns have are shown as text.
+    let array = || if ty == "_regtype" { SqlType::of(2211) } else { SqlType::of(1009) };
+    let other = || if ty.starts_with('_') { array() } else { SqlType::TEXT };
+    (name, SqlType::from_name(ty).unwrap_or_else(other))
+}
+
+/// A system relation by its name.
+pub fn find(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
+    if matches!(schema, None | Some("pg_catalog")) { ALL.get(name) } else { None }
+}
+
+/// Functions whose rows are those of a relation.
+const AS_FUNCTIONS: [(&str, &str); 6] = [
+    ("pg_event_trigger_ddl_commands", "pg_event_trigger_ddl_commands"),
+    ("pg_event_trigger_dropped_objects", "pg_event_trigger_dropped_objects"),
+    ("pg_show_all_settings", "pg_settings"),
+    ("pg_cursor", "pg_cursors"),
+    ("pg_prepared_statement", "pg_prepared_statements"),
+    ("pg_lock_status", "pg_locks"),
+];
+
+/// The relation that has a function's rows.
+pub(crate) fn of_function(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
+    let (_, relation) = AS_FUNCTIONS.iter().find(|(function, _)| *function == name)?;
+    find(schema, relation)
+}
+
+/// All of them.
+pub(crate) fn all() -> impl Iterator<Item = &'static SystemRelation> {
+    ALL.values()
+}
+
+impl std::fmt::Debug for SystemRelation {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.name)
+    }
+}
+
+impl SystemRelation {
+    /// All rows as of now.
+    pub fn read(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+        (self.rows)(self, &Seen { view: cx.view()?, cx })
+    }
+
+    /// A row with the given columns; the others are what "nothing special" is for their type.
+    fn row(&self, set: &[(&str, Datum)]) -> Vec<Datum> {
+        let value = |(name, ty): &(&str, SqlType)| {
+            let given = set.iter().find(|(given, _)| given == name);
+            given.map_or_else(|| nothing(*ty), |(_, datum)| datum.clone())
+        };
+        self.columns.iter().map(value).collect()
+    }
+
+    /// A row that the catalog keeps, with the columns that PostgreSQL shows.
+    fn shown(&self, stored: &[(&str, SqlType)], row: &[Datum]) -> SqlResult<Vec<Datum>> {
+        let value = |(name, ty): &(&str, SqlType)| match stored.iter().position(|(stored, _)| stored == name)
+        {
+            // The stored text is not an array: `relations::attributes` fills this column in.
+            Some(n) if *name != "attmissingval" => converted(&row[n], *ty),
+            _ => Ok(nothing(*ty)),
+        };
+        self.columns.iter().map(value).collect()
+    }
+}
+
+fn nothing(ty: SqlType) -> Datum {
+    match ty.oid {
+        oids::BOOL => Datum::Bool(false),
+        oids::INT2 => Datum::Int2(0),
+        oids::INT4 => Datum::Int4(0),
+        oids::INT8 => Datum::Int8(0),
+        oids::FLOAT4 => Datum::Float4(0.0),
+        oids::CHAR => Datum::text(""),
+        oids::XID => Datum::Null,
+        _ if ty.is_oid() => Datum::Oid(0),
+        _ => Datum::Null,
+    }
+}
+
+/// Lists are kept as text: numbers with blanks between them, or as an array's text.
+fn converted(datum: &Datum, ty: SqlType) -> SqlResult<Datum> {
+    match datum {
+        Datum::Text(text) if ty.is_array() && !text.starts_with('{') && ty.oid != oids::INT2VECTOR => {
+            let array = format!("{{{}}}", text.replace(' ', ","));
+            decode_text(&array, ty, &Formatting::default())
+        }
+        Datum::Text(text) if ty.is_array() => decode_text(text, ty, &Formatting::default()),
+        other => Ok(other.clone()),
+    }
+}
+
+fn char(c: &str) -> Datum {
+    Datum::text(c)
+}

@@ -1,0 +1,107 @@
+//! Who owns what, and what was given on it: what PostgreSQL has beside the objects themselves.
+
+use sextant_catalog::{Commented, Kind, SUPERUSER};
+use sextant_values::{Datum, SqlResult};
+
+use super::{Definition, Seen, SystemRelation, char};
+use crate::functions::shown_acl;
+
+/// The catalog's table of roles.
+const ROLES: u32 = 1260;
+/// The one of databases.
+const DATABASES: u32 = 1262;
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        1214,
+        "pg_shdepend",
+        "dbid oid, classid oid, objid oid, objsubid int4, refclassid oid, refobjid oid, deptype char",
+        dependencies,
+    ),
+    (
+        826,
+        "pg_default_acl",
+        "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl _text",
+        later,
+    ),
+    (
+        3394,
+        "pg_init_privs",
+        "objoid oid, classoid oid, objsubid int4, privtype char, initprivs _text",
+        initial,
+    ),
+];
+
+impl Seen<'_> {
+    /// Whether the session may know what another role runs.
+    pub(super) fn may_watch(&self, role: u32) -> bool {
+        const READ_ALL_STATS: u32 = 3375;
+        let own = self.cx.ctx.role();
+        self.view.inherits(own, role) || self.view.inherits(own, READ_ALL_STATS)
+    }
+
+    /// What was given on an object; NULL for nothing but the usual.
+    pub(super) fn acl(&self, on: Commented) -> Datum {
+        let acl = self.view.acl_kept(on.place());
+        acl.map_or(Datum::Null, |acl| shown_acl(self.cx, &self.view, &acl))
+    }
+}
+
+/// Objects that need a role: their owner, and each that was given something on them.
+fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |(class, oid, part): (u32, u32, i32), role: u32, kind: &str| {
+        // What all databases share is in none.
+        let database = if class == DATABASES { 0 } else { seen.view.own_database() };
+        relation.row(&[
+            ("dbid", Datum::Oid(database)),
+            ("classid", Datum::Oid(class)),
+            ("objid", Datum::Oid(oid)),
+            ("objsubid", Datum::Int4(part)),
+            ("refclassid", Datum::Oid(ROLES)),
+            ("refobjid", Datum::Oid(role)),
+            ("deptype", char(kind)),
+        ])
+    };
+    let owners = seen.view.owners().filter(|(_, owner)| *owner != SUPERUSER);
+    let mut rows: Vec<Vec<Datum>> =
+        owners.map(|((class, oid), owner)| row((class, oid, 0), owner, "o")).collect();
+    for (place, acl) in seen.view.acls() {
+        let owner = Commented::of_place(*place).map(|on| seen.view.owner_of(on));
+        let mut roles: Vec<u32> = acl.0.iter().flat_map(|given| [given.to, given.by]).collect();
+        roles.retain(|role| *role != 0 && *role != SUPERUSER && Some(*role) != owner);
+        roles.sort_unstable();
+        roles.dedup();
+        rows.extend(roles.into_iter().map(|role| row(*place, role, "a")));
+    }
+    Ok(rows)
+}
+
+fn later(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |(n, ((role, schema, kind), acl)): (usize, (&(u32, u32, Kind), &std::sync::Arc<_>))| {
+        relation.row(&[
+            // Nothing refers to it.
+            ("oid", Datum::Oid(n as u32 + 1)),
+            ("defaclrole", Datum::Oid(*role)),
+            ("defaclnamespace", Datum::Oid(*schema)),
+            ("defaclobjtype", char(kind.letter())),
+            ("defaclacl", shown_acl(seen.cx, &seen.view, acl)),
+        ])
+    };
+    Ok(seen.view.default_acls().enumerate().map(row).collect())
+}
+
+/// The rights that a new database has, which dumps leave out.
+fn initial(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let initial = seen.view.initial_acls();
+    let row = |(on, acl): (Commented, _)| {
+        let (class, oid, part) = on.place();
+        relation.row(&[
+            ("objoid", Datum::Oid(oid)),
+            ("classoid", Datum::Oid(class)),
+            ("objsubid", Datum::Int4(part)),
+            ("privtype", char("i")),
+            ("initprivs", shown_acl(seen.cx, &seen.view, &acl)),
+        ])
+    };
+    Ok(initial.into_iter().map(row).collect())
+}

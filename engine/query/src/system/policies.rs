@@ -1,0 +1,31 @@
+//! Policies of row-level security.
+
+use std::sync::Arc;
+
+use sextant_catalog::{PolicyInfo, condition_text};
+use sextant_values::{Array, Datum, SqlType};
+
+use super::Definition;
+
+pub(super) const ALL: &[Definition] = &[(
+    3256,
+    "pg_policy",
+    "oid oid, polname name, polrelid oid, polcmd char, polpermissive bool, polroles _oid, polqual text, \
+     polwithcheck text",
+    |relation, seen| {
+        let row = |policy: &Arc<PolicyInfo>| {
+            let roles = policy.roles.iter().map(|role| Datum::Oid(*role)).collect();
+            relation.row(&[
+                ("oid", Datum::Oid(policy.oid)),
+                ("polname", Datum::text(policy.name.as_str())),
+                ("polrelid", Datum::Oid(policy.table)),
+                ("polcmd", Datum::text(policy.command.letter())),
+                ("polpermissive", Datum::Bool(policy.permissive)),
+                ("polroles", Datum::array(Array::of(SqlType::OID, roles))),
+                ("polqual", condition_text(policy.using.as_ref())),
+                ("polwithcheck", condition_text(policy.check.as_ref())),
+            ])
+        };
+        Ok(seen.view.policies().map(row).collect())
+    },
+)];

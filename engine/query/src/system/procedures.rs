@@ -1,0 +1,344 @@
+//! Functions in pg_proc, with OIDs that regproc finds. OIDs are given in the order of names: another version may have others.
+
+use std::collections::HashMap;
+use std::sync::{Arc, LazyLock};
+
+use sextant_catalog::{Commented, PG_CATALOG, RoutineInfo, TriggerInfo, Way, operators, routines, rows};
+use sextant_values::functions::Volatility;
+use sextant_values::{Array, Datum, SqlResult, SqlType, TypeClass, oids};
+
+use super::{Definition, Seen, SystemRelation, char};
+use crate::aggregates::WindowFunction;
+use crate::bind::SYSTEM_TRIGGERS;
+use crate::{aggregates, functions};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        1255,
+        "pg_proc",
+        "oid oid, proname name, pronamespace oid, proowner oid, prolang oid, procost float4, prorows float4, provariadic oid, \
+     prosupport regproc, prokind char, prosecdef bool, proleakproof bool, proisstrict bool, proretset bool, \
+     provolatile char, proparallel char, pronargs int2, pronargdefaults int2, prorettype oid, proargtypes oidvector, \
+     proallargtypes _oid, proargmodes _char, proargnames _text, proargdefaults text, protrftypes _oid, prosrc text, \
+     probin text, prosqlbody text, proconfig _text, proacl _text",
+        procedures,
+    ),
+    (
+        2620,
+        "pg_trigger",
+        "oid oid, tgrelid oid, tgparentid oid, tgname name, tgfoid oid, tgtype int2, tgenabled char, tgisinternal bool, \
+     tgconstrrelid oid, tgconstrindid oid, tgconstraint oid, tgdeferrable bool, tginitdeferred bool, tgnargs int2, \
+     tgattr int2vector, tgargs bytea, tgqual text, tgoldtable name, tgnewtable name",
+        triggers,
+    ),
+];
+
+/// The language of what is part of the engine, in pg_language.
+const INTERNAL: u32 = 12;
+
+/// The first OID of the system's functions.
+const FIRST: u32 = 10_000;
+
+/// A function as the catalog shows it.
+pub struct Procedure {
+    pub oid: u32,
+    pub name: String,
+    /// As `prokind` has it.
+    pub kind: &'static str,
+    args: Vec<SqlType>,
+    result: SqlType,
+    is_strict: bool,
+    gives_rows: bool,
+    volatility: Volatility,
+}
+
+/// What a function of a type does with its values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Direction {
+    In,
+    Out,
+    Receive,
+    Send,
+}
+
+const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
+
+static KNOWN: LazyLock<Vec<Procedure>> = LazyLock::new(|| {
+    let called = functions::all().filter(|f| !f.is_operator()).map(|f| Procedure {
+        oid: 0,
+        name: f.name.to_owned(),
+        kind: "f",
+        args: f.args.to_vec(),
+        result: f.result,
+        is_strict: f.strict,
+        gives_rows: false,
+        volatility: f.volatility,
+    });
+    let rows = sextant_values::functions::all_rows().map(|rows| Procedure {
+        oid: 0,
+        name: rows.function.name.to_owned(),
+        kind: "f",
+        args: rows.function.args.to_vec(),
+        result: rows.function.result,
+        is_strict: rows.function.strict,
+        gives_rows: true,
+        volatility: rows.function.volatility,
+    });
+    let kinds = SqlType::all().map(|(ty, _)| (ty, "b"));
+    let kinds = kinds.chain([(SqlType::ANYENUM, "e"), (SqlType::ANY, "d"), (SqlType::RECORD, "c")]);
+    let mut io: Vec<String> =
+        kinds.flat_map(|(ty, kind)| DIRECTIONS.map(|direction| io_name(ty, kind, direction))).collect();
+    io.sort_unstable();
+    io.dedup();
+    let io = io.into_iter().map(|name| Procedure {
+        oid: 0,
+        name,
+        kind: "f",
+        args: vec![SqlType::ANY],
+        result: SqlType::ANY,
+        is_strict: true,
+        gives_rows: false,
+        volatility: Volatility::Immutable,
+    });
+    let mut of_operators: Vec<&operators::Operator> =
+        operators::all().iter().filter(|operator| !functions::exists(operator.function)).collect();
+    of_operators.sort_by_key(|operator| operator.function);
+    of_operators.dedup_by_key(|operator| operator.function);
+    let of_operators = of_operators.into_iter().map(|operator| Procedure {
+        oid: 0,
+        name: operator.function.to_owned(),
+        kind: "f",
+        args: operator.sides.clone(),
+        result: operator.result,
+        is_strict: true,
+        gives_rows: false,
+        volatility: Volatility::Immutable,
+    });
+    let over_many = aggregates::all().map(|of| (of.name, "a", of.args, of.result, of.strict));
+    let windowed = WindowFunction::all().map(|of| (of.name, "w", of.args, of.result, of.strict));
+    let over_many = over_many.chain(windowed).map(|(name, kind, args, result, is_strict)| Procedure {
+        oid: 0,
+        name: name.to_owned(),
+        kind,
+        args: args.to_vec(),
+        result,
+        is_strict,
+        gives_rows: false,
+        volatility: Volatility::Immutable,
+    });
+    let mut all: Vec<Procedure> = called.chain(rows).chain(io).chain(of_operators).chain(over_many).collect();
+    let order = |procedure: &Procedure| {
+        (procedure.name.clone(), procedure.args.iter().map(|ty| ty.oid).collect::<Vec<_>>())
+    };
+    all.sort_by_cached_key(order);
+    all.iter_mut().zip(FIRST..).for_each(|(procedure, oid)| procedure.oid = oid);
+    all
+});
+
+impl Procedure {
+    pub fn args(&self) -> &[SqlType] {
+        &self.args
+    }
+}
+
+static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static Procedure>>> = LazyLock::new(|| {
+    let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+    KNOWN.iter().for_each(|procedure| by_name.entry(procedure.name.as_str()).or_default().push(procedure));
+    by_name
+});
+
+/// The functions of a name.
+pub(crate) fn named(name: &str) -> &'static [&'static Procedure] {
+    BY_NAME.get(name).map_or(&[], Vec::as_slice)
+}
+
+/// A function by its OID.
+pub fn by_oid(oid: u32) -> Option<&'static Procedure> {
+    KNOWN.get(oid.checked_sub(FIRST)? as usize)
+}
+
+/// All of them.
+pub(super) fn all() -> impl Iterator<Item = &'static Procedure> {
+    KNOWN.iter()
+}
+
+/// The function of an operator, by its OID.
+pub(super) fn of_operator(operator: &operators::Operator) -> u32 {
+    let named = named(operator.function);
+    let exact = named.iter().find(|known| known.args == operator.sides);
+    exact.or(named.first()).map_or(0, |known| known.oid)
+}
+
+impl Procedure {
+    /// With the types of its arguments, as regprocedure shows it.
+    pub fn signature(&self) -> String {
+        let args: Vec<&str> = self.args.iter().map(|ty| ty.name()).collect();
+        format!("{}({})", self.name, args.join(","))
+    }
+}
+
+/// The function that reads or writes values of a type, by its OID.
+pub(super) fn of_type(ty: SqlType, kind: &str, direction: Direction) -> u32 {
+    named(&io_name(ty, kind, direction)).first().map_or(0, |procedure| procedure.oid)
+}
+
+/// As PostgreSQL names it: most older types run their name and the word together.
+fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
+    let word = match direction {
+        Direction::In => "in",
+        Direction::Out => "out",
+        Direction::Receive => "recv",
+        Direction::Send => "send",
+    };
+    let stem = match (kind, ty.class()) {
+        (_, TypeClass::Array) if !matches!(ty.oid, oids::INT2VECTOR) => "array",
+        ("e", _) => "enum",
+        ("d", _) => "domain",
+        ("c", _) => "record",
+        (_, TypeClass::Range) => "range",
+        _ => ty.catalog_name(),
+    };
+    const APART: &[&str] = &[
+        "array",
+        "enum",
+        "domain",
+        "record",
+        "range",
+        "json",
+        "jsonb",
+        "jsonpath",
+        "date",
+        "time",
+        "timetz",
+        "timestamp",
+        "timestamptz",
+        "interval",
+        "numeric",
+        "uuid",
+        "inet",
+        "cidr",
+        "macaddr",
+        "macaddr8",
+        "bit",
+        "varbit",
+        "void",
+        "any",
+        "money",
+    ];
+    let stem = if stem == "money" { "cash" } else { stem };
+    let between = if APART.contains(&stem) || stem == "cash" { "_" } else { "" };
+    format!("{stem}{between}{word}")
+}
+
+/// The row of a routine that a user made.
+fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) -> SqlResult<Vec<Datum>> {
+    let (table, mut stored) = routines::of_routine(routine);
+    // Lists have another form here.
+    for list in ["proargtypes", "proallargtypes", "proargmodes", "proargnames", "proargdefaults", "proconfig"]
+    {
+        stored[table.column(list)] = Datum::Null;
+    }
+    let mut row = relation.shown(table.columns, &stored)?;
+    let mut put = |name: &str, value: Datum| {
+        if let Some(n) = relation.columns.iter().position(|(column, _)| *column == name) {
+            row[n] = value;
+        }
+    };
+    let vector = |oids: Vec<u32>| {
+        let mut all = Array::of(SqlType::OID, oids.into_iter().map(Datum::Oid).collect());
+        all.dims.iter_mut().for_each(|dim| dim.lower = 0);
+        Datum::array(all)
+    };
+    put("proargtypes", vector(routine.input_oids()));
+    let list = |ty: SqlType, all: Vec<Datum>| Datum::array(Array::of(ty, all));
+    let every = &routine.parameters;
+    let has_ways = every.iter().any(|one| one.way != Way::In);
+    let (mut types, mut ways) = (Datum::Null, Datum::Null);
+    if has_ways {
+        types = list(SqlType::OID, every.iter().map(|one| Datum::Oid(one.of.oid)).collect());
+        ways = list(SqlType::CHAR, every.iter().map(|one| char(one.way.letter())).collect());
+    }
+    put("proallargtypes", types);
+    put("proargmodes", ways);
+    let names: Vec<Datum> =
+        every.iter().map(|one| Datum::text(one.name.as_deref().unwrap_or_default())).collect();
+    let has_names = every.iter().any(|one| one.name.is_some());
+    put("proargnames", if has_names { list(SqlType::TEXT, names) } else { Datum::Null });
+    let last = every.iter().rfind(|one| one.way == Way::Variadic);
+    let element = last.map_or(0, |one| one.of.ty.element().map_or(one.of.oid, |element| element.oid));
+    put("provariadic", Datum::Oid(element));
+    let settings: Vec<Datum> = routine.settings.iter().map(|one| Datum::text(one.as_str())).collect();
+    put("proconfig", if settings.is_empty() { Datum::Null } else { list(SqlType::TEXT, settings) });
+    let defaults = every.iter().any(|one| one.default.is_some());
+    put("proargdefaults", if defaults { Datum::text("()") } else { Datum::Null });
+    let body = crate::functions::routine_body(&seen.cx.names, routine);
+    put("prosqlbody", body.map_or(Datum::Null, Datum::text));
+    if routine.aggregate().is_some() {
+        put("prolang", Datum::Oid(INTERNAL));
+        put("prosrc", Datum::text("aggregate_dummy"));
+    }
+    let on = Commented::Routine(routine.oid);
+    put("proowner", Datum::Oid(seen.view.owner_of(on)));
+    put("proacl", seen.acl(on));
+    Ok(row)
+}
+
+fn triggers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let one = |trigger: &Arc<TriggerInfo>| {
+        let (table, mut stored) = routines::of_trigger(trigger);
+        // Each argument ends with a zero byte there.
+        let args: Vec<u8> = trigger.args.iter().flat_map(|arg| arg.bytes().chain([0])).collect();
+        stored[table.column("tgargs")] = Datum::Bytea(args.into());
+        relation.shown(table.columns, &stored)
+    };
+    seen.view.triggers().map(one).collect()
+}
+
+fn procedures(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |procedure: &Procedure| {
+        let mut args = Array::of(SqlType::OID, procedure.args.iter().map(|ty| Datum::Oid(ty.oid)).collect());
+        args.dims.iter_mut().for_each(|dim| dim.lower = 0);
+        let volatile = match procedure.volatility {
+            Volatility::Immutable => "i",
+            Volatility::Stable => "s",
+            Volatility::Volatile => "v",
+        };
+        relation.row(&[
+            ("oid", Datum::Oid(procedure.oid)),
+            ("proname", Datum::text(procedure.name.as_str())),
+            ("pronamespace", Datum::Oid(PG_CATALOG)),
+            ("proowner", Datum::Oid(rows::OWNER)),
+            ("prolang", Datum::Oid(INTERNAL)),
+            ("procost", Datum::Float4(1.0)),
+            ("prokind", char(procedure.kind)),
+            ("proisstrict", Datum::Bool(procedure.is_strict)),
+            ("proretset", Datum::Bool(procedure.gives_rows)),
+            ("provolatile", char(volatile)),
+            ("proparallel", char("s")),
+            ("pronargs", Datum::Int2(procedure.args.len() as i16)),
+            ("prorettype", Datum::Oid(procedure.result.oid)),
+            ("proargtypes", Datum::array(args)),
+            ("prosrc", Datum::text(procedure.name.as_str())),
+        ])
+    };
+    let mut rows: Vec<Vec<Datum>> = KNOWN.iter().map(row).collect();
+    for (_, oid, name) in SYSTEM_TRIGGERS {
+        rows.push(relation.row(&[
+            ("oid", Datum::Oid(oid)),
+            ("proname", Datum::text(name)),
+            ("pronamespace", Datum::Oid(PG_CATALOG)),
+            ("proowner", Datum::Oid(rows::OWNER)),
+            ("prolang", Datum::Oid(INTERNAL)),
+            ("procost", Datum::Float4(1.0)),
+            ("prokind", char("f")),
+            ("provolatile", char("v")),
+            ("proparallel", char("s")),
+            ("prorettype", Datum::Oid(oids::TRIGGER)),
+            ("prosrc", Datum::text(name)),
+        ]));
+    }
+    for routine in seen.view.routines().filter(|routine| routine.is_called()) {
+        rows.push(of_user(relation, seen, routine)?);
+    }
+    Ok(rows)
+}

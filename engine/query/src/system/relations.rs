@@ -1,0 +1,584 @@
+//! Tables, columns, indexes and constraints.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_catalog::rows::Row;
+use sextant_catalog::stored_expr::to_stored;
+use sextant_catalog::{
+    AccessMethod, Commented, FIRST_USER_OID, IndexColumn, IndexInfo, PG_CATALOG, PG_EXTENSION,
+    PG_STATISTIC_EXT, PLPGSQL, PUBLIC, PartitionBound, Place, Relation, TEMPORARY, TableInfo, ViewInfo,
+    from_kept, is_kept, is_shared, is_state, operators, rows, stored_expr,
+};
+use sextant_parser::ast::{ExprKind, Literal};
+use sextant_values::types::ROW_OF;
+use sextant_values::{Array, Datum, SqlResult, SqlType, text_of};
+
+use super::types::collation_of;
+use super::{Definition, Seen, SystemRelation, all, char};
+use crate::bind::{Binder, Scope, figured_name};
+use crate::functions::{FIRST_MULTI_ID, frozen_id};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        1259,
+        "pg_class",
+        "oid oid, relname name, relnamespace oid, reltype oid, reloftype oid, relowner oid, relam oid, relfilenode oid, \
+         reltablespace oid, relpages int4, reltuples float4, relallvisible int4, reltoastrelid oid, relhasindex bool, \
+         relisshared bool, relpersistence char, relkind char, relnatts int2, relchecks int2, relhasrules bool, \
+         relhastriggers bool, relhassubclass bool, relrowsecurity bool, relforcerowsecurity bool, relispopulated bool, \
+         relreplident char, relispartition bool, relrewrite oid, relfrozenxid xid, relminmxid xid, relacl _text, \
+         reloptions _text, relpartbound text",
+        classes,
+    ),
+    (
+        1249,
+        "pg_attribute",
+        "attrelid oid, attname name, atttypid oid, attstattarget int4, attlen int2, attnum int2, attndims int4, \
+         attcacheoff int4, atttypmod int4, attbyval bool, attalign char, attstorage char, attcompression char, \
+         attnotnull bool, atthasdef bool, atthasmissing bool, attidentity char, attgenerated char, attisdropped bool, \
+         attislocal bool, attinhcount int4, attcollation oid, attacl _text, attoptions _text, attfdwoptions _text, \
+         attmissingval _text",
+        attributes,
+    ),
+    (2604, "pg_attrdef", "oid oid, adrelid oid, adnum int2, adbin text", defaults),
+    (
+        2610,
+        "pg_index",
+        "indexrelid oid, indrelid oid, indnatts int2, indnkeyatts int2, indisunique bool, indnullsnotdistinct bool, \
+         indisprimary bool, indisexclusion bool, indimmediate bool, indisclustered bool, indisvalid bool, \
+         indcheckxmin bool, indisready bool, indislive bool, indisreplident bool, indkey int2vector, \
+         indcollation oidvector, indclass oidvector, indoption int2vector, indexprs text, indpred text",
+        indexes,
+    ),
+    (
+        2606,
+        "pg_constraint",
+        "oid oid, conname name, connamespace oid, contype char, condeferrable bool, condeferred bool, convalidated bool, \
+         conrelid oid, contypid oid, conindid oid, conparentid oid, confrelid oid, confupdtype char, confdeltype char, \
+         confmatchtype char, conislocal bool, coninhcount int4, connoinherit bool, conkey _int2, confkey _int2, \
+         conpfeqop _oid, conppeqop _oid, conffeqop _oid, confdelsetcols _int2, conexclop _oid, conbin text",
+        constraints,
+    ),
+    (
+        2224,
+        "pg_sequence",
+        "seqrelid oid, seqtypid oid, seqstart int8, seqincrement int8, seqmax int8, seqmin int8, seqcache int8, \
+         seqcycle bool",
+        |relation, seen| stored(relation, seen),
+    ),
+    (
+        2618,
+        "pg_rewrite",
+        "oid oid, rulename name, ev_class oid, ev_type char, ev_enabled char, is_instead bool, ev_qual text, \
+         ev_action text",
+        rules,
+    ),
+    (2615, "pg_namespace", "oid oid, nspname name, nspowner oid, nspacl _text", namespaces),
+    (2611, "pg_inherits", "inhrelid oid, inhparent oid, inhseqno int4, inhdetachpending bool", inheritance),
+    (
+        3350,
+        "pg_partitioned_table",
+        "partrelid oid, partstrat char, partnatts int2, partdefid oid, partattrs int2vector, partclass oidvector, \
+         partcollation oidvector, partexprs text",
+        divisions,
+    ),
+    (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
+    (2396, "pg_shdescription", "objoid oid, classoid oid, description text", |relation, seen| {
+        let shared = seen.view.comments().filter(|(place, _)| is_shared(place.0) && !is_kept(**place));
+        Ok(shared.map(|comment| commented(relation, comment)).collect())
+    }),
+];
+
+/// The rows that describe the relations and types of users, as the catalog keeps them.
+fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
+    let of = |relation: &Relation| match relation {
+        Relation::Table(table) => {
+            let mut all = rows::of_table(table);
+            all.extend(table.checks.iter().map(|check| rows::of_check(table, check)));
+            all.extend(table.foreign_keys.iter().map(|key| rows::of_foreign_key(table, key)));
+            all
+        }
+        Relation::Index(index) => rows::of_index(index),
+        Relation::Sequence(sequence) => rows::of_sequence(sequence),
+        Relation::View(view) => rows::of_view(view),
+    };
+    // The system's own tables are shown as PostgreSQL has them.
+    let is_own = |relation: &&Relation| match relation {
+        Relation::Table(table) => table.namespace != PG_CATALOG,
+        Relation::View(view) => view.oid >= FIRST_USER_OID,
+        _ => true,
+    };
+    let relations = seen.view.relations().filter(is_own).flat_map(of);
+    let types = seen.view.types().flat_map(|info| rows::of_type(info));
+    relations.chain(types).collect::<Vec<Row>>().into_iter()
+}
+
+fn stored(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = Vec::new();
+    for of in seen.view.relations() {
+        if let Relation::View(view) = of
+            && view.oid < FIRST_USER_OID
+        {
+            rows.extend(of_system_view(relation, view)?.iter().cloned());
+        }
+    }
+    rows.extend(among(relation, described(seen))?);
+    Ok(rows)
+}
+
+/// Those of some rows that are a relation's, as it shows them.
+fn among(relation: &SystemRelation, rows: impl Iterator<Item = Row>) -> SqlResult<Vec<Vec<Datum>>> {
+    rows.filter(|(table, _)| table.oid == relation.oid)
+        .map(|(table, row)| relation.shown(table.columns, &row))
+        .collect()
+}
+
+/// What a relation has about one of the system's views. They have more columns than many a database, and never change.
+fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[Vec<Datum>]>> {
+    /// By the OIDs of the relation, the view and its schema.
+    type Made = BTreeMap<[u32; 3], Arc<[Vec<Datum>]>>;
+    static MADE: Mutex<Made> = Mutex::new(BTreeMap::new());
+    Ok(match MADE.lock().entry([relation.oid, view.oid, view.namespace]) {
+        Entry::Occupied(known) => known.get().clone(),
+        Entry::Vacant(place) => {
+            place.insert(among(relation, rows::of_view(view).into_iter())?.into()).clone()
+        }
+    })
+}
+
+/// Changes a column of a row.
+fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
+    if let Some(n) = relation.columns.iter().position(|(column, _)| *column == name) {
+        row[n] = value;
+    }
+}
+
+/// Those that make views, and those of users.
+fn rules(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    for routine in seen.view.rules() {
+        let Some(rule) = routine.rule() else { continue };
+        rows.push(relation.row(&[
+            ("oid", Datum::Oid(routine.oid)),
+            ("rulename", Datum::text(routine.rule_name())),
+            ("ev_class", Datum::Oid(rule.relation)),
+            ("ev_type", char(rule.letter())),
+            ("ev_enabled", char(&rule.state)),
+            ("is_instead", Datum::Bool(rule.instead)),
+        ]));
+    }
+    Ok(rows)
+}
+
+fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    for row in &mut rows {
+        let Datum::Oid(oid) = row[0] else { continue };
+        match seen.view.relation(oid) {
+            Some(Relation::Table(table)) => {
+                put(relation, row, "reltype", Datum::Oid(oid + ROW_OF));
+                if let Some(known) = table.analyzed() {
+                    put(relation, row, "reltuples", Datum::Float4(known.rows as f32));
+                    put(relation, row, "relpages", Datum::Int4(known.pages() as i32));
+                }
+                let has_triggers = !table.foreign_keys.is_empty()
+                    || !seen.view.referring(oid).is_empty()
+                    || !seen.view.triggers_on(oid).is_empty();
+                put(relation, row, "relhastriggers", Datum::Bool(has_triggers));
+                let has_rules = table.materialized.is_some() || !seen.view.rules_on(oid).is_empty();
+                put(relation, row, "relhasrules", Datum::Bool(has_rules));
+                let is_parent = !seen.view.followers_of(oid).is_empty();
+                put(relation, row, "relhassubclass", Datum::Bool(is_parent));
+                let of = table.partition_of.as_ref();
+                let parent = of.and_then(|of| seen.view.table(of.parent)?.partitioning.clone());
+                if let (Some(of), Some(by)) = (of, parent) {
+                    put(relation, row, "relpartbound", Datum::text(to_stored(&of.bound.shown(&by))));
+                }
+            }
+            Some(Relation::View(_)) => put(relation, row, "reltype", Datum::Oid(oid + ROW_OF)),
+            Some(Relation::Index(index)) => {
+                put(relation, row, "relam", Datum::Oid(index.shown_method().oid()));
+                put(relation, row, "relreplident", char("n"));
+                put(relation, row, "relispartition", Datum::Bool(seen.view.parent_of(oid).is_some()));
+                if seen.view.is_divided(oid) {
+                    put(relation, row, "relkind", char("I"));
+                    put(relation, row, "relhassubclass", Datum::Bool(!seen.view.children_of(oid).is_empty()));
+                }
+            }
+            _ => put(relation, row, "relreplident", char("n")),
+        }
+    }
+    // A composite type has its attributes by a relation of its own.
+    for info in seen.view.types().filter(|info| info.domain().is_none() && info.enum_type().is_none()) {
+        rows.push(relation.row(&[
+            ("oid", Datum::Oid(info.oid)),
+            ("relname", Datum::text(info.name.as_str())),
+            ("relnamespace", Datum::Oid(info.namespace)),
+            ("reltype", Datum::Oid(info.oid)),
+            ("relpersistence", char("p")),
+            ("relkind", char("c")),
+            ("relreplident", char("n")),
+        ]));
+    }
+    for row in &mut rows {
+        if let Datum::Oid(oid) = row[0] {
+            if seen.view.relation(oid).is_some_and(|of| {
+                seen.view.namespace_name(of.name().0).is_some_and(|schema| schema.starts_with(TEMPORARY))
+            }) {
+                put(relation, row, "relpersistence", char("t"));
+            }
+            let on = Commented::Relation(oid, 0);
+            put(relation, row, "relowner", Datum::Oid(seen.view.owner_of(on)));
+            put(relation, row, "relacl", seen.acl(on));
+        }
+    }
+    rows.extend(all().map(|system| {
+        relation.row(&[
+            ("oid", Datum::Oid(system.oid)),
+            ("relname", Datum::text(system.name)),
+            ("relnamespace", Datum::Oid(PG_CATALOG)),
+            ("relowner", Datum::Oid(rows::OWNER)),
+            ("relam", Datum::Oid(2)),
+            ("reltuples", Datum::Float4(-1.0)),
+            ("relpersistence", char("p")),
+            ("relkind", char(if system.oid >= 12_000 { "v" } else { "r" })),
+            ("relnatts", Datum::Int2(system.columns.len() as i16)),
+            ("relispopulated", Datum::Bool(true)),
+            ("relreplident", char("n")),
+        ])
+    }));
+    let (frozen, kind) =
+        (frozen_id(seen.cx)?, relation.columns.iter().position(|(name, _)| *name == "relkind"));
+    for row in &mut rows {
+        let has_rows = kind.is_some_and(|kind| matches!(row[kind].as_str(), Some("r" | "m")));
+        put(relation, row, "relfrozenxid", Datum::Oid(if has_rows { frozen } else { 0 }));
+        put(relation, row, "relminmxid", Datum::Oid(if has_rows { FIRST_MULTI_ID } else { 0 }));
+    }
+    Ok(rows)
+}
+
+fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    let place = |name: &str| relation.columns.iter().position(|(column, _)| *column == name).unwrap_or(0);
+    let (ty, dims, collation) = (place("atttypid"), place("attndims"), place("attcollation"));
+    let (identity, has_default) = (place("attidentity"), place("atthasdef"));
+    let (of, number, acl) = (place("attrelid"), place("attnum"), place("attacl"));
+    let (modifier, missing) = (place("atttypmod"), place("attmissingval"));
+    let (name, times, local) = (place("attname"), place("attinhcount"), place("attislocal"));
+    for row in &mut rows {
+        if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
+            row[acl] = seen.acl(Commented::Relation(oid, i32::from(n)));
+            row[times] = Datum::Int4(0);
+            let column =
+                seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
+            if let Some(column) = column.filter(|column| !column.missing.is_null()) {
+                let text = text_of(&column.missing, column.ty, &seen.cx.formatting());
+                row[missing] = Datum::array(Array::of(SqlType::TEXT, vec![Datum::text(text)]));
+            }
+            if let Some(table) = seen.view.table(oid)
+                && (table.partition_of.is_some() || !table.inherits.is_empty())
+                && let Some(name) = row[name].as_str()
+            {
+                let parents = seen.view.parents_of(table);
+                let from = parents.iter().filter(|parent| parent.column(name).is_some()).count();
+                let is_local = seen.view.is_own_column(table, name);
+                (row[times], row[local]) = (Datum::Int4(from as i32), Datum::Bool(is_local));
+            }
+        }
+        let (Datum::Oid(oid), Datum::Int4(typmod)) = (&row[ty], &row[modifier]) else { continue };
+        let of = SqlType::from_stored_oid(*oid).map(|of| from_kept(SqlType { typmod: *typmod, ..of }));
+        row[dims] = Datum::Int4(i32::from(of.is_some_and(SqlType::is_array)));
+        if let Some(of) = of {
+            row[ty] = Datum::Oid(seen.view.type_oid(of));
+            row[modifier] = Datum::Int4(of.typmod);
+        }
+        if row[identity].as_str().is_some_and(|kind| !kind.is_empty()) {
+            row[has_default] = Datum::Bool(false);
+        }
+        // What is kept is 0 for the default.
+        if let (Some(of), Datum::Oid(0)) = (of, &row[collation]) {
+            row[collation] = collation_of(of);
+        }
+    }
+    // An index has its columns' names and types.
+    for index in seen.view.relations().filter_map(|of| match of {
+        Relation::Index(index) => Some(index),
+        _ => None,
+    }) {
+        let Some(table) = seen.view.table(index.table) else { continue };
+        for (n, (name, ty)) in index_columns(table, index).into_iter().enumerate() {
+            rows.push(relation.row(&[
+                ("attrelid", Datum::Oid(index.oid)),
+                ("attname", Datum::text(name)),
+                ("atttypid", Datum::Oid(seen.view.type_oid(ty))),
+                ("atttypmod", Datum::Int4(ty.typmod)),
+                ("attlen", Datum::Int2(ty.len())),
+                ("attnum", Datum::Int2(n as i16 + 1)),
+                ("attcollation", collation_of(ty)),
+                ("attstorage", char(rows::storage(ty))),
+                ("attstattarget", Datum::Int4(-1)),
+                ("attislocal", Datum::Bool(true)),
+            ]));
+        }
+    }
+    for system in all() {
+        rows.extend(system.columns.iter().enumerate().map(|(n, (name, ty))| {
+            relation.row(&[
+                ("attrelid", Datum::Oid(system.oid)),
+                ("attname", Datum::text(*name)),
+                ("atttypid", Datum::Oid(ty.oid)),
+                ("atttypmod", Datum::Int4(-1)),
+                ("attlen", Datum::Int2(ty.len())),
+                ("attnum", Datum::Int2(n as i16 + 1)),
+                ("attcollation", collation_of(*ty)),
+                ("attstorage", char(rows::storage(*ty))),
+                ("attstattarget", Datum::Int4(-1)),
+                ("attislocal", Datum::Bool(true)),
+            ])
+        }));
+    }
+    Ok(rows)
+}
+
+/// What the columns of an index are called, which is what a result's would be, and their types.
+fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
+    let mut columns: Vec<(String, SqlType)> = Vec::new();
+    for part in &index.columns {
+        let name = match part.formula() {
+            Some(formula) => {
+                stored_expr::expression(formula.text()).ok().and_then(|tree| figured_name(&tree))
+            }
+            None => part.column().map(|n| table.columns[n].name.clone()),
+        };
+        let name = name.unwrap_or_else(|| "expr".to_owned());
+        let numbered = (1..).map(|n| format!("{name}{n}"));
+        let mut names = std::iter::once(name.clone()).chain(numbered);
+        let free = names.find(|name| columns.iter().all(|(other, _)| other != name));
+        columns.push((free.unwrap_or(name), part.ty));
+    }
+    columns.extend(index.include.iter().map(|n| (table.columns[*n].name.clone(), table.columns[*n].ty)));
+    columns
+}
+
+/// An OID for a column's default: there is one for each column.
+pub(super) fn default_oid(relation: u32, n: usize) -> u32 {
+    relation.wrapping_mul(1600).wrapping_add(n as u32 + 1)
+}
+
+/// DEFAULTs and expressions of generated columns. An identity column has none, and a string has its column's type.
+fn defaults(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = Vec::new();
+    for of in seen.view.relations() {
+        if !matches!(of, Relation::Table(_) | Relation::View(_)) {
+            continue;
+        }
+        let own = of.columns().iter().enumerate();
+        for (n, column) in own.filter(|(_, column)| !column.dropped && column.identity.is_none()) {
+            let Some(text) = &column.default else { continue };
+            let is_string = sextant_parser::parse_expression(text)
+                .is_ok_and(|tree| matches!(tree.kind, ExprKind::Literal(Literal::String(_))));
+            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
+            let ty = declared.map_or(column.ty.oid, |declared| declared.oid);
+            let name = seen.cx.formatting().catalog.object_name(SqlType::REGTYPE, ty);
+            let text = match name.filter(|_| is_string) {
+                Some(name) => format!("{text}::{name}"),
+                None => text.clone(),
+            };
+            rows.push(relation.row(&[
+                // One for each column.
+                ("oid", Datum::Oid(default_oid(of.oid(), n))),
+                ("adrelid", Datum::Oid(of.oid())),
+                ("adnum", Datum::Int2(n as i16 + 1)),
+                ("adbin", Datum::text(to_stored(&text))),
+            ]));
+        }
+    }
+    Ok(rows)
+}
+
+/// As the catalog keeps them, and the columns that conditions look at.
+fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    for trigger in seen.view.triggers().filter(|trigger| trigger.constraint.is_some()) {
+        let Some(of) = seen.view.relation(trigger.relation) else { continue };
+        rows.push(relation.row(&[
+            ("oid", Datum::Oid(trigger.oid)),
+            ("conname", Datum::text(trigger.name.as_str())),
+            ("connamespace", Datum::Oid(of.name().0)),
+            ("contype", char("t")),
+            ("condeferrable", Datum::Bool(trigger.timing().is_deferrable())),
+            ("condeferred", Datum::Bool(trigger.timing().is_deferred())),
+            ("convalidated", Datum::Bool(true)),
+            ("conrelid", Datum::Oid(trigger.relation)),
+            ("conislocal", Datum::Bool(true)),
+            ("connoinherit", Datum::Bool(true)),
+        ]));
+    }
+    let place = |name: &str| relation.columns.iter().position(|(column, _)| *column == name).unwrap_or(0);
+    let (kind, expression, on) = (place("contype"), place("conbin"), place("conrelid"));
+    for row in &mut rows {
+        let Datum::Oid(oid) = row[0] else { continue };
+        if row[kind].as_str() == Some("f") {
+            // The columns that ON DELETE sets are kept there.
+            if let Some(set) = std::mem::replace(&mut row[expression], Datum::Null).as_str() {
+                let numbers = set.split(' ').filter_map(|n| n.parse().ok()).map(Datum::Int2).collect();
+                put(relation, row, "confdelsetcols", Datum::array(Array::of(SqlType::INT2, numbers)));
+            }
+            // A dump leaves out what a partition has from its table.
+            if let Datum::Oid(table) = row[on]
+                && let Some(above) = seen.view.key_above(table, oid)
+            {
+                put(relation, row, "conparentid", Datum::Oid(above));
+                put(relation, row, "conislocal", Datum::Bool(false));
+                put(relation, row, "coninhcount", Datum::Int4(1));
+            }
+            continue;
+        }
+        if let Some(Relation::Index(index)) = seen.view.relation(oid)
+            && let Some(of) = &index.exclusion
+        {
+            let operator = |n: &usize| {
+                let ty = index.columns[*n].ty;
+                let known = operators::exact(&of.operators[*n], &[ty, ty]);
+                Datum::Oid(known.map_or(0, |operator| operator.oid))
+            };
+            let all = of.written.iter().map(operator).collect();
+            put(relation, row, "conexclop", Datum::array(Array::of(SqlType::OID, all)));
+            put(relation, row, "conbin", Datum::Null);
+            continue;
+        }
+        let Datum::Oid(of) = row[on] else { continue };
+        let Some(table) = seen.view.table(of) else { continue };
+        let Some(columns) = checked_columns(table, oid, seen)? else { continue };
+        let name = table.checks.iter().find(|check| check.oid == oid).map_or("", |check| &check.name);
+        put(relation, row, "coninhcount", Datum::Int4(seen.view.parents_with_check(table, name) as i32));
+        put(relation, row, "conislocal", Datum::Bool(seen.view.is_own_check(table, name)));
+        let numbers = columns.into_iter().map(|n| Datum::Int2(n as i16 + 1)).collect();
+        put(relation, row, "conkey", Datum::array(Array::of(SqlType::INT2, numbers)));
+    }
+    Ok(rows)
+}
+
+/// The columns that a table's CHECK constraint looks at, if it has one with this OID.
+fn checked_columns(table: &TableInfo, oid: u32, seen: &Seen<'_>) -> SqlResult<Option<Vec<usize>>> {
+    let Some(check) = table.checks.iter().find(|check| check.oid == oid) else { return Ok(None) };
+    let mut binder = Binder::detached(seen.cx.ctx, seen.view.clone());
+    let scope = Scope::of_table(table, &table.name);
+    let (condition, _) = binder.over_row(&stored_expr::expression(&check.condition)?, &scope)?;
+    let mut columns = Vec::new();
+    condition.columns(&mut columns);
+    columns.sort_unstable();
+    columns.dedup();
+    Ok(Some(columns))
+}
+
+fn indexes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    for row in &mut rows {
+        let Datum::Oid(oid) = row[0] else { continue };
+        let Some(Relation::Index(index)) = seen.view.relation(oid) else { continue };
+        let vector = |element: SqlType, of: &dyn Fn(&IndexColumn) -> Datum| {
+            let mut array = Array::of(element, index.columns.iter().map(of).collect());
+            array.dims.iter_mut().for_each(|dim| dim.lower = 0);
+            Datum::array(array)
+        };
+        let class = |part: &IndexColumn| match part.class {
+            Some(class) => super::types::inverted_class(class),
+            None => super::types::operator_class(part.ty),
+        };
+        put(relation, row, "indisexclusion", Datum::Bool(index.exclusion.is_some()));
+        put(relation, row, "indclass", vector(SqlType::OID, &|part| Datum::Oid(class(part))));
+        put(relation, row, "indcollation", vector(SqlType::OID, &|part| collation_of(part.ty)));
+        if index.method == AccessMethod::Gin {
+            // What is kept there beside the order is of no use to others.
+            put(relation, row, "indoption", vector(SqlType::INT2, &|_| Datum::Int2(0)));
+        }
+    }
+    Ok(rows)
+}
+
+/// Partitions, and their indexes, which go with those of their tables.
+fn inheritance(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    for of in seen.view.relations() {
+        if let (Relation::Index(index), Some(parent)) = (of, seen.view.parent_of(of.oid())) {
+            rows.push(relation.row(&[
+                ("inhrelid", Datum::Oid(index.oid)),
+                ("inhparent", Datum::Oid(parent)),
+                ("inhseqno", Datum::Int4(1)),
+            ]));
+        }
+    }
+    Ok(rows)
+}
+
+/// How tables are partitioned, and which partition takes what belongs to no other.
+fn divisions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = stored(relation, seen)?;
+    for row in &mut rows {
+        let Datum::Oid(oid) = row[0] else { continue };
+        let is_default = |part: &TableInfo| {
+            part.partition_of.as_ref().is_some_and(|of| matches!(of.bound, PartitionBound::Default))
+        };
+        if let Some(part) = seen.view.parts_of(oid).iter().find(|part| is_default(part)) {
+            put(relation, row, "partdefid", Datum::Oid(part.oid));
+        }
+    }
+    Ok(rows)
+}
+
+/// pg_proc, and what else routines are.
+const ROUTINES: u32 = 1255;
+const CASTS: u32 = 2605;
+const OPERATORS: u32 = 2617;
+const RULES: u32 = 2618;
+
+fn commented(relation: &SystemRelation, ((class, object, part), text): (&Place, &Arc<str>)) -> Vec<Datum> {
+    // Of an extension it is the schema.
+    let part = if *class == PG_EXTENSION { &0 } else { part };
+    relation.row(&[
+        ("objoid", Datum::Oid(*object)),
+        ("classoid", Datum::Oid(*class)),
+        ("objsubid", Datum::Int4(*part)),
+        ("description", Datum::text(&**text)),
+    ])
+}
+
+fn comments(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let table_of = |oid: u32| match seen.view.routine(oid).map(|routine| routine.kind()) {
+        Some("o") => OPERATORS,
+        Some("c") => CASTS,
+        Some("r") => RULES,
+        _ => ROUTINES,
+    };
+    let row = |((class, oid, part), text): (&Place, &Arc<str>)| {
+        let class = if *class == ROUTINES { table_of(*oid) } else { *class };
+        commented(relation, (&(class, *oid, *part), text))
+    };
+    // What is kept of statistics is nobody's comment.
+    let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT;
+    let own =
+        seen.view.comments().filter(|(place, _)| is_own(place.0) && !is_kept(**place) && !is_state(**place));
+    let mut rows: Vec<Vec<Datum>> = own.map(row).collect();
+    let public: (Place, Arc<str>) = (Commented::Schema(PUBLIC).place(), "standard public schema".into());
+    if seen.view.namespace_name(PUBLIC).is_some() && seen.view.comment(public.0).is_none() {
+        rows.push(row((&public.0, &public.1)));
+    }
+    rows.push(row((&(PG_EXTENSION, PLPGSQL.oid, 0), &PLPGSQL.about.into())));
+    Ok(rows)
+}
+
+fn namespaces(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |(name, oid): (&str, u32)| {
+        relation.row(&[
+            ("oid", Datum::Oid(oid)),
+            ("nspname", Datum::text(name)),
+            ("nspowner", Datum::Oid(seen.view.owner_of(Commented::Schema(oid)))),
+            ("nspacl", seen.acl(Commented::Schema(oid))),
+        ])
+    };
+    Ok(seen.view.namespaces().map(row).collect())
+}

@@ -1,0 +1,94 @@
+//! Who follows the engine that writes, and how far behind.
+
+use sextant_catalog::replication::{FollowerState, ReceiverState};
+use sextant_catalog::rows::OWNER;
+use sextant_redo::Lsn;
+use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, now_micros, unix_to_pg_micros};
+
+use super::{Definition, Seen, SystemRelation};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        12_227,
+        "pg_stat_replication",
+        "pid int4, usesysid oid, usename name, application_name text, client_addr inet, client_hostname text, \
+         client_port int4, backend_start timestamptz, backend_xmin xid, state text, sent_lsn pg_lsn, write_lsn pg_lsn, \
+         flush_lsn pg_lsn, replay_lsn pg_lsn, write_lag interval, flush_lag interval, replay_lag interval, \
+         sync_priority int4, sync_state text, reply_time timestamptz",
+        followers,
+    ),
+    (
+        12_236,
+        "pg_stat_wal_receiver",
+        "pid int4, status text, receive_start_lsn pg_lsn, receive_start_tli int4, written_lsn pg_lsn, flushed_lsn pg_lsn, \
+         received_tli int4, last_msg_send_time timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, \
+         latest_end_time timestamptz, slot_name text, sender_host text, sender_port int4, conninfo text",
+        receiver,
+    ),
+];
+
+fn lsn(lsn: Lsn) -> Datum {
+    sextant_values::lsn::lsn(lsn.0)
+}
+
+/// Replicas have nothing to confirm: storage keeps the log.
+fn followers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let Some(others) = seen.cx.db()?.replication() else { return Ok(Vec::new()) };
+    let (now, end) = (now_micros(), others.end());
+    let row = |(number, follower): (i32, FollowerState)| {
+        let lag = decode_text(
+            &format!("{} seconds", follower.lag_ms / 1000.0),
+            SqlType::INTERVAL,
+            &Formatting::default(),
+        )?;
+        let address = follower.peer.ip().to_canonical().to_string();
+        Ok(relation.row(&[
+            ("pid", Datum::Int4(number)),
+            ("usesysid", Datum::Oid(OWNER)),
+            ("usename", Datum::text(seen.cx.ctx.session().user.as_str())),
+            ("application_name", Datum::text(follower.instance)),
+            ("client_addr", decode_text(&address, SqlType::INET, &Formatting::default())?),
+            ("client_hostname", Datum::Null),
+            ("client_port", Datum::Int4(i32::from(follower.peer.port()))),
+            ("backend_start", Datum::TimestampTz(now - (follower.since_s * 1e6) as i64)),
+            ("backend_xmin", Datum::Null),
+            ("state", Datum::text("streaming")),
+            ("sent_lsn", lsn(end)),
+            ("write_lsn", lsn(follower.applied)),
+            ("flush_lsn", lsn(follower.applied)),
+            ("replay_lsn", lsn(follower.visible)),
+            ("write_lag", lag.clone()),
+            ("flush_lag", lag.clone()),
+            ("replay_lag", lag),
+            ("sync_state", Datum::text("async")),
+            ("reply_time", Datum::TimestampTz(now)),
+        ]))
+    };
+    (1..).zip(others.followers()).map(row).collect()
+}
+
+fn receiver(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let state = seen.cx.db()?.replication().and_then(|others| others.receiver());
+    let row = |ReceiverState { from, applied, visible, said_at }: ReceiverState| {
+        let (host, port) = from.rsplit_once(':').unwrap_or((from.as_str(), ""));
+        let said = Datum::TimestampTz(unix_to_pg_micros(said_at));
+        relation.row(&[
+            ("pid", Datum::Int4(1)),
+            ("status", Datum::text("streaming")),
+            ("receive_start_lsn", Datum::Null),
+            ("receive_start_tli", Datum::Int4(1)),
+            ("written_lsn", lsn(applied)),
+            ("flushed_lsn", lsn(applied)),
+            ("received_tli", Datum::Int4(1)),
+            ("last_msg_send_time", said.clone()),
+            ("last_msg_receipt_time", said.clone()),
+            ("latest_end_lsn", lsn(visible)),
+            ("latest_end_time", said),
+            ("slot_name", Datum::Null),
+            ("sender_host", Datum::text(host)),
+            ("sender_port", port.parse().map_or(Datum::Null, Datum::Int4)),
+            ("conninfo", Datum::Null),
+        ])
+    };
+    Ok(state.map(row).into_iter().collect())
+}

@@ -1,0 +1,42 @@
+//! Roles, memberships and what sessions of each begin with.
+
+use sextant_catalog::RoleInfo;
+use sextant_values::{Array, Datum, SqlResult, SqlType};
+
+use super::{Definition, Seen, SystemRelation};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        1260,
+        "pg_authid",
+        "oid oid, rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, rolcreatedb bool, rolcanlogin bool, \
+         rolreplication bool, rolbypassrls bool, rolconnlimit int4, rolpassword text, rolvaliduntil timestamptz",
+        roles,
+    ),
+    (1261, "pg_auth_members", "roleid oid, member oid, grantor oid, admin_option bool", |relation, seen| {
+        Ok(seen.view.memberships().map(|one| relation.row(&one.columns())).collect())
+    }),
+    (2964, "pg_db_role_setting", "setdatabase oid, setrole oid, setconfig _text", |relation, seen| {
+        let row = |((database, role), settings): ((u32, u32), &[String])| {
+            let settings = settings.iter().map(|setting| Datum::text(setting.as_str())).collect();
+            relation.row(&[
+                ("setdatabase", Datum::Oid(database)),
+                ("setrole", Datum::Oid(role)),
+                ("setconfig", Datum::array(Array::of(SqlType::TEXT, settings))),
+            ])
+        };
+        Ok(seen.view.all_role_settings().map(row).collect())
+    }),
+];
+
+fn roles(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |role: &std::sync::Arc<RoleInfo>| {
+        let mut columns = role.columns();
+        // This session may know the first superuser by another name.
+        if let Some(name) = seen.cx.ctx.role_name(&seen.view, role.oid) {
+            columns[1].1 = Datum::text(name);
+        }
+        relation.row(&columns)
+    };
+    Ok(seen.view.roles().map(row).collect())
+}

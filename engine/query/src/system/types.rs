@@ -1,0 +1,318 @@
+//! Types, labels of enums, and the operator classes that indexes use.
+
+use sextant_catalog::stored_expr::to_stored;
+use sextant_catalog::{AccessMethod, Commented, PG_CATALOG, Relation, is_name, rows};
+use sextant_values::collation::{C_COLLATION, DEFAULT_COLLATION, ICU_VERSION, known};
+use sextant_values::inverted::InvertedClass;
+use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
+
+use super::procedures::Direction;
+use super::{Definition, Seen, SystemRelation, char, procedures};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        3541,
+        "pg_range",
+        "rngtypid oid, rngsubtype oid, rngmultitypid oid, rngcollation oid, rngsubopc oid, rngcanonical regproc, \
+         rngsubdiff regproc",
+        ranges,
+    ),
+    (
+        1247,
+        "pg_type",
+        "oid oid, typname name, typnamespace oid, typowner oid, typlen int2, typbyval bool, typtype char, \
+         typcategory char, typispreferred bool, typisdefined bool, typdelim char, typrelid oid, typsubscript regproc, \
+         typelem oid, typarray oid, typinput regproc, typoutput regproc, typreceive regproc, typsend regproc, \
+         typmodin regproc, typmodout regproc, typanalyze regproc, typalign char, typstorage char, typnotnull bool, \
+         typbasetype oid, typtypmod int4, typndims int4, typcollation oid, typdefaultbin text, typdefault text, \
+         typacl _text",
+        types,
+    ),
+    (3501, "pg_enum", "oid oid, enumtypid oid, enumsortorder float4, enumlabel name", labels),
+    (
+        2616,
+        "pg_opclass",
+        "oid oid, opcmethod oid, opcname name, opcnamespace oid, opcowner oid, opcfamily oid, opcintype oid, \
+         opcdefault bool, opckeytype oid",
+        operator_classes,
+    ),
+    (
+        3456,
+        "pg_collation",
+        "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, collisdeterministic bool, \
+         collencoding int4, collcollate text, collctype text, colliculocale text, collversion text",
+        collations,
+    ),
+];
+
+/// What differs between the kinds of types.
+struct Shown {
+    ty: SqlType,
+    name: String,
+    namespace: u32,
+    /// pg_type.typtype.
+    kind: &'static str,
+    array: u32,
+}
+
+fn types(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let mut rows = Vec::new();
+    let mut show = |shown: &Shown, more: &[(&'static str, Datum)]| {
+        let mut set = described(shown);
+        set.extend(more.iter().cloned());
+        let on = Commented::Type(shown.ty.oid);
+        set.extend([("typowner", Datum::Oid(seen.view.owner_of(on))), ("typacl", seen.acl(on))]);
+        set.reverse();
+        rows.push(relation.row(&set));
+    };
+    for (ty, name) in SqlType::all() {
+        let kind = if ty.class() == TypeClass::Pseudo || ty.oid == oids::UNKNOWN { "p" } else { "b" };
+        let array = ty.array().map_or(0, |array| array.oid);
+        show(&Shown { ty, name: name.to_owned(), namespace: PG_CATALOG, kind, array }, &[]);
+    }
+    for info in seen.view.types() {
+        let ty = SqlType::of(info.oid);
+        let array = SqlType::of(info.oid + ARRAY_OF);
+        let name = |prefix: &str| format!("{prefix}{}", info.name);
+        let own = |ty, name, kind, array| Shown { ty, name, namespace: info.namespace, kind, array };
+        match info.domain() {
+            None if info.enum_type().is_none() => {
+                show(&own(ty, name(""), "c", array.oid), &[("typrelid", Datum::Oid(info.oid))]);
+            }
+            None => show(&own(ty, name(""), "e", array.oid), &[]),
+            Some(domain) => {
+                let base = domain.base;
+                let below = domain.below.as_ref().map_or(base.oid, |below| below.oid);
+                show(
+                    &own(ty, name(""), "d", array.oid),
+                    &[
+                        ("typlen", Datum::Int2(base.len())),
+                        ("typcategory", char(base.class().letter())),
+                        ("typbasetype", Datum::Oid(below)),
+                        ("typtypmod", Datum::Int4(if domain.below.is_some() { -1 } else { base.typmod })),
+                        ("typnotnull", Datum::Bool(domain.not_null)),
+                        ("typcollation", collation_of(base)),
+                        ("typoutput", Datum::Oid(procedures::of_type(base, "b", Direction::Out))),
+                        ("typsend", Datum::Oid(procedures::of_type(base, "b", Direction::Send))),
+                        ("typstorage", char(rows::storage(base))),
+                        (
+                            "typdefaultbin",
+                            domain
+                                .default
+                                .as_deref()
+                                .map_or(Datum::Null, |text| Datum::text(to_stored(text))),
+                        ),
+                        ("typdefault", domain.default.as_deref().map_or(Datum::Null, Datum::text)),
+                    ],
+                );
+            }
+        }
+        show(&own(array, name("_"), "b", 0), &[]);
+    }
+    for of in seen.view.relations() {
+        let (Relation::Table(_) | Relation::View(_)) = of else { continue };
+        let (namespace, name) = of.name();
+        if namespace == PG_CATALOG {
+            continue;
+        }
+        let row = SqlType::of(of.oid() + ROW_OF);
+        let array = row.array().map_or(0, |array| array.oid);
+        let own = |ty, name, kind, array| Shown { ty, name, namespace, kind, array };
+        show(&own(row, name.to_owned(), "c", array), &[("typrelid", Datum::Oid(of.oid()))]);
+        show(&own(SqlType::of(array), format!("_{name}"), "b", 0), &[]);
+    }
+    Ok(rows)
+}
+
+fn described(shown: &Shown) -> Vec<(&'static str, Datum)> {
+    let ty = shown.ty;
+    let io = |direction| Datum::Oid(procedures::of_type(ty, shown.kind, direction));
+    let align = match ty.len() {
+        1 | 64 => "c",
+        2 => "s",
+        8 | 16 => "d",
+        _ => "i",
+    };
+    vec![
+        ("oid", Datum::Oid(ty.oid)),
+        ("typname", Datum::text(shown.name.as_str())),
+        ("typnamespace", Datum::Oid(shown.namespace)),
+        ("typlen", Datum::Int2(ty.len())),
+        ("typbyval", Datum::Bool((1..=8).contains(&ty.len()))),
+        ("typtype", char(shown.kind)),
+        ("typcategory", char(ty.class().letter())),
+        ("typispreferred", Datum::Bool(ty.is_preferred())),
+        ("typisdefined", Datum::Bool(true)),
+        ("typdelim", char(",")),
+        ("typelem", Datum::Oid(ty.element().map_or(0, |element| element.oid))),
+        ("typarray", Datum::Oid(shown.array)),
+        ("typinput", io(Direction::In)),
+        ("typoutput", io(Direction::Out)),
+        ("typreceive", io(Direction::Receive)),
+        ("typsend", io(Direction::Send)),
+        ("typalign", char(align)),
+        ("typstorage", char(if shown.kind == "c" { "x" } else { rows::storage(ty) })),
+        ("typtypmod", Datum::Int4(-1)),
+        ("typcollation", collation_of(ty)),
+    ]
+}
+
+fn labels(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let of_types = seen.view.types().filter(|info| info.domain().is_none());
+    let all = of_types.filter_map(|info| info.enum_type().map(|of| (info.oid, of)));
+    let row = |oid: u32, label: &sextant_values::EnumLabel| {
+        relation.row(&[
+            ("oid", Datum::Oid(label.oid)),
+            ("enumtypid", Datum::Oid(oid)),
+            ("enumsortorder", Datum::Float4(label.sort_order)),
+            ("enumlabel", Datum::text(&*label.name)),
+        ])
+    };
+    Ok(all.flat_map(|(oid, of)| of.labels().iter().map(move |label| row(oid, label))).collect())
+}
+
+/// The B-tree operator class of a type: PostgreSQL's OID where that is a fixed one, else one that follows from the type's.
+pub(super) fn operator_class(ty: SqlType) -> u32 {
+    const FIRST: u32 = 9000;
+    let of = match ty.oid {
+        oids::VARCHAR | oids::NAME => SqlType::TEXT,
+        _ if ty.is_enum() => SqlType::ANYENUM,
+        _ if ty.is_array() => SqlType::ANYARRAY,
+        _ if ty.is_row() => SqlType::RECORD,
+        _ => ty.plain(),
+    };
+    match of.oid {
+        oids::INT4 => 1978,
+        oids::INT2 => 1979,
+        oids::OID => 1981,
+        oids::DATE => 3122,
+        oids::FLOAT8 => 3123,
+        oids::INT8 => 3124,
+        oids::NUMERIC => 3125,
+        oids::TEXT => 3126,
+        oids::TIMESTAMPTZ => 3127,
+        oids::TIMESTAMP => 3128,
+        _ => FIRST + SqlType::all().position(|(known, _)| known == of).unwrap_or(0) as u32,
+    }
+}
+
+/// The operator classes of GIN indexes, with the types that they are for.
+const INVERTED: [(InvertedClass, SqlType); 3] = [
+    (InvertedClass::Array, SqlType::ANYARRAY),
+    (InvertedClass::Document, SqlType::JSONB),
+    (InvertedClass::Paths, SqlType::JSONB),
+];
+
+/// The OID of one of them.
+pub(super) fn inverted_class(class: InvertedClass) -> u32 {
+    const FIRST: u32 = 9990;
+    FIRST + INVERTED.iter().position(|(known, _)| *known == class).unwrap_or(0) as u32
+}
+
+fn operator_classes(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let has_own = |ty: &SqlType| ty.is_comparable() && operator_class(*ty) == operator_class(ty.plain());
+    let named = SqlType::all().filter(|(ty, _)| !ty.is_array() && has_own(ty));
+    let row = |(ty, name): (SqlType, &str)| {
+        let stem = name.strip_prefix("any").filter(|_| ty.class() == TypeClass::Pseudo).unwrap_or(name);
+        relation.row(&[
+            ("oid", Datum::Oid(operator_class(ty))),
+            ("opcmethod", Datum::Oid(403)),
+            ("opcname", Datum::text(format!("{stem}_ops"))),
+            ("opcnamespace", Datum::Oid(PG_CATALOG)),
+            ("opcowner", Datum::Oid(rows::OWNER)),
+            ("opcfamily", Datum::Oid(operator_class(ty))),
+            ("opcintype", Datum::Oid(ty.oid)),
+            ("opcdefault", Datum::Bool(true)),
+        ])
+    };
+    let inverted = INVERTED.iter().map(|(class, ty)| {
+        relation.row(&[
+            ("oid", Datum::Oid(inverted_class(*class))),
+            ("opcmethod", Datum::Oid(AccessMethod::Gin.oid())),
+            ("opcname", Datum::text(class.name())),
+            ("opcnamespace", Datum::Oid(PG_CATALOG)),
+            ("opcowner", Datum::Oid(rows::OWNER)),
+            ("opcfamily", Datum::Oid(inverted_class(*class))),
+            ("opcintype", Datum::Oid(ty.oid)),
+            ("opcdefault", Datum::Bool(*class != InvertedClass::Paths)),
+        ])
+    });
+    let ordered = named.filter(|(ty, _)| !matches!(ty.oid, oids::VARCHAR | oids::NAME)).map(row);
+    Ok(ordered.chain(inverted).collect())
+}
+
+fn collations(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |(oid, namespace, name): (u32, u32, &str), locale: Option<&str>, deterministic: bool| {
+        let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
+        let is_default = oid == DEFAULT_COLLATION;
+        let by_bytes =
+            (locale.is_none() && !is_default).then_some(if name == "POSIX" { "POSIX" } else { "C" });
+        let provider = match locale {
+            _ if is_default => "d",
+            Some(_) => "i",
+            None => "c",
+        };
+        relation.row(&[
+            ("oid", Datum::Oid(oid)),
+            ("collname", Datum::text(name)),
+            ("collnamespace", Datum::Oid(namespace)),
+            ("collowner", Datum::Oid(seen.view.owner_of(Commented::Collation(oid)))),
+            ("collprovider", char(provider)),
+            ("collisdeterministic", Datum::Bool(deterministic)),
+            ("collencoding", Datum::Int4(if matches!(oid, 952 | 953) { 6 } else { -1 })),
+            ("collcollate", text(by_bytes)),
+            ("collctype", text(by_bytes)),
+            ("colliculocale", text(locale)),
+        ])
+    };
+    let version = |mut row: Vec<Datum>, version: Option<&str>| {
+        if let Some(at) = relation.columns.iter().position(|(name, _)| *name == "collversion") {
+            row[at] = version.map_or(Datum::Null, Datum::text);
+        }
+        row
+    };
+    let mut rows: Vec<Vec<Datum>> = known::all()
+        .map(|known| {
+            let shown = row((known.oid, PG_CATALOG, known.name.as_str()), known.locale, true);
+            version(shown, known.locale.map(|_| ICU_VERSION))
+        })
+        .collect();
+    rows.extend(seen.view.collations().map(|made| {
+        let shown =
+            row((made.oid, made.namespace, made.name.as_str()), made.locale.as_deref(), made.deterministic);
+        version(shown, made.version.as_deref())
+    }));
+    Ok(rows)
+}
+
+/// The collation of a type as the catalog shows it; 0 where there is no text.
+pub(super) fn collation_of(ty: SqlType) -> Datum {
+    let oid = match ty.collation.oid {
+        _ if !ty.is_collatable() => 0,
+        0 if is_name(ty) => C_COLLATION,
+        0 => DEFAULT_COLLATION,
+        oid => oid,
+    };
+    Datum::Oid(oid)
+}
+
+/// Each range type with the type of its bounds and its multirange type.
+fn ranges(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let types = [
+        (3904, 23, 4451),
+        (3906, 1700, 4532),
+        (3908, 1114, 4533),
+        (3910, 1184, 4534),
+        (3912, 1082, 4535),
+        (3926, 20, 4536),
+    ];
+    let row = |(range, bound, multirange)| {
+        relation.row(&[
+            ("rngtypid", Datum::Oid(range)),
+            ("rngsubtype", Datum::Oid(bound)),
+            ("rngmultitypid", Datum::Oid(multirange)),
+        ])
+    };
+    Ok(types.map(row).to_vec())
+}

@@ -1,0 +1,118 @@
+//! What SQL does before COMMIT, and SET CONSTRAINTS: both run the deferred constraint checks that are due.
+
+use std::sync::Arc;
+
+use sextant_catalog::deferred::Deferred;
+use sextant_catalog::{CatalogView, Relation};
+use sextant_executor::modify::deferred::ask;
+use sextant_query::statement::ConstraintSettings;
+use sextant_query::{OpenDatabase, SessionContext};
+use sextant_tables::txn::Transaction;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::BoxFuture;
+
+use crate::ddl::before_commit;
+use crate::routines::plain_cx;
+
+/// Asks everything that waits for COMMIT, and does to temporary tables what ON COMMIT says. To be called before the
+/// transaction commits; after an error it can only be rolled back.
+pub fn settle<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    txn: &'a mut Transaction,
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        ask_due(db, ctx, txn, true).await?;
+        before_commit(db, ctx, txn).await
+    })
+}
+
+/// SET CONSTRAINTS.
+pub fn set_constraints<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    txn: &'a mut Transaction,
+    settings: &'a ConstraintSettings,
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(set(db, ctx, txn, settings))
+}
+
+async fn set(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    settings: &ConstraintSettings,
+) -> SqlResult<()> {
+    let mut constraints = Vec::new();
+    let view = db.catalog.view(Some(txn));
+    for (schema, name) in &settings.names {
+        let named = named(&view, ctx, schema.as_deref(), name)?;
+        if settings.deferred && named.iter().any(|(_, deferrable)| !deferrable) {
+            let message = format!("constraint \"{name}\" is not deferrable");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        constraints.extend(named.into_iter().map(|(oid, _)| Some(oid)));
+    }
+    if settings.names.is_empty() {
+        constraints.push(None);
+    }
+    for constraint in constraints {
+        Deferred::of(txn).set(constraint, settings.deferred);
+    }
+    if settings.deferred { Ok(()) } else { ask_due(db, ctx, txn, false).await }
+}
+
+async fn ask_due(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    at_commit: bool,
+) -> SqlResult<()> {
+    // Triggers may change what is to be asked about then.
+    while let Some(deferred) = txn.attached_mut::<Deferred>() {
+        let checks = deferred.due(at_commit);
+        if checks.is_empty() {
+            break;
+        }
+        txn.begin_statement();
+        let snapshot = txn.snapshot();
+        ask(checks, &mut plain_cx(db, ctx, txn, &snapshot)).await?;
+    }
+    Ok(())
+}
+
+/// The constraints of a name, and whether each is deferrable: those of the first schema of the path that has any.
+fn named(
+    view: &CatalogView,
+    ctx: &SessionContext,
+    schema: Option<&str>,
+    name: &str,
+) -> SqlResult<Vec<(u32, bool)>> {
+    let path = &ctx.session().search_path;
+    let schemas: Vec<&str> = match schema {
+        Some(schema) => vec![schema],
+        None => path.iter().map(String::as_str).collect(),
+    };
+    for namespace in schemas.into_iter().filter_map(|schema| view.namespace(schema)) {
+        let mut found = Vec::new();
+        for relation in view.relations() {
+            let Relation::Table(table) = relation else { continue };
+            if table.namespace != namespace {
+                continue;
+            }
+            let keys = table.indexes.iter().filter(|i| i.constraint && i.name == name);
+            found.extend(keys.map(|index| (index.oid, index.timing.is_deferrable())));
+            let foreign = table.foreign_keys.iter().filter(|key| key.name == name);
+            found.extend(foreign.map(|key| (key.oid, key.timing.is_deferrable())));
+            found.extend(table.checks.iter().filter(|c| c.name == name).map(|check| (check.oid, false)));
+        }
+        let of_schema = |oid| view.relation(oid).is_some_and(|relation| relation.name().0 == namespace);
+        let triggers = view.triggers().filter(|one| one.constraint.is_some() && one.name == name);
+        let triggers = triggers.filter(|one| of_schema(one.relation));
+        found.extend(triggers.map(|one| (one.oid, one.timing().is_deferrable())));
+        if !found.is_empty() {
+            return Ok(found);
+        }
+    }
+    Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("constraint \"{name}\" does not exist")))
+}

@@ -1,0 +1,522 @@
+//! COPY FROM STDIN: rows come as fields and go to the table in batches.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, Firing, Names, RowBatch, TEMPORARY, TableInfo};
+use sextant_executor::modify::constraints::check_not_null;
+use sextant_executor::modify::foreign_keys::Changes;
+use sextant_executor::modify::leaves::{Leaf, Leaves};
+use sextant_executor::modify::loading;
+use sextant_executor::modify::moving::moves_away;
+use sextant_executor::modify::statement::end_statement;
+use sextant_executor::{ApplyRules, FireTriggers};
+use sextant_query::bind::{Binder, Referential, Rules, Scope, columns_named};
+use sextant_query::expr::{EvalCx, Expr};
+use sextant_query::statement::CopyFilter;
+use sextant_query::{Column, CopySpec, OpenDatabase, SessionContext};
+use sextant_tables::txn::{TableLock, Transaction};
+use sextant_values::{
+    Datum, Formatting, SqlError, SqlResult, SqlType, UserTypes, decode_binary, decode_text, sqlstate,
+};
+use sextant_volume::BoxFuture;
+
+use crate::prepare::lock_tables;
+use crate::routines::plain_cx;
+
+/// Rows written at a time, and bytes of strings that are enough for it.
+const BATCH: usize = 1024;
+const BATCH_BYTES: usize = 1 << 20;
+
+/// What an error of COPY FROM is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CopyPlace {
+    /// A value of the row at hand: which of [`CopyIn::columns`].
+    Column(usize),
+    /// The row at hand.
+    Row,
+    /// A row that came before, by the number that it began with.
+    Written(u64),
+    /// No row: foreign keys are asked of all together.
+    Statement,
+}
+
+/// Rows of one table, and the numbers that they began with.
+struct Batch {
+    rows: RowBatch,
+    numbers: Vec<u64>,
+}
+
+/// Takes the rows of COPY FROM STDIN. Rows are checked as they come; duplicates are found a batch later.
+pub struct CopyIn {
+    db: Arc<OpenDatabase>,
+    ctx: SessionContext,
+    table: Arc<TableInfo>,
+    targets: Vec<usize>,
+    columns: Vec<Column>,
+    /// What users made of their types.
+    user_types: UserTypes,
+    /// What the columns that are not copied get.
+    defaults: Vec<(usize, Expr)>,
+    /// WHERE.
+    filter: Option<Expr>,
+    /// What stands for NULL; which columns have a NULL from it although it was quoted, and which have none.
+    null: String,
+    force_null: Vec<bool>,
+    force_not_null: Vec<bool>,
+    rules: Rules,
+    leaves: Leaves,
+    referential: Referential,
+    /// Nothing is asked of a row but that some columns are not NULL: these.
+    plain: Option<Vec<usize>>,
+    keys: Changes,
+    /// Rows to be written, by the table that they belong to.
+    batches: Vec<Batch>,
+    /// Rows in them.
+    waiting: usize,
+    /// The number of the row at hand.
+    number: u64,
+    place: CopyPlace,
+    /// Bytes of the strings in them.
+    bytes: usize,
+    count: u64,
+}
+
+impl CopyIn {
+    /// Starts; locks the table. The caller has begun a statement.
+    pub fn start<'a>(
+        db: &'a Arc<OpenDatabase>,
+        ctx: &'a SessionContext,
+        txn: &'a mut Transaction,
+        spec: &'a CopySpec,
+    ) -> BoxFuture<'a, SqlResult<CopyIn>> {
+        Box::pin(CopyIn::open(db, ctx, txn, spec))
+    }
+
+    async fn open(
+        db: &Arc<OpenDatabase>,
+        ctx: &SessionContext,
+        txn: &mut Transaction,
+        spec: &CopySpec,
+    ) -> SqlResult<CopyIn> {
+        let Some((schema, name)) = &spec.table else {
+            return Err(SqlError::internal("COPY FROM without a table"));
+        };
+        loop {
+            let (table, version) = find(db, ctx, txn, schema.as_deref(), name)?;
+            if !table.schema.starts_with(TEMPORARY) {
+                ctx.refuse_if_read_only("COPY FROM")?;
+            }
+            lock_tables(txn, &[(table.oid, TableLock::RowExclusive)]).await?;
+            // Whoever changed the table before the lock was had has committed by now.
+            if db.catalog.version(Some(txn)) != version {
+                continue;
+            }
+            db.catalog.settled().await?;
+            txn.begin_statement();
+            let targets = targets(&table, &spec.columns)?;
+            let view = db.catalog.view(Some(txn));
+            let parts = view.partitions(&table);
+            let mut binder = Binder::new(db, ctx, view, &[])?;
+            let rules = binder.rules(&table)?;
+            let leaves = Leaves::new(binder.leaves(&table, parts.clone())?);
+            let defaults = binder.defaults_beside(&table, &targets)?;
+            let referential = binder.referential(&table, parts.as_deref())?;
+            let filter =
+                spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
+            binder.check_rights()?;
+            binder.refuse_secured(&table)?;
+            let others = binder.tables;
+            lock_tables(txn, &others).await?;
+            if db.catalog.version(Some(txn)) != version {
+                continue;
+            }
+            let columns: Vec<Column> = targets
+                .iter()
+                .map(|n| Column {
+                    table_oid: table.oid,
+                    attnum: *n as i16 + 1,
+                    ..Column::new(table.columns[*n].name.clone(), table.columns[*n].ty)
+                })
+                .collect();
+            if let Some(triggers) = referential.triggers.get(&table.oid) {
+                let snapshot = txn.snapshot();
+                let ctx = ctx.seeing(db.catalog.view(Some(txn)));
+                let mut cx = plain_cx(db, &ctx, txn, &snapshot);
+                triggers.statement(Firing::Before, Events::INSERT, None, None, &mut cx).await?;
+            }
+            let view = db.catalog.view(Some(txn));
+            let user_types = UserTypes::needed(
+                targets.iter().map(|n| table.columns[*n].ty),
+                &Names::new(Some(&view), &ctx.session().search_path),
+            );
+            return Ok(CopyIn {
+                plain: plain(&leaves, &rules, &referential, filter.is_none() && defaults.is_empty()),
+                filter,
+                null: spec.null.clone(),
+                force_null: forced(&table, &columns, &spec.force_null, "FORCE_NULL")?,
+                force_not_null: forced(&table, &columns, &spec.force_not_null, "FORCE_NOT_NULL")?,
+                number: 0,
+                place: CopyPlace::Row,
+                user_types,
+                db: db.clone(),
+                ctx: ctx.seeing(view.clone()),
+                batches: empty(&leaves),
+                waiting: 0,
+                table,
+                targets,
+                columns,
+                defaults,
+                rules,
+                leaves,
+                referential,
+                keys: Changes::default(),
+                bytes: 0,
+                count: 0,
+            });
+        }
+    }
+
+    /// The columns that each row brings.
+    #[must_use]
+    pub fn columns(&self) -> &[Column] {
+        &self.columns
+    }
+
+    /// The table's name.
+    #[must_use]
+    pub fn table(&self) -> &str {
+        &self.table.name
+    }
+
+    /// What stands for NULL.
+    #[must_use]
+    pub fn null(&self) -> &str {
+        &self.null
+    }
+
+    /// What the last error is about.
+    #[must_use]
+    pub fn place(&self) -> CopyPlace {
+        self.place
+    }
+
+    /// A row begins, whose errors are told with this number.
+    pub fn begin_row(&mut self, number: u64) {
+        self.number = number;
+        self.place = CopyPlace::Row;
+    }
+
+    /// Reads a row given as text, `None` for NULL, one field for each of [`CopyIn::columns`]; for [`CopyIn::push_row`].
+    pub fn read_text<'f>(
+        &mut self,
+        fields: impl ExactSizeIterator<Item = Option<&'f str>>,
+    ) -> SqlResult<Vec<Datum>> {
+        let mut row = vec![Datum::Null; self.table.columns.len()];
+        self.read_fields(fields, &mut row).map(|()| row)
+    }
+
+    /// Reads and adds such a row without waiting for anything; false, and nothing is done, where that takes more than reading the
+    /// fields. Whoever adds rows so asks [`CopyIn::is_full`] after each.
+    pub fn add_text<'f>(
+        &mut self,
+        fields: impl ExactSizeIterator<Item = Option<&'f str>>,
+    ) -> SqlResult<bool> {
+        let Some(not_null) = self.plain.take() else { return Ok(false) };
+        let mut rows = std::mem::replace(&mut self.batches[0].rows, RowBatch::new(0));
+        let mut bytes = 0;
+        let added = rows.push_with(|data| {
+            let start = data.len();
+            data.resize(start + self.table.columns.len(), Datum::Null);
+            self.read_fields(fields, &mut data[start..])?;
+            self.place = CopyPlace::Row;
+            bytes = data[start..].iter().map(Datum::string_bytes).sum();
+            match not_null.iter().any(|n| data[start + n].is_null()) {
+                true => Err(check_not_null(&self.table, &data[start..]).err().unwrap_or_else(no_null)),
+                false => Ok(true),
+            }
+        });
+        self.batches[0].rows = rows;
+        self.plain = Some(not_null);
+        added?;
+        self.batches[0].numbers.push(self.number);
+        self.bytes += bytes;
+        self.waiting += 1;
+        self.count += 1;
+        Ok(true)
+    }
+
+    /// Whether it is time for [`CopyIn::flush`].
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        // A trigger sees the rows before its own.
+        self.waiting >= BATCH || self.bytes >= BATCH_BYTES || !self.referential.triggers.is_empty()
+    }
+
+    /// Reads a row's fields into the columns that are copied.
+    fn read_fields<'f>(
+        &mut self,
+        mut fields: impl ExactSizeIterator<Item = Option<&'f str>>,
+        row: &mut [Datum],
+    ) -> SqlResult<()> {
+        self.place = CopyPlace::Row;
+        let has_extra = match self.columns.len() {
+            // An empty line is split into one empty field, also where no column is copied.
+            0 => fields.len() > 1 || !fields.all(|field| field.is_none_or(str::is_empty)),
+            columns => fields.len() > columns,
+        };
+        if has_extra {
+            return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, "extra data after last expected column"));
+        }
+        for n in 0..self.columns.len() {
+            let Some(mut field) = fields.next() else {
+                self.place = CopyPlace::Row;
+                let message = format!("missing data for column \"{}\"", self.columns[n].name);
+                return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
+            };
+            match field {
+                None if self.force_not_null[n] => field = Some(&self.null),
+                Some(text) if self.force_null[n] && text == self.null => field = None,
+                _ => {}
+            }
+            self.place = CopyPlace::Column(n);
+            if let Some(text) = field {
+                row[self.targets[n]] = decode_text(text, self.columns[n].ty, &self.formatting())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a value of one of [`CopyIn::columns`] from its binary form.
+    pub fn decode_binary(&self, bytes: &[u8], column: &Column) -> SqlResult<Datum> {
+        decode_binary(bytes, column.ty, &self.formatting())
+    }
+
+    fn formatting(&self) -> Formatting<'_> {
+        self.ctx.formatting(&self.user_types)
+    }
+
+    /// Reads the row's value of the `n`th of [`CopyIn::columns`] from its binary form.
+    pub fn decode_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> {
+        self.place = CopyPlace::Column(n);
+        decode_binary(bytes, self.columns[n].ty, &self.formatting())
+    }
+
+    /// Adds a row of values of the columns' types (binary format).
+    pub async fn push(&mut self, txn: &mut Transaction, values: Vec<Datum>) -> SqlResult<()> {
+        self.place = CopyPlace::Row;
+        if values.len() != self.targets.len() {
+            let message = "a COPY row does not have the right number of columns";
+            return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
+        }
+        let mut row = vec![Datum::Null; self.table.columns.len()];
+        for (n, value) in self.targets.iter().zip(values) {
+            row[*n] = value;
+        }
+        self.push_row(txn, row).await
+    }
+
+    /// Adds a row that was read.
+    pub async fn push_row(&mut self, txn: &mut Transaction, row: Vec<Datum>) -> SqlResult<()> {
+        self.place = CopyPlace::Row;
+        let Some((leaf, row)) = self.make_whole(txn, row).await? else { return Ok(()) };
+        self.bytes += row.iter().map(Datum::string_bytes).sum::<usize>();
+        self.batches[leaf].rows.push(row);
+        self.batches[leaf].numbers.push(self.number);
+        self.waiting += 1;
+        self.count += 1;
+        if self.is_full() { self.flush(txn).await } else { Ok(()) }
+    }
+
+    /// Fills in what was not copied, and asks the rules of the table that the row belongs to; `None` when it does not pass WHERE.
+    async fn make_whole(
+        &mut self,
+        txn: &mut Transaction,
+        mut row: Vec<Datum>,
+    ) -> SqlResult<Option<(usize, Vec<Datum>)>> {
+        let snapshot = txn.snapshot();
+        let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
+        for (n, target) in self.targets.iter().enumerate() {
+            if self.rules.domains.iter().any(|(column, _)| column == target) {
+                self.place = CopyPlace::Column(n);
+                self.rules.ask_domains(&[*target], &row, &mut cx).await?;
+            }
+        }
+        self.place = CopyPlace::Row;
+        let mut asked = |eval: &EvalCx<'_>| {
+            for (n, default) in &self.defaults {
+                row[*n] = default.eval(&[], eval)?.into_owned();
+            }
+            self.filter.as_ref().map_or(Ok(true), |filter| filter.is_true(&row, eval))
+        };
+        if !cx.compute(&mut asked).await? {
+            return Ok(None);
+        }
+        let mut at = self.leaves.of(&row)?;
+        let before = self.referential.triggers.get(&self.leaves.get(at).table.oid);
+        if let Some(triggers) = before.filter(|triggers| triggers.come_before(Events::INSERT, None)) {
+            let own = self.leaves.get(at).own(&row).into_owned();
+            let seen = triggers.before_row(Events::INSERT, None, Some(own), None, &mut cx).await?;
+            let Some(seen) = seen else { return Ok(None) };
+            if !self.leaves.stays(at, &seen)? {
+                return Err(moves_away(triggers, &self.leaves.get(at).table, &seen));
+            }
+            (at, row) = self.leaves.finish(self.leaves.get(at).shared(seen), None, &[], &mut cx).await?;
+            return Ok(Some((at, row)));
+        }
+        self.leaves.finish(row, None, &[], &mut cx).await.map(Some)
+    }
+
+    /// Writes the rows that were added.
+    pub fn flush<'a>(&'a mut self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
+        Box::pin(self.write_rows(txn))
+    }
+
+    async fn write_rows(&mut self, txn: &mut Transaction) -> SqlResult<()> {
+        if self.waiting == 0 {
+            return Ok(());
+        }
+        (self.bytes, self.waiting) = (0, 0);
+        let batches = std::mem::replace(&mut self.batches, empty(&self.leaves));
+        let batches = self.leaves.all().iter().zip(batches).enumerate();
+        let batches = batches.filter(|(_, (_, batch))| !batch.rows.is_empty());
+        let most = self.ctx.maintenance_memory();
+        for (n, (leaf, Batch { rows, numbers })) in batches {
+            if let Err(error) = loading::insert(txn, &leaf.table, &rows, Some(&numbers), most).await {
+                self.place = CopyPlace::Written(loading::failed(txn).unwrap_or(self.number));
+                return Err(error);
+            }
+            if self.referential.tables.is_empty() && self.referential.triggers.is_empty() {
+                continue;
+            }
+            self.keys.is_divided = self.leaves.is_divided();
+            for row in rows.rows() {
+                let triggers = self.referential.triggers.get(&self.table.oid);
+                self.keys.note_shared(triggers, &self.leaves, None, Some((n, row)));
+                self.keys.note(&self.referential, leaf.table.oid, None, Some(row))?;
+            }
+            self.keys.relieve(&self.db, &self.ctx).await?;
+        }
+        Ok(())
+    }
+
+    /// All rows were added, or the last one failed: what the copy comes to. Rows that were written before that one count first.
+    pub fn close<'a>(
+        &'a mut self,
+        txn: &'a mut Transaction,
+        result: SqlResult<()>,
+    ) -> BoxFuture<'a, SqlResult<()>> {
+        Box::pin(async {
+            let closed = loading::finish(txn, result).await;
+            if let Some(number) = loading::failed(txn) {
+                self.place = CopyPlace::Written(number);
+            }
+            closed
+        })
+    }
+
+    /// Ends; the number of rows. The command tag is "COPY n".
+    pub fn finish<'a>(self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<u64>> {
+        Box::pin(self.end(txn))
+    }
+
+    async fn end(mut self, txn: &mut Transaction) -> SqlResult<u64> {
+        self.flush(txn).await?;
+        loading::settle(txn).await?;
+        let snapshot = txn.snapshot();
+        let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
+        let moved = self.keys.moved.clone();
+        end_statement(self.keys, &self.referential, &mut cx).await?;
+        if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
+            triggers.statement(Firing::After, Events::INSERT, None, moved.as_deref(), &mut cx).await?;
+        }
+        if let Some(view) = self.ctx.view() {
+            self.db.catalog.refuse_remade(txn, view, std::iter::once(self.table.oid))?;
+        }
+        Ok(self.count)
+    }
+}
+
+/// The columns that must not be NULL, where nothing else is asked of a row, and nothing computed.
+fn plain(leaves: &Leaves, rules: &Rules, referential: &Referential, is_whole: bool) -> Option<Vec<usize>> {
+    let leaf = leaves.get(0);
+    let asks_nothing = |rules: &Rules| {
+        rules.generated.is_empty()
+            && rules.checks.is_empty()
+            && rules.partition.is_none()
+            && rules.domains.is_empty()
+    };
+    let is_plain = is_whole
+        && !leaves.is_divided()
+        && asks_nothing(rules)
+        && asks_nothing(&leaf.rules)
+        && referential.triggers.is_empty();
+    let not_null = leaf.table.live_columns().filter(|(_, column)| column.not_null).map(|(n, _)| n);
+    is_plain.then(|| not_null.collect())
+}
+
+fn no_null() -> SqlError {
+    SqlError::internal("a column that must not be NULL")
+}
+
+fn empty(leaves: &Leaves) -> Vec<Batch> {
+    let batch = |leaf: &Leaf| Batch { rows: RowBatch::new(leaf.table.columns.len()), numbers: Vec::new() };
+    leaves.all().iter().map(batch).collect()
+}
+
+/// The columns to copy: those that are named, or all whose values are not made here.
+fn targets(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
+    let mut targets = columns_named(table, named)?;
+    if let Some(n) = targets.iter().find(|n| table.columns[**n].generated && !named.is_empty()) {
+        let message = format!("column \"{}\" is a generated column", table.columns[*n].name);
+        return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
+            .detail("Generated columns cannot be used in COPY."));
+    }
+    targets.retain(|n| !table.columns[*n].generated);
+    Ok(targets)
+}
+
+/// The columns that an option names, among those that are copied.
+fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str) -> SqlResult<Vec<bool>> {
+    columns_named(table, named)?;
+    if let Some(name) = named.iter().find(|name| !columns.iter().any(|column| column.name == **name)) {
+        let message = format!("{option} column \"{name}\" not referenced by COPY");
+        return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
+    }
+    Ok(columns.iter().map(|column| named.contains(&column.name)).collect())
+}
+
+/// WHERE, over the table's row.
+fn condition(binder: &mut Binder<'_>, table: &TableInfo, filter: &CopyFilter) -> SqlResult<Expr> {
+    let (condition, ty) = binder.over_row(&filter.0, &Scope::of_table(table, &table.name))?;
+    if !binder.subqueries.is_empty() {
+        let message = "cannot use subquery in COPY FROM WHERE condition";
+        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+    }
+    if ty != SqlType::BOOL {
+        let message = format!("argument of WHERE must be type boolean, not type {}", ty.name());
+        return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+    }
+    Ok(condition)
+}
+
+fn find(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    schema: Option<&str>,
+    name: &str,
+) -> SqlResult<(Arc<TableInfo>, u64)> {
+    let view = db.catalog.view(Some(txn));
+    let version = view.version;
+    let binder = Binder::new(db, ctx, view, &[])?;
+    let undefined =
+        || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist"));
+    match binder.find_parts(schema, name)? {
+        Some(sextant_catalog::Relation::Table(table)) if !table.is_system() => Ok((table, version)),
+        Some(_) => Err(SqlError::new(
+            sqlstate::WRONG_OBJECT_TYPE,
+            format!("cannot copy to \"{name}\": it is not an ordinary table"),
+        )),
+        None => Err(undefined()),
+    }
+}

@@ -1,0 +1,134 @@
+//! CREATE and DROP INDEX CONCURRENTLY: in several transactions of their own, between which they wait for those who know the
+//! index as it was before. Whatever fails on the way, or an engine that is killed, leaves an index that is not valid, to be
+//! dropped.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sextant_catalog::{IndexInfo, TableInfo};
+use sextant_parser::ast::{CreateIndex, Drop, ObjectReference};
+use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_tables::txn::{Isolation, TableLock, Transaction};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::Ddl;
+
+/// CREATE INDEX CONCURRENTLY.
+pub(crate) async fn create_concurrently(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    (create, source): (&CreateIndex, &str),
+    lock_timeout: Option<Duration>,
+    notices: &mut Vec<Notice>,
+) -> SqlResult<()> {
+    // Held to the end: keeps other definitions and vacuum away, and lets writers through.
+    let mut guard = db.txns.begin(Isolation::ReadCommitted);
+    guard.set_lock_timeout(lock_timeout);
+    let mut unused = Vec::new();
+    let mut ddl = Ddl::new(db, ctx, &mut guard, &mut unused);
+    let table = ddl.lock(&create.table.name, TableLock::ShareUpdateExclusive).await?;
+    guard.end_statement();
+    if table.partitioning.is_some() {
+        let message = format!("cannot create index on partitioned table \"{}\" concurrently", table.name);
+        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .hint("Create it ON ONLY the table, then concurrently on each partition, and attach these."));
+    }
+
+    let mut txn = begin(db);
+    let mut ddl = Ddl { source, ..Ddl::new(db, ctx, &mut txn, notices) };
+    let Some(new) = ddl.index_to_make(&table, create)? else { return Ok(()) };
+    let index = db.catalog.declare_index(&mut txn, &table, new).await?;
+    txn.commit().await?;
+    // Whoever has the table locked since before may write rows without knowing of the index.
+    guard.wait_for_table(table.oid, TableLock::Share).await?;
+
+    complete(db, table.oid, index, lock_timeout).await
+}
+
+/// Enters the rows into an index that all writers keep, and lets readers use it.
+pub(crate) async fn complete(
+    db: &Arc<OpenDatabase>,
+    table: u32,
+    index: u32,
+    lock_timeout: Option<Duration>,
+) -> SqlResult<()> {
+    let Some((table, index)) = current(db, table, index) else { return Ok(()) };
+    let mut txn = begin(db);
+    txn.set_lock_timeout(lock_timeout);
+    if let Err(error) = db.catalog.complete_index(&mut txn, &table, &index).await {
+        txn.rollback();
+        let mut txn = begin(db);
+        db.catalog.give_up_index(&mut txn, &table, &index).await?;
+        txn.commit().await?;
+        return Err(error);
+    }
+    txn.commit().await?;
+    Ok(())
+}
+
+/// DROP INDEX CONCURRENTLY. Readers let go of the index first, while writers keep it for those who still read it; then writers do.
+pub(crate) async fn drop_concurrently(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    drop: &Drop,
+    lock_timeout: Option<Duration>,
+    notices: &mut Vec<Notice>,
+) -> SqlResult<()> {
+    let refused = |what: &str| {
+        let message = format!("DROP INDEX CONCURRENTLY does not support {what}");
+        SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+    };
+    let [ObjectReference::Name(name)] = &drop.objects[..] else {
+        return Err(refused("dropping multiple objects"));
+    };
+    if drop.cascade {
+        return Err(refused("CASCADE"));
+    }
+    let mut guard = db.txns.begin(Isolation::ReadCommitted);
+    guard.set_lock_timeout(lock_timeout);
+    let mut ddl = Ddl::new(db, ctx, &mut guard, notices);
+    let Some((table, index)) = ddl.index_to_drop(name, drop.if_exists).await? else { return Ok(()) };
+    guard.end_statement();
+    drop_beside(db, &mut guard, &table, &index).await
+}
+
+/// Drops an index of a table on which `guard` keeps other definitions away.
+pub(crate) async fn drop_beside(
+    db: &Arc<OpenDatabase>,
+    guard: &mut Transaction,
+    table: &TableInfo,
+    index: &IndexInfo,
+) -> SqlResult<()> {
+    let mut txn = begin(db);
+    db.catalog.hide_index(&mut txn, table, index).await?;
+    txn.commit().await?;
+    guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+    // Nobody reads it any more; what was read in it is still to be minded while writers tell of it.
+    db.txns.index_goes(index.oid, table.oid);
+
+    let Some((table, index)) = current(db, table.oid, index.oid) else { return Ok(()) };
+    let mut txn = begin(db);
+    db.catalog.give_up_index(&mut txn, &table, &index).await?;
+    txn.commit().await?;
+    guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+
+    let Some((table, index)) = current(db, table.oid, index.oid) else { return Ok(()) };
+    let mut txn = begin(db);
+    db.catalog.drop_index(&mut txn, &table, &index).await?;
+    txn.commit().await?;
+    Ok(())
+}
+
+pub(crate) fn begin(db: &OpenDatabase) -> Transaction {
+    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    txn
+}
+
+/// An index and its table as they are now.
+pub(crate) fn current(db: &OpenDatabase, table: u32, index: u32) -> Option<(Arc<TableInfo>, Arc<IndexInfo>)> {
+    let view = db.catalog.view(None);
+    let table = view.table(table)?;
+    let index = table.indexes.iter().find(|other| other.oid == index)?;
+    Some((table.clone(), index.clone()))
+}

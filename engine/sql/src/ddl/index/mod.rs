@@ -1,0 +1,471 @@
+//! CREATE INDEX, and the indexes of constraints.
+
+pub(crate) mod concurrent;
+pub(crate) mod operator_class;
+pub(crate) mod reindex;
+pub(crate) mod reindex_concurrently;
+
+use std::sync::Arc;
+
+use operator_class::{class_like, inverted_class, refuse_class};
+use sextant_catalog::{
+    AccessMethod, ConstraintTiming, Exclusion, Formula, IndexColumn, IndexInfo, KeySource, NewIndex,
+    Partitioning, TableInfo, stored_expr,
+};
+use sextant_parser::ast;
+use sextant_parser::ast::ExprKind;
+use sextant_query::bind::figured_name;
+use sextant_tables::txn::TableLock;
+use sextant_values::key::KeyOrder;
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+
+use super::Ddl;
+use super::collation::{by_oid, of_class};
+use super::table::create::{no_key_column, refuse_tablespace};
+use super::table::options::with_options;
+
+/// Columns of one index, as PostgreSQL limits them.
+const COLUMNS_MAX: usize = 32;
+
+/// A column of a key.
+pub(super) struct KeyColumn {
+    /// The table's column, or what an expression is called.
+    pub(super) name: String,
+    expr: Option<ast::Expr>,
+    class: Option<ast::ObjectName>,
+    order: KeyOrder,
+    collation: Option<ast::ObjectName>,
+}
+
+impl KeyColumn {
+    /// A column of the table.
+    fn named(name: &str) -> KeyColumn {
+        let order = KeyOrder::default();
+        KeyColumn { name: name.to_owned(), expr: None, class: None, order, collation: None }
+    }
+
+    pub(super) fn of(column: &ast::IndexColumn) -> SqlResult<KeyColumn> {
+        let collation = column.collation.clone();
+        let class = column.operator_class.clone();
+        let nulls_first = column.nulls_first.unwrap_or(column.descending);
+        let order = KeyOrder { descending: column.descending, nulls_first };
+        if let ExprKind::Column(names) = &column.value.kind
+            && let [name] = &names[..]
+        {
+            return Ok(KeyColumn { order, class, collation, ..KeyColumn::named(name) });
+        }
+        let name = figured_name(&column.value).unwrap_or_else(|| "expr".to_owned());
+        Ok(KeyColumn { name, expr: Some(column.value.clone()), class, order, collation })
+    }
+}
+
+/// An index or constraint to be made.
+pub(super) struct KeySpec {
+    name: Option<String>,
+    pub(super) columns: Vec<KeyColumn>,
+    pub(super) primary: bool,
+    method: AccessMethod,
+    unique: bool,
+    nulls_equal: bool,
+    constraint: bool,
+    /// EXCLUDE: the operator of each column.
+    operators: Vec<String>,
+    timing: ConstraintTiming,
+    include: Vec<String>,
+    predicate: Option<ast::Expr>,
+}
+
+impl KeySpec {
+    /// Of constraints of a new table that say the same the first one, with the first name that any of them has.
+    pub(super) fn distinct(all: Vec<KeySpec>) -> Vec<KeySpec> {
+        let is_plain = |key: &KeySpec| key.constraint && key.operators.is_empty();
+        let is_same = |a: &KeySpec, b: &KeySpec| {
+            is_plain(a)
+                && is_plain(b)
+                && a.columns.iter().map(|column| &column.name).eq(b.columns.iter().map(|column| &column.name))
+                && (&a.include, a.nulls_equal, a.timing) == (&b.include, b.nulls_equal, b.timing)
+        };
+        let mut kept: Vec<KeySpec> = Vec::with_capacity(all.len());
+        for key in all {
+            match kept.iter_mut().find(|known| is_same(known, &key)) {
+                Some(known) => known.name = known.name.take().or(key.name),
+                None => kept.push(key),
+            }
+        }
+        kept
+    }
+
+    /// A constraint of some columns.
+    pub(super) fn constraint(
+        name: Option<String>,
+        columns: &[String],
+        primary: bool,
+        timing: ConstraintTiming,
+    ) -> SqlResult<KeySpec> {
+        refuse_width(columns.len())?;
+        let columns = columns.iter().map(|name| KeyColumn::named(name)).collect();
+        Ok(KeySpec {
+            name,
+            columns,
+            primary,
+            method: AccessMethod::Btree,
+            unique: true,
+            nulls_equal: false,
+            constraint: true,
+            operators: Vec::new(),
+            timing,
+            include: Vec::new(),
+            predicate: None,
+        })
+    }
+
+    /// An EXCLUDE constraint.
+    pub(super) fn excluding(
+        name: Option<String>,
+        method: Option<&str>,
+        elements: &[(ast::IndexColumn, ast::Operator)],
+        filter: Option<&ast::Expr>,
+        timing: ConstraintTiming,
+    ) -> SqlResult<KeySpec> {
+        refuse_width(elements.len())?;
+        let method = method.map_or(Ok(AccessMethod::Btree), AccessMethod::named)?;
+        if matches!(method, AccessMethod::Gin | AccessMethod::Brin) {
+            let message =
+                format!("access method \"{}\" does not support exclusion constraints", method.name());
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        Ok(KeySpec {
+            name,
+            columns: elements.iter().map(|(column, _)| KeyColumn::of(column)).collect::<SqlResult<_>>()?,
+            primary: false,
+            method,
+            unique: false,
+            nulls_equal: false,
+            constraint: true,
+            operators: elements.iter().map(|(_, operator)| operator.symbol.to_string()).collect(),
+            timing,
+            include: Vec::new(),
+            predicate: filter.cloned(),
+        })
+    }
+
+    /// The same with INCLUDE.
+    pub(super) fn including(self, columns: &[String]) -> KeySpec {
+        KeySpec { include: columns.to_vec(), ..self }
+    }
+
+    /// The same with NULLS NOT DISTINCT, or without.
+    pub(super) fn with_nulls_equal(self, nulls_equal: bool) -> KeySpec {
+        KeySpec { nulls_equal, ..self }
+    }
+
+    /// One like that of another table, whose expressions `renamed` writes for the new one. It gets a name of its own.
+    pub(super) fn like(
+        index: &IndexInfo,
+        table: &TableInfo,
+        renamed: &dyn Fn(&str) -> SqlResult<String>,
+    ) -> SqlResult<KeySpec> {
+        let name = |n: &usize| table.columns[*n].name.clone();
+        let tree = |formula: &Formula| stored_expr::expression(&renamed(formula.text())?);
+        let collation = |part: &IndexColumn| part.recollated.then(|| by_oid(part.ty.collation.oid));
+        let columns = index.columns.iter().map(|part| match &part.source {
+            KeySource::Column(n) => {
+                let (class, collation) = (class_like(part), collation(part));
+                Ok(KeyColumn { order: part.order, class, collation, ..KeyColumn::named(&name(n)) })
+            }
+            KeySource::Expr(formula) => {
+                let expr = tree(formula)?;
+                let name = figured_name(&expr).unwrap_or_else(|| "expr".to_owned());
+                let (class, collation) = (class_like(part), collation(part));
+                Ok(KeyColumn { name, expr: Some(expr), class, order: part.order, collation })
+            }
+        });
+        Ok(KeySpec {
+            name: None,
+            columns: columns.collect::<SqlResult<_>>()?,
+            primary: index.primary,
+            method: index.shown_method(),
+            unique: index.unique,
+            nulls_equal: index.nulls_equal,
+            constraint: index.constraint,
+            operators: index.exclusion.as_ref().map(|of| of.operators.clone()).unwrap_or_default(),
+            timing: index.timing,
+            include: index.include.iter().map(name).collect(),
+            predicate: index.predicate.as_deref().map(tree).transpose()?,
+        })
+    }
+}
+
+/// What an access method other than the default cannot do.
+fn refuse_for_method(method: AccessMethod, create: &ast::CreateIndex) -> SqlResult<()> {
+    use AccessMethod as M;
+    let ordered = |column: &ast::IndexColumn| column.descending || column.nulls_first.is_some();
+    let lacks = match method {
+        M::Btree => return Ok(()),
+        _ if create.unique => "unique indexes",
+        M::Hash | M::Spgist if create.columns.len() > 1 => "multicolumn indexes",
+        M::Hash | M::Gin | M::Brin if !create.include.is_empty() => "included columns",
+        _ if create.columns.iter().any(|column| column.descending) => "ASC/DESC options",
+        _ if create.columns.iter().any(ordered) => "NULLS FIRST/LAST options",
+        _ => return Ok(()),
+    };
+    let message = format!("access method \"{}\" does not support {lacks}", method.name());
+    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+}
+
+fn refuse_width(columns: usize) -> SqlResult<()> {
+    if columns <= COLUMNS_MAX {
+        return Ok(());
+    }
+    let message = format!("cannot use more than {COLUMNS_MAX} columns in an index");
+    Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message))
+}
+
+/// A key is unique in each partition: in all of them only with the columns that tell these apart.
+fn refuse_partial(
+    table: &TableInfo,
+    by: &Partitioning,
+    columns: &[IndexColumn],
+    primary: bool,
+) -> SqlResult<()> {
+    // Texts that the index calls equal must go to the same partition.
+    let covers = |own: &IndexColumn, key: &IndexColumn| {
+        let order = own.ty.collation.order;
+        own.column() == key.column() && (order.is_deterministic() || order == key.ty.collation.order)
+    };
+    let is_in = |key: &&IndexColumn| key.column().is_some() && columns.iter().any(|own| covers(own, key));
+    let Some(missing) = by.keys.iter().find(|key| !is_in(key)) else { return Ok(()) };
+    let message = "unique constraint on partitioned table must include all partitioning columns";
+    let kind = if primary { "PRIMARY KEY" } else { "UNIQUE" };
+    Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(format!(
+        "{kind} constraint on table \"{}\" lacks column \"{}\" which is part of the partition key.",
+        table.name,
+        missing.shown(&table.columns)
+    )))
+}
+
+impl Ddl<'_> {
+    /// The index that a key needs, with a name.
+    fn new_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<NewIndex> {
+        let mut columns: Vec<IndexColumn> = Vec::with_capacity(key.columns.len());
+        for part in &key.columns {
+            let column = self.index_column(table, part, (key.method, key.constraint))?;
+            let twice = |other: &IndexColumn| other.column().is_some() && other.column() == column.column();
+            if key.unique && key.constraint && columns.iter().any(twice) {
+                let which = if key.primary { "primary key" } else { "unique" };
+                let message = format!("column \"{}\" appears twice in {which} constraint", part.name);
+                return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
+            }
+            columns.push(column);
+        }
+        if key.unique
+            && let Some(by) = &table.partitioning
+        {
+            refuse_partial(table, by, &columns, key.primary)?;
+        }
+        let predicate = match &key.predicate {
+            Some(expr) => Some(Arc::new(self.binder()?.index_predicate(table, expr)?)),
+            None => None,
+        };
+        let name = match key.name {
+            Some(name) => {
+                self.is_taken(table.namespace, &name, false)?;
+                name
+            }
+            None if key.primary => self.free_key_name(table, "", "pkey"),
+            None => {
+                let mut parts: Vec<String> = Vec::new();
+                for column in key.columns.iter().map(|column| &column.name).chain(&key.include) {
+                    let numbered = (1..).map(|n| format!("{column}{n}"));
+                    let mut free = std::iter::once(column.clone()).chain(numbered);
+                    parts.extend(free.find(|name| !parts.contains(name)));
+                }
+                let label = match (key.constraint, key.operators.is_empty()) {
+                    (_, false) => "excl",
+                    (true, true) => "key",
+                    (false, true) => "idx",
+                };
+                match key.constraint {
+                    true => self.free_key_name(table, &parts.join("_"), label),
+                    false => self.free_name(table.namespace, &table.name, &parts.join("_"), label),
+                }
+            }
+        };
+        let include = key.include.iter().map(|name| {
+            table.column(name).ok_or_else(|| {
+                let message = format!("column \"{name}\" does not exist");
+                SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+            })
+        });
+        let include = include.collect::<SqlResult<Vec<usize>>>()?;
+        let (mut method, mut exclusion) = (key.method, None);
+        if !key.operators.is_empty() {
+            if table.partitioning.is_some() {
+                let message = "exclusion constraints are not supported on partitioned tables";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            (method, exclusion) = self.exclusion(key.method, &key.operators, &mut columns)?;
+        }
+        Ok(NewIndex {
+            include,
+            name,
+            method,
+            unique: key.unique,
+            nulls_equal: key.nulls_equal,
+            primary: key.primary,
+            constraint: key.constraint,
+            exclusion,
+            timing: key.timing,
+            columns,
+            predicate,
+        })
+    }
+
+    /// What an EXCLUDE constraint says, and the index that serves it: columns compared by `=` come first there.
+    fn exclusion(
+        &mut self,
+        method: AccessMethod,
+        operators: &[String],
+        columns: &mut Vec<IndexColumn>,
+    ) -> SqlResult<(AccessMethod, Option<Arc<Exclusion>>)> {
+        let mut places: Vec<usize> = (0..columns.len()).collect();
+        places.sort_by_key(|n| operators[*n] != "=");
+        *columns = places.iter().map(|n| columns[*n].clone()).collect();
+        let operators = places.iter().map(|n| operators[*n].clone()).collect();
+        let written =
+            (0..columns.len()).filter_map(|n| places.iter().position(|place| *place == n)).collect();
+        let exclusion = Exclusion::new(method, operators, written, columns, &self.view())?;
+        let has_order = columns.iter().all(|part| part.ty.is_comparable());
+        let served = if has_order { AccessMethod::Btree } else { AccessMethod::Gist };
+        Ok((served, Some(Arc::new(exclusion))))
+    }
+
+    pub(super) fn index_column(
+        &mut self,
+        table: &TableInfo,
+        part: &KeyColumn,
+        (method, constraint): (AccessMethod, bool),
+    ) -> SqlResult<IndexColumn> {
+        if let Some(expr) = &part.expr {
+            let formula = self.binder()?.index_expression(table, expr)?;
+            let (ty, source) = (formula.ty(), KeySource::Expr(Arc::new(formula)));
+            self.refuse_class(method, part.class.as_ref(), ty)?;
+            let class = inverted_class(method, part.class.as_ref(), ty);
+            let column = IndexColumn { source, ty, order: part.order, class, recollated: false };
+            return self.recollated(column, part);
+        }
+        let column = table.column(&part.name).ok_or_else(|| {
+            if constraint {
+                return no_key_column(&part.name);
+            }
+            let message = format!("column \"{}\" does not exist", part.name);
+            SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+        })?;
+        let ty = table.columns[column].ty;
+        self.refuse_class(method, part.class.as_ref(), ty)?;
+        let class = inverted_class(method, part.class.as_ref(), ty);
+        let column = IndexColumn { class, ..IndexColumn::of(&table.columns, column, part.order) };
+        self.recollated(column, part)
+    }
+
+    /// Refuses an operator class that there is not. The extensions `btree_gist` and `btree_gin` have one for each type that has an order.
+    fn refuse_class(
+        &mut self,
+        method: AccessMethod,
+        class: Option<&ast::ObjectName>,
+        ty: SqlType,
+    ) -> SqlResult<()> {
+        let extension = match method {
+            AccessMethod::Gist => "btree_gist",
+            AccessMethod::Gin => "btree_gin",
+            _ => return refuse_class(method, class, ty),
+        };
+        if ty.is_comparable() && class.is_none() && !method.takes(ty) && self.view().has_extension(extension)
+        {
+            return Ok(());
+        }
+        refuse_class(method, class, ty)
+    }
+
+    /// A column of an index in the order that COLLATE or its operator class gives it.
+    fn recollated(&mut self, column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
+        let of_expression = part.expr.as_ref().and_then(|expr| match &expr.kind {
+            ast::ExprKind::Collate { collation, .. } => Some(collation),
+            _ => None,
+        });
+        let given = match part.collation.as_ref().or(of_expression) {
+            Some(name) => Some(self.with_collation(column.ty.plain(), Some(name))?.collation),
+            None => None,
+        };
+        Ok(match of_class(part.class.as_ref()).or(given) {
+            Some(collation) => column.collated(collation),
+            None => column,
+        })
+    }
+
+    pub(super) async fn create_index(&mut self, create: &ast::CreateIndex) -> SqlResult<()> {
+        // PostgreSQL takes SHARE, which two would have at a time: the later of two definitions would be without the other's index.
+        let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
+        if !self.alone {
+            self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
+        }
+        let Some(index) = self.index_to_make(&table, create)? else { return Ok(()) };
+        self.make_index(&table, index).await?;
+        Ok(())
+    }
+
+    /// Makes the index of a key. The table with it.
+    pub(super) async fn add_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<Arc<TableInfo>> {
+        let index = self.new_index(table, key)?;
+        self.make_index(table, index).await
+    }
+
+    async fn make_index(&mut self, table: &TableInfo, index: NewIndex) -> SqlResult<Arc<TableInfo>> {
+        for part in &index.columns {
+            self.hold_collation(part.ty).await?;
+        }
+        let (memory, name) = (self.ctx.maintenance_memory(), index.name.clone());
+        let table = self.db.catalog.create_index(self.txn, table, index, memory).await?;
+        self.index_partitions(table, &name).await
+    }
+
+    /// The index that a statement wants; `None` when it is there and that is all right.
+    pub(super) fn index_to_make(
+        &mut self,
+        table: &TableInfo,
+        create: &ast::CreateIndex,
+    ) -> SqlResult<Option<NewIndex>> {
+        let method = create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::named)?;
+        refuse_for_method(method, create)?;
+        refuse_tablespace(create.tablespace.as_ref())?;
+        with_options(Vec::new(), &create.options, true)?;
+        let included = create.include.iter().map(|column| match &column.value.kind {
+            ExprKind::Column(names) if names.len() == 1 => Ok(names[0].clone()),
+            _ => Err(SqlError::new(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                "expressions are not supported in included columns",
+            )),
+        });
+        let include = included.collect::<SqlResult<Vec<String>>>()?;
+        if let Some(name) = &create.name
+            && self.is_taken(table.namespace, name, create.if_not_exists)?
+        {
+            return Ok(None);
+        }
+        refuse_width(create.columns.len())?;
+        let key = KeySpec {
+            name: create.name.clone(),
+            columns: create.columns.iter().map(KeyColumn::of).collect::<SqlResult<_>>()?,
+            primary: false,
+            method,
+            unique: create.unique,
+            nulls_equal: create.nulls_not_distinct,
+            constraint: false,
+            operators: Vec::new(),
+            timing: ConstraintTiming::Fixed,
+            include,
+            predicate: create.filter.clone(),
+        };
+        self.new_index(table, key).map(Some)
+    }
+}

@@ -1,0 +1,116 @@
+//! Operator classes of btree indexes, which are named and not chosen: each type is ordered in one way. The `pattern` classes order
+//! strings by their bytes, as every index does here.
+
+use sextant_catalog::{AccessMethod, IndexColumn};
+use sextant_parser::ast::{At, ObjectName};
+use sextant_values::inverted::InvertedClass;
+use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
+
+/// The strings' classes, which take each other's types.
+const OF_STRINGS: [&str; 6] = [
+    "text_ops",
+    "varchar_ops",
+    "bpchar_ops",
+    "text_pattern_ops",
+    "varchar_pattern_ops",
+    "bpchar_pattern_ops",
+];
+
+/// The classes of other access methods, by the one that has them.
+const OF_OTHERS: [(AccessMethod, &[&str]); 4] = [
+    (AccessMethod::Gin, &["array_ops", "jsonb_ops", "jsonb_path_ops", "tsvector_ops", "gin_trgm_ops"]),
+    (
+        AccessMethod::Gist,
+        &[
+            "inet_ops",
+            "range_ops",
+            "multirange_ops",
+            "tsvector_ops",
+            "tsquery_ops",
+            "point_ops",
+            "box_ops",
+            "poly_ops",
+            "circle_ops",
+            "gist_trgm_ops",
+        ],
+    ),
+    (
+        AccessMethod::Spgist,
+        &["inet_ops", "range_ops", "text_ops", "quad_point_ops", "kd_point_ops", "box_ops", "poly_ops"],
+    ),
+    (AccessMethod::Brin, &["inet_inclusion_ops", "range_inclusion_ops"]),
+];
+
+/// Refuses a class that is not there, or not for the type; without one a type that has none by default.
+pub(crate) fn refuse_class(method: AccessMethod, class: Option<&ObjectName>, ty: SqlType) -> SqlResult<()> {
+    let Some(class) = class else {
+        if method.takes(ty) {
+            return Ok(());
+        }
+        let (ty, method) = (ty.spelled(), method.name());
+        let message = format!("data type {ty} has no default operator class for access method \"{method}\"");
+        return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message).hint(
+            "You must specify an operator class for the index or define a default operator class for the data type.",
+        ));
+    };
+    let name = class.name();
+    let of_method = OF_OTHERS.iter().find(|(of, _)| *of == method).map_or(&[][..], |(_, names)| names);
+    // BRIN's are called by what they keep of a block.
+    let name = match method {
+        AccessMethod::Gin if of_method.contains(&name) && InvertedClass::named(name, ty).is_none() => {
+            return Err(not_for(name, ty));
+        }
+        _ if of_method.contains(&name) => return Ok(()),
+        AccessMethod::Brin => &name
+            .replace("_minmax_multi_ops", "_ops")
+            .replace("_minmax_ops", "_ops")
+            .replace("_bloom_ops", "_ops"),
+        AccessMethod::Btree | AccessMethod::Hash => name,
+        _ => return Err(unknown_class(name, method)),
+    };
+    let base = name.strip_suffix("_ops").unwrap_or_default();
+    let accepts = match base {
+        _ if OF_STRINGS.contains(&name) => ty.class() == TypeClass::String,
+        "array" => ty.is_array(),
+        "enum" => ty.is_enum(),
+        "record" => ty.is_row(),
+        "range" => ty.class() == TypeClass::Range,
+        _ => match SqlType::from_name(base) {
+            Some(of) => of.oid == ty.oid,
+            None => return Err(unknown_class(name, method)),
+        },
+    };
+    if accepts {
+        return Ok(());
+    }
+    Err(not_for(name, ty))
+}
+
+fn not_for(name: &str, ty: SqlType) -> SqlError {
+    let message = format!("operator class \"{name}\" does not accept data type {}", ty.name());
+    SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+}
+
+/// How an index of a column makes keys of what is inside of its values, if it does.
+pub(crate) fn inverted_class(
+    method: AccessMethod,
+    class: Option<&ObjectName>,
+    ty: SqlType,
+) -> Option<InvertedClass> {
+    let of_method = (method == AccessMethod::Gin).then_some(ty)?;
+    match class {
+        Some(class) => InvertedClass::named(class.name(), of_method),
+        None => InvertedClass::of_type(of_method),
+    }
+}
+
+/// The class of a column as a statement would name it; `None` for one that its type has by itself.
+pub(crate) fn class_like(part: &IndexColumn) -> Option<ObjectName> {
+    Some(ObjectName { parts: vec![part.own_class()?.to_owned()], at: At(0) })
+}
+
+fn unknown_class(name: &str, method: AccessMethod) -> SqlError {
+    let method = method.name();
+    let message = format!("operator class \"{name}\" does not exist for access method \"{method}\"");
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+}

@@ -1,0 +1,171 @@
+//! REINDEX: indexes built anew, into trees of their own; the old ones go when the transaction commits.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sextant_catalog::{CatalogView, Commented, Relation, TableInfo};
+use sextant_query::bind::find_relation;
+use sextant_query::{Notice, OpenDatabase, ReindexSpec, Reindexed, SessionContext};
+use sextant_tables::txn::{TableLock, Transaction};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::BoxFuture;
+
+use super::concurrent::begin;
+use crate::ddl::{Ddl, refuse_system, reindex_concurrently, undefined_schema};
+
+/// Runs REINDEX; what it wants to tell. Unlike PostgreSQL, which locks the index alone, it keeps readers from the table.
+pub fn reindex<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    txn: &'a mut Transaction,
+    spec: &'a ReindexSpec,
+) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
+    Box::pin(run(db, ctx, txn, spec))
+}
+
+async fn run(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    spec: &ReindexSpec,
+) -> SqlResult<Vec<Notice>> {
+    let mut notices = Vec::new();
+    txn.begin_statement();
+    let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
+    for (table, indexes) in ddl.what_to_reindex(spec, TableLock::AccessExclusive).await? {
+        if indexes.is_empty() {
+            let message = format!("table \"{}\" has no indexes to reindex", table.name);
+            notices.push(Notice::note(message));
+        } else {
+            db.catalog.rebuild_indexes(txn, &table, &indexes, ctx.maintenance_memory()).await?;
+        }
+    }
+    Ok(notices)
+}
+
+/// Runs REINDEX of a schema or of the database, outside of any transaction: each table has one of its own.
+pub fn reindex_all<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    spec: &'a ReindexSpec,
+    lock_timeout: Option<Duration>,
+) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
+    Box::pin(run_all(db, ctx, spec, lock_timeout))
+}
+
+async fn run_all(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    spec: &ReindexSpec,
+    lock_timeout: Option<Duration>,
+) -> SqlResult<Vec<Notice>> {
+    let mut notices = Vec::new();
+    for name in tables_of(&db.catalog.view(None), ctx, spec)? {
+        let one = ReindexSpec { of: Reindexed::Table, name, ..spec.clone() };
+        let told = if spec.concurrently {
+            reindex_concurrently(db, ctx, &one, lock_timeout).await
+        } else {
+            let mut txn = begin(db);
+            txn.set_lock_timeout(lock_timeout);
+            match run(db, ctx, &mut txn, &one).await {
+                Ok(told) => txn.commit().await.map(|_| told).map_err(SqlError::from),
+                Err(error) => Err(error),
+            }
+        };
+        match told {
+            Ok(mut told) => notices.append(&mut told),
+            // It was dropped meanwhile.
+            Err(error) if error.sqlstate == sqlstate::UNDEFINED_TABLE => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(notices)
+}
+
+/// The role's own tables with indexes that a name is about, by schema and name.
+fn tables_of(
+    view: &CatalogView,
+    ctx: &SessionContext,
+    spec: &ReindexSpec,
+) -> SqlResult<Vec<(Option<String>, String)>> {
+    let (_, name) = &spec.name;
+    let schema = match spec.of {
+        Reindexed::Schema => Some(ctx.schema_named(view, name)?.ok_or_else(|| undefined_schema(name))?),
+        Reindexed::Database if *name != ctx.session().database => {
+            let message = "can only reindex the currently open database";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        // The system's own indexes are never damaged alone: they lie where all pages do.
+        Reindexed::System => return Ok(Vec::new()),
+        _ => None,
+    };
+    let (kind, on) = match schema {
+        Some(schema) => ("schema", Commented::Schema(schema)),
+        None => ("database", view.this_database()),
+    };
+    if !view.owns(ctx.role(), on) {
+        let message = format!("must be owner of {kind} {name}");
+        return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+    }
+    let tables = view.relations().filter_map(|relation| match relation {
+        Relation::Table(table) if !table.is_system() && !table.indexes.is_empty() => Some(table),
+        _ => None,
+    });
+    let is_meant = |table: &&Arc<TableInfo>| {
+        table.partitioning.is_none()
+            && schema.is_none_or(|schema| schema == table.namespace)
+            && view.owns(ctx.role(), Commented::Relation(table.oid, 0))
+    };
+    Ok(tables.filter(is_meant).map(|table| (Some(table.schema.clone()), table.name.clone())).collect())
+}
+
+impl Ddl<'_> {
+    /// The tables, locked, and which of their indexes are to be built. A partitioned table stands for its partitions.
+    pub(crate) async fn what_to_reindex(
+        &mut self,
+        spec: &ReindexSpec,
+        lock: TableLock,
+    ) -> SqlResult<Vec<(Arc<TableInfo>, Vec<u32>)>> {
+        let (schema, name) = &spec.name;
+        loop {
+            let found = find_relation(&self.view(), self.ctx, schema.as_deref(), name)?;
+            let is_table = spec.of == Reindexed::Table;
+            let oid = match (&found, is_table) {
+                (Some(Relation::Table(table)), true) => table.oid,
+                (Some(Relation::Index(index)), false) => index.table,
+                (None, _) => return Err(undefined(schema.as_deref(), name)),
+                (Some(_), table) => {
+                    let wanted = if table { "a table or materialized view" } else { "an index" };
+                    let message = format!("\"{name}\" is not {wanted}");
+                    return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+                }
+            };
+            self.lock_with_partitions(oid, lock).await?;
+            // As it is now that the lock is had.
+            let view = self.view();
+            let again = find_relation(&view, self.ctx, schema.as_deref(), name)?;
+            let same = again.as_ref().map(Relation::oid) == found.as_ref().map(Relation::oid);
+            let (true, Some(table)) = (same, view.table(oid)) else { continue };
+            refuse_system(table)?;
+            self.must_own(Commented::Relation(found.as_ref().map_or(oid, Relation::oid), 0))?;
+            let leaves = match view.partitions(table) {
+                Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
+                None => vec![table.clone()],
+            };
+            let is_meant = |own: &u32| match &again {
+                Some(Relation::Index(index)) => *own == index.oid || view.line_of(*own).contains(&index.oid),
+                _ => true,
+            };
+            let with_indexes = |leaf: Arc<TableInfo>| {
+                let indexes: Vec<u32> = leaf.indexes.iter().map(|index| index.oid).filter(is_meant).collect();
+                (leaf.oid == oid || !indexes.is_empty()).then_some((leaf, indexes))
+            };
+            return Ok(leaves.into_iter().filter_map(with_indexes).collect());
+        }
+    }
+}
+
+fn undefined(schema: Option<&str>, name: &str) -> SqlError {
+    let shown = schema.map_or_else(|| name.to_owned(), |schema| format!("{schema}.{name}"));
+    SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{shown}\" does not exist"))
+}

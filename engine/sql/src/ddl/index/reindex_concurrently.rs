@@ -1,0 +1,85 @@
+//! REINDEX CONCURRENTLY: beside each index another one is built while all go on; then the two exchange their entries, and the other
+//! one goes with the old.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sextant_catalog::{IndexInfo, NewIndex};
+use sextant_query::{Notice, OpenDatabase, ReindexSpec, SessionContext};
+use sextant_tables::txn::{Isolation, TableLock};
+use sextant_values::SqlResult;
+use sextant_volume::BoxFuture;
+
+use super::concurrent::{begin, complete, current, drop_beside};
+use crate::ddl::Ddl;
+
+/// Runs it, outside of any transaction; what it wants to tell.
+pub fn reindex_concurrently<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+    spec: &'a ReindexSpec,
+    lock_timeout: Option<Duration>,
+) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
+    Box::pin(run(db, ctx, spec, lock_timeout))
+}
+
+async fn run(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    spec: &ReindexSpec,
+    lock_timeout: Option<Duration>,
+) -> SqlResult<Vec<Notice>> {
+    let mut notices = Vec::new();
+    // Held to the end: keeps other definitions and vacuum away, and lets writers through.
+    let mut guard = db.txns.begin(Isolation::ReadCommitted);
+    guard.set_lock_timeout(lock_timeout);
+    let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
+    let tables = ddl.what_to_reindex(spec, TableLock::ShareUpdateExclusive).await?;
+    guard.end_statement();
+    for (table, indexes) in tables {
+        if indexes.is_empty() {
+            let message =
+                format!("table \"{}\" has no indexes that can be reindexed concurrently", table.name);
+            notices.push(Notice::note(message));
+        }
+        for old in indexes {
+            let Some((table, index)) = current(db, table.oid, old) else { continue };
+            let mut txn = begin(db);
+            let beside = db.catalog.declare_index(&mut txn, &table, like(&index)).await?;
+            txn.commit().await?;
+            // Whoever has the table locked since before may write rows without knowing of the index.
+            guard.wait_for_table(table.oid, TableLock::Share).await?;
+            complete(db, table.oid, beside, lock_timeout).await?;
+            let (Some((table, index)), Some((_, new))) =
+                (current(db, table.oid, old), current(db, table.oid, beside))
+            else {
+                continue;
+            };
+            let mut txn = begin(db);
+            db.catalog.exchange_entries(&mut txn, &table, &index, &new).await?;
+            txn.commit().await?;
+            guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
+            if let Some((table, gone)) = current(db, table.oid, beside) {
+                drop_beside(db, &mut guard, &table, &gone).await?;
+            }
+        }
+    }
+    Ok(notices)
+}
+
+/// An index with the same keys, which belongs to no constraint.
+fn like(index: &IndexInfo) -> NewIndex {
+    NewIndex {
+        name: format!("{}_ccnew", index.name),
+        method: index.method,
+        unique: index.unique,
+        nulls_equal: index.nulls_equal,
+        primary: false,
+        constraint: false,
+        exclusion: None,
+        timing: index.timing,
+        columns: index.columns.clone(),
+        include: index.include.clone(),
+        predicate: index.predicate.clone(),
+    }
+}

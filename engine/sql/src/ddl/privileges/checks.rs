@@ -1,0 +1,159 @@
+//! What the session's role may define, change and drop. Each statement asks here once it has found and locked what it is about, so
+//! that nothing can come in its place behind the question.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    CatalogView, Commented, Names, Relation, Rights, RoutineInfo, TableInfo, TypeInfo, identifiers,
+};
+use sextant_parser::ast::{ObjectName, RoleName};
+use sextant_values::{SqlResult, SqlType, TypeCatalog};
+
+use super::role::denied;
+use crate::ddl::Ddl;
+
+impl Ddl<'_> {
+    /// The catalog, if the role has not all rights anyway.
+    pub(crate) fn limited(&mut self) -> Option<Arc<CatalogView>> {
+        let view = self.view();
+        (!view.is_superuser(self.ctx.role())).then_some(view)
+    }
+
+    /// 42501 unless the role has the rights of an object's owner.
+    pub(crate) fn must_own(&mut self, on: Commented) -> SqlResult<()> {
+        let Some(view) = self.limited() else { return Ok(()) };
+        let on = view.holder(on);
+        match on {
+            // Who may change roles was asked before.
+            Commented::Role(_) => Ok(()),
+            _ if view.owns(self.ctx.role(), on) => Ok(()),
+            Commented::Database(oid) => {
+                Err(denied(format!("must be owner of database {}", self.ctx.database_name(&view, oid))))
+            }
+            Commented::Type(oid) => {
+                Err(denied(format!("must be owner of type {}", self.type_called(&view, oid))))
+            }
+            Commented::Relation(oid, column) if column > 0 => Err(denied(format!(
+                "must be owner of relation {}",
+                view.called(Commented::Relation(oid, 0)).1
+            ))),
+            _ => Err(view.not_owner(on)),
+        }
+    }
+
+    pub(crate) fn must_own_relation(&mut self, relation: &Relation) -> SqlResult<()> {
+        self.must_own(Commented::Relation(relation.oid(), 0))
+    }
+
+    /// The same, or of its schema's: enough to drop it.
+    pub(crate) fn must_own_or_schema(&mut self, on: Commented, schema: u32) -> SqlResult<()> {
+        match self.limited() {
+            Some(view) if view.owns(self.ctx.role(), Commented::Schema(schema)) => Ok(()),
+            Some(_) => self.must_own(on),
+            None => Ok(()),
+        }
+    }
+
+    /// 42501 without any of these rights on an object.
+    pub(crate) fn must_have(&mut self, on: Commented, any_of: Rights) -> SqlResult<()> {
+        match self.limited() {
+            Some(view) if (view.rights(self.ctx.role(), on) & any_of).is_empty() => Err(match on {
+                Commented::Database(oid) => self.ctx.denied_on_database(&view, oid),
+                Commented::Type(oid) => {
+                    denied(format!("permission denied for type {}", self.type_called(&view, oid)))
+                }
+                _ => view.denied(on),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    /// A type's name, with its schema's where the name alone does not find it.
+    fn type_called(&self, view: &CatalogView, oid: u32) -> String {
+        let names = Names::new(Some(view), &self.ctx.session().search_path);
+        names.object_name(SqlType::REGTYPE, oid).unwrap_or_default()
+    }
+
+    /// 42501 where a table may not be emptied.
+    pub(crate) fn may_empty(&mut self, table: &TableInfo) -> SqlResult<()> {
+        self.must_have(Commented::Relation(table.oid, 0), Rights::TRUNCATE)
+    }
+
+    /// 42501 where LIKE may not look at a relation.
+    pub(crate) fn may_copy(&mut self, relation: u32) -> SqlResult<()> {
+        self.must_have(Commented::Relation(relation, 0), Rights::SELECT)
+    }
+
+    /// 42501 where a foreign key may not refer to a table at all.
+    pub(crate) fn may_refer_to_any(&mut self, table: &TableInfo) -> SqlResult<()> {
+        let columns: Vec<usize> = table.live_columns().map(|(n, _)| n).collect();
+        match columns.iter().any(|n| self.may_refer(table.oid, &[*n]).is_ok()) {
+            true => Ok(()),
+            false => self.may_refer(table.oid, &[]),
+        }
+    }
+
+    /// 42501 where it may not refer to these columns.
+    pub(crate) fn may_refer(&mut self, table: u32, columns: &[usize]) -> SqlResult<()> {
+        let Some(view) = self.limited() else { return Ok(()) };
+        let role = self.ctx.role();
+        let has = |column: i32| view.rights(role, Commented::Relation(table, column)).has(Rights::REFERENCES);
+        if has(0) || !columns.is_empty() && columns.iter().all(|n| has(*n as i32 + 1)) {
+            return Ok(());
+        }
+        Err(view.denied(Commented::Relation(table, 0)))
+    }
+
+    /// 42501 where something may not be of a type.
+    pub(crate) fn may_use_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
+        match declared {
+            Some(info) => self.must_have(Commented::Type(info.oid), Rights::USAGE),
+            None => Ok(()),
+        }
+    }
+
+    /// Whoever gives an object away must be able to become its new owner, who must be able to make it where it is.
+    pub(crate) fn may_give_to(&mut self, owner: u32, schema: Option<u32>) -> SqlResult<()> {
+        let Some(view) = self.limited() else { return Ok(()) };
+        self.must_be_member(owner)?;
+        let on = schema.map(Commented::Schema);
+        match on.filter(|on| !view.rights(owner, *on).has(Rights::CREATE)) {
+            Some(on) => Err(view.denied(on)),
+            None => Ok(()),
+        }
+    }
+
+    /// 42501 unless the session's role can become another one.
+    pub(crate) fn must_be_member(&mut self, of: u32) -> SqlResult<()> {
+        let view = self.view();
+        if view.is_member(self.ctx.role(), of) {
+            return Ok(());
+        }
+        Err(denied(format!("must be member of role \"{}\"", self.ctx.role_shown(&view, of))))
+    }
+
+    /// The OID of a role that a statement names.
+    pub(crate) fn role(&mut self, name: &RoleName) -> SqlResult<u32> {
+        let view = self.view();
+        self.ctx.role_meant(&view, name)
+    }
+
+    /// The same as [`Ddl::must_own_or_schema`] of a routine, which errors call as the statement does.
+    pub(crate) fn may_drop_routine(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
+        let word = routine.word();
+        let owned = self.must_own_or_schema(Commented::Routine(routine.oid), routine.namespace);
+        owned.map_err(|_| denied(format!("must be owner of {word} {}", identifiers::shown(name))))
+    }
+
+    /// 42501 where a trigger may not call a function.
+    pub(crate) fn may_call(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
+        let allowed = self.must_have(Commented::Routine(routine.oid), Rights::EXECUTE);
+        allowed.map_err(|_| denied(format!("permission denied for function {}", identifiers::shown(name))))
+    }
+
+    /// A routine that is changed.
+    pub(crate) fn own_routine(&mut self, routine: Arc<RoutineInfo>) -> SqlResult<Arc<RoutineInfo>> {
+        self.must_own(Commented::Routine(routine.oid))?;
+        Ok(routine)
+    }
+}

@@ -1,0 +1,65 @@
+//! ALTER DEFAULT PRIVILEGES: rights on what a role makes later.
+
+use sextant_catalog::{Acl, Granting, INVALID_GRANT, Kind, Rights};
+use sextant_parser::ast::{AlterDefaultPrivileges, GrantTarget, ObjectKind};
+use sextant_values::{SqlError, SqlResult};
+
+use super::grant::right_on;
+use crate::ddl::{Ddl, undefined_schema};
+
+impl Ddl<'_> {
+    pub(crate) async fn grant_later(&mut self, alter: &AlterDefaultPrivileges) -> SqlResult<()> {
+        let grant = &alter.grant;
+        let GrantTarget::Later(kind) = &grant.on else {
+            return Err(SqlError::internal("rights on later objects that are there"));
+        };
+        let (kind, word) = match kind {
+            ObjectKind::Table => (Kind::Table, "relation"),
+            ObjectKind::Sequence => (Kind::Sequence, "sequence"),
+            ObjectKind::Type => (Kind::Type, "type"),
+            ObjectKind::Schema => (Kind::Schema, "schema"),
+            _ => (Kind::Routine, "function"),
+        };
+        let to = self.grantees(&grant.roles)?;
+        let mut rights = if grant.privileges.is_empty() { kind.rights() } else { Rights::NONE };
+        for privilege in &grant.privileges {
+            if !privilege.columns.is_empty() {
+                let message = "default privileges cannot be set for columns";
+                return Err(SqlError::new(INVALID_GRANT, message));
+            }
+            rights = rights | right_on(&privilege.name, kind.rights(), word)?;
+        }
+        let mut owners = vec![self.ctx.role()];
+        if !alter.roles.is_empty() {
+            owners = self.roles_meant(&alter.roles)?;
+        }
+        let view = self.view();
+        let mut schemas = Vec::new();
+        for schema in &alter.schemas {
+            if kind == Kind::Schema {
+                let message = "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS";
+                return Err(SqlError::new(INVALID_GRANT, message));
+            }
+            schemas.push(view.namespace(self.ctx.schema(schema)).ok_or_else(|| undefined_schema(schema))?);
+        }
+        if schemas.is_empty() {
+            schemas.push(0);
+        }
+        for owner in owners {
+            self.must_be_member(owner)?;
+            for schema in &schemas {
+                let place = (owner, *schema, kind);
+                // In a schema there is what is given besides.
+                let usual = if *schema == 0 { Acl::usual(kind, owner) } else { Acl::default() };
+                let before = view.default_acl(place).map_or_else(|| usual.clone(), |acl| Acl::clone(acl));
+                let (option, cascade) = (grant.grant_option, grant.cascade);
+                let what = Granting { grant: grant.grant, option, cascade, to: &to, rights, by: owner };
+                let inherits = |role: u32, of: u32| view.inherits(role, of);
+                let after = before.after(&what, owner, &inherits)?.sorted();
+                let after = Some(after).filter(|after| *after != usual.clone().sorted());
+                self.db.catalog.set_default_acl(self.txn, place, after).await?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,348 @@
+//! GRANT and REVOKE of rights on what there is.
+
+use sextant_catalog::{Acl, Commented, EVERYBODY, Granting, INVALID_GRANT, Kind, Language, Relation, Rights};
+use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
+use sextant_query::bind::{find_type, undefined_table, undefined_type};
+use sextant_query::{Notice, functions};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::{Ddl, undefined_schema};
+use crate::prepare::undefined_language;
+
+/// What a statement gives: on the whole object, and on columns of it.
+pub(crate) struct Wanted<'a> {
+    whole: Rights,
+    columns: Vec<(&'a str, Rights)>,
+    /// ALL.
+    is_all: bool,
+}
+
+/// A kind of objects as messages about rights call it.
+fn word(kind: ObjectKind) -> &'static str {
+    match kind {
+        ObjectKind::Table => "relation",
+        ObjectKind::Sequence => "sequence",
+        ObjectKind::Database => "database",
+        ObjectKind::Domain => "domain",
+        ObjectKind::Function => "function",
+        ObjectKind::Procedure => "procedure",
+        ObjectKind::Routine => "routine",
+        ObjectKind::Language => "language",
+        ObjectKind::Schema => "schema",
+        ObjectKind::Type => "type",
+        ObjectKind::LargeObject => "large object",
+        _ => "object",
+    }
+}
+
+fn invalid(message: String) -> SqlError {
+    SqlError::new(INVALID_GRANT, message)
+}
+
+/// The right that a word names, if it is among those that there are on `what`.
+pub(crate) fn right_on(name: &str, all: Rights, what: &str) -> SqlResult<Rights> {
+    let right = Rights::named(name)
+        .ok_or_else(|| SqlError::syntax(format!("unrecognized privilege type \"{name}\"")))?;
+    match all.has(right) {
+        true => Ok(right),
+        false => {
+            let word = if right == Rights::TEMPORARY { "TEMP" } else { right.word() };
+            Err(invalid(format!("invalid privilege type {word} for {what}")))
+        }
+    }
+}
+
+impl<'a> Wanted<'a> {
+    /// Those on large objects.
+    pub(crate) fn of_large_objects(privileges: &'a [Privilege]) -> SqlResult<Rights> {
+        Wanted::of(privileges, ObjectKind::LargeObject, Kind::LargeObject).map(|wanted| wanted.whole)
+    }
+
+    fn of(privileges: &'a [Privilege], kind: ObjectKind, of: Kind) -> SqlResult<Wanted<'a>> {
+        if privileges.is_empty() {
+            return Ok(Wanted { whole: of.rights(), columns: Vec::new(), is_all: true });
+        }
+        let mut wanted = Wanted { whole: Rights::NONE, columns: Vec::new(), is_all: false };
+        for privilege in privileges {
+            if privilege.columns.is_empty() {
+                // ON t may be about a sequence.
+                let all = if of == Kind::Table { of.rights() | Kind::Sequence.rights() } else { of.rights() };
+                wanted.whole = wanted.whole | right_on(&privilege.name, all, word(kind))?;
+                continue;
+            }
+            if kind != ObjectKind::Table {
+                return Err(invalid("column privileges are only valid for relations".to_owned()));
+            }
+            let right = match privilege.name.as_str() {
+                "all" => Kind::Column.rights(),
+                name => right_on(name, Kind::Column.rights(), "column")?,
+            };
+            wanted.columns.extend(privilege.columns.iter().map(|column| (column.as_str(), right)));
+        }
+        Ok(wanted)
+    }
+}
+
+impl Ddl<'_> {
+    /// The command tag.
+    pub(crate) async fn grant(&mut self, grant: &Grant) -> SqlResult<&'static str> {
+        if let Some(by) = &grant.granted_by
+            && self.role(by)? != self.ctx.role()
+        {
+            let message = "grantor must be current user";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        if let GrantTarget::Objects(ObjectKind::LargeObject, objects) = &grant.on {
+            let to = self.grantees(&grant.roles)?;
+            self.grant_on_large_objects(grant, objects, &to).await?;
+            return Ok(if grant.grant { "GRANT" } else { "REVOKE" });
+        }
+        let (kind, targets) = self.locked_targets(&grant.on).await?;
+        let to = self.grantees(&grant.roles)?;
+        for on in targets {
+            self.grant_on(grant, kind, on, &to).await?;
+        }
+        Ok(if grant.grant { "GRANT" } else { "REVOKE" })
+    }
+
+    /// Who is given something; PUBLIC is everybody.
+    pub(crate) fn grantees(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
+        let one = |role: &RoleName| match role {
+            RoleName::Public => Ok(EVERYBODY),
+            role => self.role(role),
+        };
+        roles.iter().map(one).collect()
+    }
+
+    /// What rights are given on, locked so that nobody else changes them at the same time.
+    async fn locked_targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<Commented>)> {
+        loop {
+            let (kind, targets) = self.targets(on)?;
+            for on in &targets {
+                let oid = match on {
+                    // Something else has this OID in another database.
+                    Commented::Database(_) => on.place().0,
+                    _ => on.place().1,
+                };
+                self.lock_oid(oid, TableLock::ShareUpdateExclusive).await?;
+            }
+            self.txn.begin_statement();
+            let places = |targets: &[Commented]| targets.iter().map(|on| on.place()).collect::<Vec<_>>();
+            // The names may mean others now.
+            if places(&self.targets(on)?.1) == places(&targets) {
+                return Ok((kind, targets));
+            }
+        }
+    }
+
+    fn targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<Commented>)> {
+        match on {
+            GrantTarget::Objects(kind, objects) => {
+                let found: SqlResult<Vec<Commented>> =
+                    objects.iter().map(|object| self.target(*kind, object)).collect();
+                Ok((*kind, found?))
+            }
+            GrantTarget::AllInSchemas(kind, schemas) => {
+                let mut found = Vec::new();
+                for schema in schemas {
+                    self.all_in_schema(*kind, schema, &mut found)?;
+                }
+                Ok((*kind, found))
+            }
+            GrantTarget::Later(_) => Err(SqlError::internal("rights on later objects, given now")),
+        }
+    }
+
+    fn target(&mut self, kind: ObjectKind, object: &ObjectReference) -> SqlResult<Commented> {
+        let view = self.view();
+        Ok(match (object, kind) {
+            (ObjectReference::Function(signature), _) => match self.routine_meant(kind, signature)? {
+                Some(routine) => Commented::Routine(routine.oid),
+                None if functions::exists(signature.name.name()) => {
+                    return Err(SqlError::unsupported("GRANT and REVOKE on the system's own functions"));
+                }
+                None => return Err(self.missing_function(kind, signature)?),
+            },
+            (ObjectReference::Name(name), ObjectKind::Table | ObjectKind::Sequence) => {
+                return self.relation_target(kind, name);
+            }
+            (ObjectReference::Name(name), ObjectKind::Schema) => {
+                let schema = view.namespace(name.name()).ok_or_else(|| undefined_schema(name.name()))?;
+                Commented::Schema(schema)
+            }
+            (ObjectReference::Name(name), ObjectKind::Database) => {
+                Commented::Database(self.database_named(name.name())?)
+            }
+            (ObjectReference::Name(name), ObjectKind::Language) => {
+                let language = Language::named(name.name()).ok_or_else(|| undefined_language(name.name()))?;
+                Commented::Language(language.oid())
+            }
+            (ObjectReference::Name(name), ObjectKind::Type | ObjectKind::Domain) => {
+                let info = find_type(&view, self.ctx, name.schema(), name.name())?;
+                let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+                if kind == ObjectKind::Domain && info.domain().is_none() {
+                    let message = format!("\"{}\" is not a domain", info.name);
+                    return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+                }
+                Commented::Type(info.oid)
+            }
+            (_, kind) => return Err(SqlError::unsupported(format!("GRANT ON {}", kind.words()))),
+        })
+    }
+
+    fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<Commented> {
+        if sextant_query::system::find(name.schema(), name.name()).is_some() {
+            return Err(SqlError::unsupported("GRANT and REVOKE on the system's own relations"));
+        }
+        let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
+        let wrong = |what: &str| {
+            let message = format!("\"{}\" is {what}", found.name().1);
+            SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+        };
+        match (&found, kind) {
+            (Relation::Index(_), _) => return Err(wrong("an index")),
+            (Relation::Sequence(_), _) => {}
+            (_, ObjectKind::Sequence) => return Err(wrong("not a sequence")),
+            (Relation::Table(table), _) => crate::ddl::refuse_system(table)?,
+            (Relation::View(view), _) => crate::ddl::view::refuse_system_view(view)?,
+        }
+        Ok(Commented::Relation(found.oid(), 0))
+    }
+
+    /// ALL ... IN SCHEMA, the oldest first.
+    fn all_in_schema(&mut self, kind: ObjectKind, schema: &str, found: &mut Vec<Commented>) -> SqlResult<()> {
+        let view = self.view();
+        let schema = self.ctx.schema_named(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
+        let mut oids: Vec<u32> = match kind {
+            ObjectKind::Table | ObjectKind::Sequence => {
+                let is_wanted = |relation: &&Relation| match relation {
+                    Relation::Table(_) | Relation::View(_) => kind == ObjectKind::Table,
+                    Relation::Sequence(_) => kind == ObjectKind::Sequence,
+                    Relation::Index(_) => false,
+                };
+                let inside = view.relations().filter(|relation| relation.name().0 == schema);
+                inside.filter(is_wanted).map(Relation::oid).collect()
+            }
+            _ => {
+                let is_wanted = |is_procedure: bool| match kind {
+                    ObjectKind::Function => !is_procedure,
+                    ObjectKind::Procedure => is_procedure,
+                    _ => true,
+                };
+                let inside = view.routines().filter(|routine| routine.namespace == schema);
+                inside.filter(|routine| is_wanted(routine.is_procedure)).map(|routine| routine.oid).collect()
+            }
+        };
+        oids.sort_unstable();
+        found.extend(oids.into_iter().map(|oid| match kind {
+            ObjectKind::Table | ObjectKind::Sequence => Commented::Relation(oid, 0),
+            _ => Commented::Routine(oid),
+        }));
+        Ok(())
+    }
+
+    async fn grant_on(
+        &mut self,
+        grant: &Grant,
+        kind: ObjectKind,
+        on: Commented,
+        to: &[u32],
+    ) -> SqlResult<()> {
+        let view = self.view();
+        let of = view.kind_of(on);
+        // ON t says nothing about what t is: a sequence takes what it has of the rights that are named.
+        let names_rights = !grant.privileges.is_empty();
+        let said = if names_rights && kind == ObjectKind::Table { Kind::Table } else { of };
+        let mut wanted = Wanted::of(&grant.privileges, kind, said)?;
+        let name = match on {
+            Commented::Database(oid) => self.ctx.database_name(&view, oid).to_owned(),
+            on => view.called(on).1,
+        };
+        if of == Kind::Table && wanted.whole.has(Rights::USAGE) {
+            return Err(invalid("invalid privilege type USAGE for table".to_owned()));
+        }
+        if said != of && !of.rights().has(wanted.whole) {
+            let message = format!("sequence \"{name}\" only supports USAGE, SELECT, and UPDATE privileges");
+            self.warn(INVALID_GRANT, message);
+            wanted.whole = wanted.whole & of.rights();
+        }
+        if !wanted.whole.is_empty() {
+            self.give_rights(grant, on, (wanted.whole, wanted.is_all), to, &format!("\"{name}\"")).await?;
+        }
+        let Commented::Relation(oid, _) = on else { return Ok(()) };
+        let columns = view.relation(oid).map_or(&[][..], Relation::columns);
+        let mut parts: Vec<(i32, &str, Rights)> = Vec::new();
+        // What is taken on a table is taken on its columns.
+        if !grant.grant {
+            let also = wanted.whole & Rights::OF_COLUMNS;
+            let given = view.columns_given(oid).filter(|_| !also.is_empty());
+            let live = given.filter_map(|n| columns.get(n as usize - 1).map(|column| (n, column)));
+            parts.extend(live.map(|(n, column)| (n, column.name.as_str(), also)));
+        }
+        for (column, right) in &wanted.columns {
+            let n = columns.iter().position(|known| known.name == *column && !known.dropped);
+            let n = n.ok_or_else(|| {
+                let message = format!("column \"{column}\" of relation \"{name}\" does not exist");
+                SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+            })?;
+            parts.push((n as i32 + 1, column, *right));
+        }
+        for (n, column, right) in parts {
+            let part = Commented::Relation(oid, n);
+            let shown = format!("column \"{column}\" of relation \"{name}\"");
+            self.give_rights(grant, part, (right, wanted.is_all), to, &shown).await?;
+        }
+        Ok(())
+    }
+
+    async fn give_rights(
+        &mut self,
+        grant: &Grant,
+        on: Commented,
+        (rights, is_all): (Rights, bool),
+        to: &[u32],
+        shown: &str,
+    ) -> SqlResult<()> {
+        let view = self.view();
+        let of = view.kind_of(on);
+        let (role, owner) = (self.ctx.role(), view.owner_of(on));
+        let inherits = |role: u32, of: u32| view.inherits(role, of);
+        let acl = view.acl_of(on, of).into_owned();
+        // Whoever may give something on a table may give it on its columns.
+        let all = match on {
+            Commented::Relation(oid, 1..) => acl.and(&view.acl_of(Commented::Relation(oid, 0), Kind::Table)),
+            _ => acl.clone(),
+        };
+        let roles = view.roles().map(|role| role.oid);
+        let (by, may) = all.grantor((role, owner), rights, roles, &inherits);
+        let held = all.held(by, &inherits) | all.held_to_give(by, owner, &inherits);
+        if may.is_empty() && (held & of.rights()).is_empty() {
+            return Err(match on {
+                Commented::Database(oid) => self.ctx.denied_on_database(&view, oid),
+                on => view.denied(on),
+            });
+        }
+        let given = rights & may;
+        if given.is_empty() || !is_all && given != rights {
+            let (code, how) = match grant.grant {
+                true => ("01007", "were granted"),
+                false => ("01006", "could be revoked"),
+            };
+            let amount = if given.is_empty() { "no" } else { "not all" };
+            self.warn(code, format!("{amount} privileges {how} for {shown}"));
+        }
+        let Grant { grant, grant_option: option, cascade, .. } = *grant;
+        let what = Granting { grant, option, cascade, to, rights: given, by };
+        let after = acl.after(&what, owner, &inherits)?;
+        if after == acl {
+            return Ok(());
+        }
+        let after = Some(after).filter(|acl| of != Kind::Column || *acl != Acl::default());
+        self.db.catalog.set_acl(self.txn, on, after).await
+    }
+
+    fn warn(&mut self, code: &'static str, message: String) {
+        self.notices.push(Notice { severity: "WARNING", fields: SqlError::new(code, message) });
+    }
+}

@@ -1,0 +1,117 @@
+//! GRANT and REVOKE of roles.
+
+use sextant_catalog::{DATABASE_OWNER, INVALID_GRANT, Membership, RoleInfo};
+use sextant_parser::ast::{GrantRole, RoleName};
+use sextant_query::Notice;
+use sextant_values::{SqlError, SqlResult};
+
+use super::role::denied;
+use crate::ddl::Ddl;
+
+impl Ddl<'_> {
+    pub(crate) fn roles_meant(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
+        let view = self.view();
+        roles.iter().map(|role| self.ctx.role_meant(&view, role)).collect()
+    }
+
+    pub(crate) async fn grant_role(&mut self, grant: &GrantRole) -> SqlResult<()> {
+        let view = self.view();
+        let by = grant.granted_by.as_ref().map(|by| self.ctx.role_meant(&view, by)).transpose()?;
+        let members = self.roles_meant(&grant.roles)?;
+        for name in &grant.granted {
+            let view = self.view();
+            let oid = self.ctx.role_named(&view, name)?;
+            let Some(role) = view.role(oid) else { continue };
+            match grant.grant {
+                true => self.add_members(role, &members, grant.admin_option, by).await?,
+                false => self.remove_members(role, &members, grant.admin_option).await?,
+            }
+        }
+        Ok(())
+    }
+
+    /// 42501 unless the session's role may say who is a member of another.
+    fn may_give_role(&mut self, role: &RoleInfo) -> SqlResult<()> {
+        let own = self.ctx.role();
+        if self.is_superuser() {
+            return Ok(());
+        }
+        if role.superuser {
+            return Err(denied("must be superuser to alter superusers"));
+        }
+        if self.makes_roles() || self.view().gives_role(own, role.oid) {
+            return Ok(());
+        }
+        Err(denied(format!("must have admin option on role \"{}\"", role.name)))
+    }
+
+    /// Makes roles members of one. `by` is who is said to have done it.
+    pub(crate) async fn add_members(
+        &mut self,
+        role: &RoleInfo,
+        members: &[u32],
+        admin: bool,
+        by: Option<u32>,
+    ) -> SqlResult<()> {
+        if members.is_empty() {
+            return Ok(());
+        }
+        self.may_give_role(role)?;
+        if role.oid == DATABASE_OWNER {
+            return Err(SqlError::internal(format!("role \"{}\" cannot have explicit members", role.name)));
+        }
+        let own = self.ctx.role();
+        let grantor = by.unwrap_or(own);
+        if grantor != own && !self.is_superuser() {
+            return Err(denied("must be superuser to set grantor"));
+        }
+        for member in members {
+            let view = self.view();
+            let shown = self.ctx.role_shown(&view, *member);
+            if *member == DATABASE_OWNER {
+                return Err(SqlError::internal(format!("role \"{shown}\" cannot be a member of any role")));
+            }
+            if view.was_granted(role.oid, *member) {
+                let message = format!("role \"{}\" is a member of role \"{shown}\"", role.name);
+                return Err(SqlError::new(INVALID_GRANT, message));
+            }
+            if view.membership(role.oid, *member).is_some_and(|known| known.admin || !admin) {
+                let message = format!("role \"{shown}\" is already a member of role \"{}\"", role.name);
+                self.notices.push(Notice::note(message));
+                continue;
+            }
+            let new = Membership { role: role.oid, member: *member, grantor, admin };
+            self.db.catalog.join_role(self.txn, new).await?;
+        }
+        Ok(())
+    }
+
+    /// Ends memberships, or with `admin_only` the right to give the role on.
+    pub(crate) async fn remove_members(
+        &mut self,
+        role: &RoleInfo,
+        members: &[u32],
+        admin_only: bool,
+    ) -> SqlResult<()> {
+        if members.is_empty() {
+            return Ok(());
+        }
+        self.may_give_role(role)?;
+        for member in members {
+            let view = self.view();
+            let Some(known) = view.membership(role.oid, *member) else {
+                let shown = self.ctx.role_shown(&view, *member);
+                let message = format!("role \"{shown}\" is not a member of role \"{}\"", role.name);
+                self.notices.push(Notice::warning(message));
+                continue;
+            };
+            match admin_only {
+                true => {
+                    self.db.catalog.join_role(self.txn, Membership { admin: false, ..*known }).await?;
+                }
+                false => self.db.catalog.leave_role(self.txn, role.oid, *member).await?,
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,10 @@
+//! DDL of roles, ownership and privileges, and the privilege checks of other DDL.
+
+pub(crate) mod checks;
+pub(crate) mod defaults;
+pub(crate) mod grant;
+pub(crate) mod membership;
+pub(crate) mod owned;
+pub(crate) mod owner;
+pub(crate) mod role;
+pub(crate) mod role_setting;

@@ -1,0 +1,311 @@
+//! REASSIGN OWNED and DROP OWNED, and what keeps a role from being dropped.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use sextant_catalog::{Acl, CatalogView, Commented, DefaultPlace, Kind, Names, Relation, SUPERUSER};
+use sextant_executor::large_objects;
+use sextant_executor::large_objects::Object;
+use sextant_parser::ast::{
+    At, Drop, DropOwned, ObjectKind, ObjectName, ObjectReference, ReassignOwned, RoleName,
+};
+use sextant_query::expr::Wish;
+use sextant_query::{OpenDatabase, SessionContext};
+use sextant_tables::txn::Isolation;
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
+
+use crate::ddl::Ddl;
+
+/// So many objects are named that keep a role.
+const SHOWN_MAX: usize = 100;
+
+/// What belongs to a role, or has rights that were given to it, in the order of their OIDs.
+fn dependents(ctx: &SessionContext, view: &CatalogView, role: u32) -> Vec<(u32, i32, String)> {
+    let mut found: Vec<(u32, i32, String)> = Vec::new();
+    for on in owned(view, role) {
+        found.push((on.place().1, 0, format!("owner of {}", described(ctx, view, on))));
+    }
+    for (place, _) in view.acls().filter(|(_, acl)| acl.names(role)) {
+        let on = Commented::of_place(*place).filter(|on| view.owner_of(*on) != role);
+        let shown = on.filter(|on| is_there(view, *on)).map(|on| described(ctx, view, on));
+        found.extend(shown.map(|shown| (place.1, place.2, format!("privileges for {shown}"))));
+    }
+    for (place, acl) in view.default_acls() {
+        let shown = described_default(ctx, view, place);
+        if place.0 == role {
+            found.push((u32::MAX, 0, format!("owner of {shown}")));
+        } else if acl.names(role) {
+            found.push((u32::MAX, 1, format!("privileges for {shown}")));
+        }
+    }
+    for policy in view.policies().filter(|policy| policy.roles.contains(&role)) {
+        found.push((policy.oid, 0, format!("target of {}", view.policy_shown(policy))));
+    }
+    found.sort();
+    found
+}
+
+/// How much of a database other than the session's depends on a role; what all share is left out.
+fn count_elsewhere(view: &CatalogView, role: u32) -> usize {
+    let own = |place: &(u32, u32, i32)| !matches!(Commented::of_place(*place), Some(Commented::Database(_)));
+    let owned = owned(view, role).into_iter().filter(|on| own(&on.place())).count();
+    let given = view.acls().filter(|(place, acl)| own(place) && acl.names(role)).count();
+    let later = view.default_acls().filter(|((of, ..), acl)| *of == role || acl.names(role)).count();
+    owned + given + later + view.policies().filter(|policy| policy.roles.contains(&role)).count()
+}
+
+/// The large objects of a database that have to do with a role.
+async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<Object>> {
+    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    large_objects::owned(&db.catalog.view(None), txn.snapshot(), role).await
+}
+
+/// 2BP01 while objects belong to a role, or rights on them were given to it, in any database.
+pub(crate) async fn refuse_role_in_use(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    view: &CatalogView,
+    role: u32,
+) -> SqlResult<()> {
+    let name = ctx.role_shown(view, role);
+    let mut lines: Vec<String> = dependents(ctx, view, role).into_iter().map(|(.., line)| line).collect();
+    let objects = large_objects_of(db, role).await?;
+    lines.extend(objects.iter().map(|object| {
+        let how = if object.owner == role { "owner of" } else { "privileges for" };
+        format!("{how} large object {}", object.oid)
+    }));
+    for other in view.databases().filter(|other| other.oid != view.own_database()) {
+        let other_db = db.beside(other).await?;
+        let there = other_db.catalog.view(None);
+        match count_elsewhere(&there, role) + large_objects_of(&other_db, role).await?.len() {
+            0 => {}
+            1 => lines.push(format!("1 object in database {}", other.name)),
+            more => lines.push(format!("{more} objects in database {}", other.name)),
+        }
+    }
+    if lines.is_empty() {
+        return Ok(());
+    }
+    if lines.len() > SHOWN_MAX {
+        let more = lines.len() - SHOWN_MAX;
+        lines.truncate(SHOWN_MAX);
+        lines.push(format!("and {more} other objects (see server log for list)"));
+    }
+    let message = format!("role \"{name}\" cannot be dropped because some objects depend on it");
+    Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message).detail(lines.join("\n")))
+}
+
+/// Whether a column, or what it is of, is still there.
+fn is_there(view: &CatalogView, on: Commented) -> bool {
+    match on {
+        Commented::Relation(oid, column) if column > 0 => match view.relation(oid) {
+            Some(Relation::Table(table)) => {
+                table.columns.get(column as usize - 1).is_some_and(|column| !column.dropped)
+            }
+            other => other.is_some(),
+        },
+        _ => true,
+    }
+}
+
+/// `table t`, `column a of table s.t`, `function f(integer)`
+fn described(ctx: &SessionContext, view: &CatalogView, on: Commented) -> String {
+    let names = Names::new(Some(view), &ctx.session().search_path);
+    let (word, plain) = view.called(on);
+    let name = |ty: SqlType, oid: u32| names.object_name(ty, oid).unwrap_or_else(|| plain.clone());
+    match on {
+        Commented::Relation(oid, 0) => format!("{word} {}", name(SqlType::REGCLASS, oid)),
+        Commented::Relation(oid, column) => {
+            let columns = view.relation(oid).map_or(&[][..], Relation::columns);
+            let column = columns.get(column as usize - 1).map_or("", |column| &column.name);
+            format!("column {column} of {word} {}", name(SqlType::REGCLASS, oid))
+        }
+        Commented::Type(oid) => format!("{word} {}", name(SqlType::REGTYPE, oid)),
+        Commented::Routine(oid) => format!("{word} {}", name(SqlType::REGPROCEDURE, oid)),
+        Commented::Database(oid) => format!("{word} {}", ctx.database_name(view, oid)),
+        _ => format!("{word} {plain}"),
+    }
+}
+
+fn described_default(
+    ctx: &SessionContext,
+    view: &CatalogView,
+    (role, schema, kind): &DefaultPlace,
+) -> String {
+    let what = match kind {
+        Kind::Table => "relations",
+        Kind::Sequence => "sequences",
+        Kind::Routine => "functions",
+        Kind::Schema => "schemas",
+        _ => "types",
+    };
+    let role = ctx.role_shown(view, *role);
+    let shown = format!("default privileges on new {what} belonging to role {role}");
+    match view.namespace_name(*schema) {
+        Some(schema) => format!("{shown} in schema {schema}"),
+        None => shown,
+    }
+}
+
+impl Ddl<'_> {
+    /// The roles whose objects are meant. The session's must have their rights.
+    fn owners(&mut self, roles: &[RoleName], verb: &str) -> SqlResult<Vec<u32>> {
+        let owners = self.roles_meant(roles)?;
+        let view = self.view();
+        if owners.iter().any(|owner| !view.inherits(self.ctx.role(), *owner)) {
+            let message = format!("permission denied to {verb} objects");
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        Ok(owners)
+    }
+
+    /// The large objects of a role.
+    async fn objects_of(&mut self, owner: u32) -> SqlResult<Vec<Object>> {
+        let (view, newest) = (self.view(), self.txn.newest());
+        let mut found = Vec::new();
+        for object in large_objects::owned(&view, newest.clone(), owner).await? {
+            if object.owner == owner {
+                found.push(large_objects::find(&view, &newest, object.oid).await?);
+            }
+        }
+        Ok(found)
+    }
+
+    /// The first superuser owns what there must be.
+    fn refuse_system_owner(&mut self, owner: u32, doing: &str) -> SqlResult<()> {
+        if owner != SUPERUSER {
+            return Ok(());
+        }
+        let view = self.view();
+        let name = self.ctx.role_shown(&view, owner);
+        let message = format!(
+            "cannot {doing} objects owned by role {name} because they are required by the database system"
+        );
+        Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message))
+    }
+
+    pub(crate) async fn reassign_owned(&mut self, reassign: &ReassignOwned) -> SqlResult<()> {
+        let owners = self.owners(&reassign.roles, "reassign")?;
+        let new = self.owners(std::slice::from_ref(&reassign.new_owner), "reassign")?;
+        let Some(new) = new.first().copied() else { return Ok(()) };
+        for owner in owners {
+            self.refuse_system_owner(owner, "reassign ownership of")?;
+            for on in owned(&self.view(), owner) {
+                self.db.catalog.set_owner(self.txn, on, new).await?;
+            }
+            for object in self.objects_of(owner).await? {
+                self.put_owner(object, new).await?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn drop_owned(&mut self, drop: &DropOwned) -> SqlResult<()> {
+        let owners = self.owners(&drop.roles, "drop")?;
+        for owner in &owners {
+            self.refuse_system_owner(*owner, "drop")?;
+            self.take_from(*owner).await?;
+            for object in self.objects_of(*owner).await? {
+                large_objects::run(Wish::Unlink(object.oid), self.db, self.ctx, self.txn).await?;
+            }
+        }
+        let view = self.view();
+        let mut all: Vec<Commented> = owners.iter().flat_map(|owner| owned(&view, *owner)).collect();
+        all.sort_by_key(|on| Reverse(on.place().1));
+        self.drop_relations(&all, drop.cascade).await?;
+        for on in all {
+            let view = self.view();
+            match on {
+                Commented::Routine(oid) => {
+                    if let Some(routine) = view.routine(oid).cloned() {
+                        self.drop_routine(&routine, drop.cascade).await?;
+                    }
+                }
+                Commented::Type(oid) => {
+                    if let Some(info) = view.type_info(oid).cloned() {
+                        self.drop_type(&info, drop.cascade).await?;
+                    }
+                }
+                Commented::Schema(oid) => {
+                    if let Some(schema) = view.namespace_name(oid).map(str::to_owned) {
+                        self.drop_schema(&schema, drop.cascade).await?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Drops views before what they look at, and tables together, because their keys may refer to each other.
+    async fn drop_relations(&mut self, all: &[Commented], cascade: bool) -> SqlResult<()> {
+        for kind in [ObjectKind::View, ObjectKind::MaterializedView, ObjectKind::Table, ObjectKind::Sequence]
+        {
+            let view = self.view();
+            let is_wanted = |relation: &&Relation| match relation {
+                Relation::View(_) => kind == ObjectKind::View,
+                Relation::Table(table) if table.materialized.is_some() => {
+                    kind == ObjectKind::MaterializedView
+                }
+                Relation::Table(_) => kind == ObjectKind::Table,
+                Relation::Sequence(sequence) => kind == ObjectKind::Sequence && sequence.owner.is_none(),
+                Relation::Index(_) => false,
+            };
+            let relations = all.iter().filter_map(|on| match on {
+                Commented::Relation(oid, _) => view.relation(*oid),
+                _ => None,
+            });
+            let named = |relation: &Relation| {
+                let (schema, name) = relation.name();
+                let schema = view.namespace_name(schema).unwrap_or_default().to_owned();
+                ObjectReference::Name(ObjectName { parts: vec![schema, name.to_owned()], at: At(0) })
+            };
+            let objects: Vec<ObjectReference> = relations.filter(is_wanted).map(named).collect();
+            if !objects.is_empty() {
+                // One may be gone with another.
+                let drop = Drop { kind, concurrently: false, if_exists: true, objects, cascade };
+                let before = self.notices.len();
+                self.drop(&drop).await?;
+                self.notices.truncate(before);
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes from a role what it was given, and forgets what it gives on later objects.
+    async fn take_from(&mut self, role: u32) -> SqlResult<()> {
+        self.release_role(role).await?;
+        let view = self.view();
+        let inherits = |role: u32, of: u32| view.inherits(role, of);
+        for (place, acl) in view.acls().filter(|(_, acl)| acl.names(role)) {
+            let Some(on) = Commented::of_place(*place) else { continue };
+            let owner = view.owner_of(on);
+            if owner == role {
+                continue;
+            }
+            let acl = acl.without_role(role, owner, &inherits)?;
+            let acl = Some(acl).filter(|acl| place.2 == 0 || *acl != Acl::default());
+            self.db.catalog.set_acl(self.txn, on, acl).await?;
+        }
+        for (place, acl) in view.default_acls() {
+            if place.0 == role {
+                self.db.catalog.set_default_acl(self.txn, *place, None).await?;
+            } else if acl.names(role) {
+                let acl = acl.without_role(role, place.0, &inherits)?;
+                let acl = Some(acl).filter(|acl| place.1 == 0 || *acl != Acl::default());
+                self.db.catalog.set_default_acl(self.txn, *place, acl).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// What belongs to a role, the oldest first.
+fn owned(view: &CatalogView, role: u32) -> Vec<Commented> {
+    let own = view.owners().filter(|(_, owner)| *owner == role);
+    let mut all: Vec<Commented> =
+        own.filter_map(|((class, oid), _)| Commented::of_place((class, oid, 0))).collect();
+    all.sort_by_key(|on| on.place().1);
+    all
+}

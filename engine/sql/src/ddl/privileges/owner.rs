@@ -1,0 +1,139 @@
+//! ALTER ... OWNER TO.
+
+use sextant_catalog::{Commented, Relation, Rights, undefined_collation};
+use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
+use sextant_query::Notice;
+use sextant_query::bind::{find_type, undefined_table, undefined_type};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::object::{name_of, tag};
+use crate::ddl::view::refuse_system_view;
+use crate::ddl::{Ddl, refuse_system, undefined_schema};
+
+impl Ddl<'_> {
+    /// The command tag.
+    pub(crate) async fn set_owner(&mut self, set: &SetOwner) -> SqlResult<&'static str> {
+        if set.kind == ObjectKind::Database {
+            return self.give_database(set).await.map(|()| "ALTER DATABASE");
+        }
+        if set.kind == ObjectKind::LargeObject {
+            return self.give_large_object(set).await.map(|()| "ALTER LARGE OBJECT");
+        }
+        if set.kind == ObjectKind::Statistics {
+            return self.give_statistics(set).map(|()| "ALTER STATISTICS");
+        }
+        let tag = tag(set.kind)?;
+        let routine = match &set.object {
+            ObjectReference::Function(signature) => Some(self.routine_there(set.kind, signature)?),
+            ObjectReference::Operator(signature) => Some(self.operator_there(signature)?),
+            _ => None,
+        };
+        if let Some(routine) = routine {
+            let on = Commented::Routine(routine.oid);
+            self.give(on, &set.owner, Some(routine.namespace)).await?;
+            return Ok(tag);
+        }
+        let name = name_of(&set.object)?;
+        match set.kind {
+            ObjectKind::Schema => {
+                let schema =
+                    self.view().namespace(name.name()).ok_or_else(|| undefined_schema(name.name()))?;
+                self.give(Commented::Schema(schema), &set.owner, None).await?;
+            }
+            ObjectKind::Type | ObjectKind::Domain => {
+                let info = find_type(&self.view(), self.ctx, name.schema(), name.name())?;
+                let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+                self.give(Commented::Type(info.oid), &set.owner, Some(info.namespace)).await?;
+            }
+            ObjectKind::EventTrigger => self.give_event_trigger(name.name(), &set.owner).await?,
+            ObjectKind::Collation => {
+                let found = self.own_collation(name)?.ok_or_else(|| undefined_collation(name.name()))?;
+                self.give(Commented::Collation(found.oid), &set.owner, Some(found.namespace)).await?;
+            }
+            kind => {
+                if let Some(relation) = self.meant(kind, name, set.if_exists)? {
+                    self.give_relation(&relation, name, &set.owner).await?;
+                }
+            }
+        }
+        Ok(tag)
+    }
+
+    /// They have the owner of their table, as dumps say.
+    fn give_statistics(&mut self, set: &SetOwner) -> SqlResult<()> {
+        let found = self.statistics_named(name_of(&set.object)?)?;
+        let Some(found) = found else { return Err(self.missing(set.kind, &set.object)?) };
+        let view = self.view();
+        match self.role(&set.owner)? == view.owner_of(Commented::Relation(found.table.oid, 0)) {
+            true => Ok(()),
+            false => Err(SqlError::unsupported("another owner of statistics than their table's")),
+        }
+    }
+
+    async fn give_database(&mut self, set: &SetOwner) -> SqlResult<()> {
+        let on = Commented::Database(self.database_named(name_of(&set.object)?.name())?);
+        self.must_own(on)?;
+        if !self.creates_databases() {
+            let message = "permission denied to change owner of database";
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        self.give(on, &set.owner, None).await
+    }
+
+    /// Gives a relation away; a table with its indexes and the sequences of its columns.
+    pub(crate) async fn give_relation(
+        &mut self,
+        relation: &Relation,
+        name: &ObjectName,
+        owner: &RoleName,
+    ) -> SqlResult<()> {
+        match relation {
+            Relation::Index(index) => {
+                let message = format!("cannot change owner of index \"{}\"", index.name);
+                let error = SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+                    .hint("Change the ownership of the index's table, instead.");
+                self.notices.push(Notice { severity: "WARNING", fields: error });
+                return Ok(());
+            }
+            Relation::Sequence(sequence) => {
+                if let Some(table) = sequence.owner.and_then(|(table, _)| self.view().table(table).cloned()) {
+                    let message = format!("cannot change owner of sequence \"{}\"", sequence.name);
+                    let detail =
+                        format!("Sequence \"{}\" is linked to table \"{}\".", sequence.name, table.name);
+                    return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(detail));
+                }
+            }
+            Relation::Table(table) => refuse_system(table)?,
+            Relation::View(view) => refuse_system_view(view)?,
+        }
+        let oid = relation.oid();
+        self.lock_oid(oid, TableLock::AccessExclusive).await?;
+        // The name may stand for another one now, or for none.
+        self.find(name)?.filter(|now| now.oid() == oid).ok_or_else(|| undefined_table(name))?;
+        self.give(Commented::Relation(oid, 0), owner, Some(relation.name().0)).await?;
+        let new = self.role(owner)?;
+        let view = self.view();
+        let own = view.relations().filter(
+            |other| matches!(other, Relation::Sequence(s) if s.owner.is_some_and(|(table, _)| table == oid)),
+        );
+        for sequence in own {
+            self.db.catalog.set_owner(self.txn, Commented::Relation(sequence.oid(), 0), new).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives an object in a schema to another role. Who has it already gets it in any case, as dumps say it of everything.
+    async fn give(&mut self, on: Commented, owner: &RoleName, schema: Option<u32>) -> SqlResult<()> {
+        let owner = self.role(owner)?;
+        if self.view().owner_of(on) == owner {
+            return Ok(());
+        }
+        self.must_own(on)?;
+        self.may_give_to(owner, schema)?;
+        if matches!(on, Commented::Schema(_)) {
+            self.must_have(self.db.catalog.this_database(), Rights::CREATE)?;
+        }
+        self.db.catalog.set_owner(self.txn, on, owner).await
+    }
+}

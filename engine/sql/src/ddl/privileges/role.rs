@@ -1,0 +1,311 @@
+//! CREATE, ALTER, DROP and RENAME of roles.
+
+use std::mem::discriminant;
+
+use sextant_catalog::{Commented, Object, RoleInfo};
+use sextant_parser::ast::{AlterRole, CreateRole, DropRole, RoleName, RoleOption};
+use sextant_query::Notice;
+use sextant_values::password::{SALT_BYTES, Verifier};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, decode_text, sqlstate};
+
+use super::owned::refuse_role_in_use;
+use crate::ddl::Ddl;
+
+const RESERVED_NAME: &str = "42939";
+
+pub(crate) fn denied(message: impl Into<String>) -> SqlError {
+    SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+}
+
+/// Names that begin so are the system's.
+fn refuse_reserved(name: &str, detail: &str) -> SqlResult<()> {
+    if name.starts_with("pg_") {
+        let message = format!("role name \"{name}\" is reserved");
+        return Err(SqlError::new(RESERVED_NAME, message).detail(detail));
+    }
+    Ok(())
+}
+
+/// The same for a role that is to be altered.
+pub(crate) fn refuse_system_role(role: &RoleName) -> SqlResult<()> {
+    match role {
+        RoleName::Name(name, _) => refuse_reserved(name, "Cannot alter reserved roles."),
+        _ => Ok(()),
+    }
+}
+
+fn refuse_new_name(name: &str) -> SqlResult<()> {
+    refuse_reserved(name, "Role names starting with \"pg_\" are reserved.")
+}
+
+/// Each option can stand once.
+fn refuse_twice(options: &[RoleOption]) -> SqlResult<()> {
+    let told = |one: &&RoleOption| !matches!(one, RoleOption::SystemId(_));
+    let mut seen = Vec::with_capacity(options.len());
+    for kind in options.iter().filter(told).map(discriminant) {
+        if seen.contains(&kind) {
+            return Err(SqlError::syntax("conflicting or redundant options"));
+        }
+        seen.push(kind);
+    }
+    Ok(())
+}
+
+/// Whether a password is none: empty, or a verifier of an empty one.
+fn is_empty(role: &str, text: &str) -> bool {
+    text.is_empty() || Verifier::parse(text).is_some_and(|verifier| verifier.admits(role, ""))
+}
+
+impl Ddl<'_> {
+    /// Whether the session's role has every right.
+    pub(crate) fn is_superuser(&mut self) -> bool {
+        self.view().is_superuser(self.ctx.role())
+    }
+
+    /// Whether it may make roles and change them.
+    pub(crate) fn makes_roles(&mut self) -> bool {
+        let (view, own) = (self.view(), self.ctx.role());
+        view.is_superuser(own) || view.role(own).is_some_and(|role| role.create_role)
+    }
+
+    /// A role that statements name, as it is now.
+    pub(crate) fn role_there(&mut self, role: &RoleName) -> SqlResult<RoleInfo> {
+        let view = self.view();
+        let oid = self.ctx.role_meant(&view, role)?;
+        let role = view.role(oid).ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role with OID {oid} does not exist"))
+        })?;
+        Ok(RoleInfo::clone(role))
+    }
+
+    /// What is kept of a password: its verifier, whatever text was given.
+    fn verifier(&mut self, role: &str, text: Option<&str>) -> SqlResult<Option<String>> {
+        let Some(text) = text else { return Ok(None) };
+        if is_empty(role, text) {
+            let message = "empty string is not a valid password, clearing password";
+            self.notices.push(Notice::note(message));
+            return Ok(None);
+        }
+        if Verifier::parse(text).is_some() {
+            return Ok(Some(text.to_owned()));
+        }
+        let mut salt = [0; SALT_BYTES];
+        getrandom::fill(&mut salt)
+            .map_err(|error| SqlError::internal(format!("could not generate random salt: {error}")))?;
+        Ok(Some(Verifier::new(text, salt).to_string()))
+    }
+
+    /// Does to a description what an option says of the role itself.
+    fn describe_role(&mut self, role: &mut RoleInfo, option: &RoleOption) -> SqlResult<()> {
+        match option {
+            RoleOption::Superuser(on) => role.superuser = *on,
+            RoleOption::CreateDatabase(on) => role.create_db = *on,
+            RoleOption::CreateRole(on) => role.create_role = *on,
+            RoleOption::Inherit(on) => role.inherit = *on,
+            RoleOption::Login(on) => role.can_login = *on,
+            RoleOption::Replication(on) => role.replication = *on,
+            RoleOption::BypassRowSecurity(on) => role.bypass_rls = *on,
+            RoleOption::ConnectionLimit(limit) if *limit < -1 => {
+                let message = format!("invalid connection limit: {limit}");
+                return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+            }
+            RoleOption::ConnectionLimit(limit) => role.connection_limit = *limit,
+            RoleOption::Password(text) => role.password = self.verifier(&role.name, text.as_deref())?,
+            RoleOption::ValidUntil(text) => {
+                let formatting = self.ctx.formatting(self.ctx);
+                role.valid_until = match decode_text(text, SqlType::TIMESTAMPTZ, &formatting)? {
+                    Datum::TimestampTz(at) => Some(at),
+                    _ => None,
+                };
+            }
+            RoleOption::SystemId(_) => {
+                self.notices.push(Notice::note("SYSID can no longer be specified"));
+            }
+            RoleOption::InRole(_)
+            | RoleOption::Members(_)
+            | RoleOption::Admins(_)
+            | RoleOption::RemoveMembers(_) => {}
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn create_role(&mut self, create: &CreateRole) -> SqlResult<()> {
+        refuse_twice(&create.options)?;
+        let mut new = RoleInfo { can_login: create.user, ..RoleInfo::new(0, &create.name) };
+        for option in &create.options {
+            self.describe_role(&mut new, option)?;
+        }
+        let lacking = match &new {
+            _ if self.is_superuser() => None,
+            new if new.superuser => Some("must be superuser to create superusers"),
+            new if new.replication => Some("must be superuser to create replication users"),
+            new if new.bypass_rls => Some("must be superuser to create bypassrls users"),
+            _ if !self.makes_roles() => Some("permission denied to create role"),
+            _ => None,
+        };
+        lacking.map_or(Ok(()), |message| Err(denied(message)))?;
+        refuse_new_name(&create.name)?;
+        self.refuse_known_role(&create.name)?;
+        let new = self.db.catalog.create_role(self.txn, new).await?;
+        for option in &create.options {
+            match option {
+                RoleOption::InRole(roles) => {
+                    for role in roles {
+                        let role = self.role_there(role)?;
+                        self.add_members(&role, &[new.oid], false, None).await?;
+                    }
+                }
+                RoleOption::Members(members) => {
+                    let members = self.roles_meant(members)?;
+                    self.add_members(&new, &members, false, None).await?;
+                }
+                RoleOption::Admins(members) => {
+                    let members = self.roles_meant(members)?;
+                    self.add_members(&new, &members, true, None).await?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn refuse_known_role(&mut self, name: &str) -> SqlResult<()> {
+        if self.view().role_named(name).is_some() {
+            let message = format!("role \"{name}\" already exists");
+            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+        }
+        Ok(())
+    }
+
+    /// ALTER ROLE with options, and ALTER GROUP.
+    pub(crate) async fn alter_role(&mut self, alter: &AlterRole) -> SqlResult<()> {
+        refuse_system_role(&alter.role)?;
+        refuse_twice(&alter.options)?;
+        let old = self.role_there(&alter.role)?;
+        self.may_alter_role(&old, &alter.options)?;
+        let mut new = old.clone();
+        for option in &alter.options {
+            self.describe_role(&mut new, option)?;
+        }
+        if new != old {
+            self.db.catalog.alter_role(self.txn, new.clone()).await?;
+        }
+        for option in &alter.options {
+            match option {
+                RoleOption::Members(members) => {
+                    let members = self.roles_meant(members)?;
+                    self.add_members(&new, &members, false, None).await?;
+                }
+                RoleOption::RemoveMembers(members) => {
+                    let members = self.roles_meant(members)?;
+                    self.remove_members(&new, &members, false).await?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn may_alter_role(&mut self, role: &RoleInfo, options: &[RoleOption]) -> SqlResult<()> {
+        if self.is_superuser() {
+            return Ok(());
+        }
+        let says = |what: fn(&RoleOption) -> bool| options.iter().any(what);
+        if role.superuser || says(|option| matches!(option, RoleOption::Superuser(_))) {
+            let message = "must be superuser to alter superuser roles or change superuser attribute";
+            return Err(denied(message));
+        }
+        if role.replication || says(|option| matches!(option, RoleOption::Replication(_))) {
+            let message = "must be superuser to alter replication roles or change replication attribute";
+            return Err(denied(message));
+        }
+        if says(|option| matches!(option, RoleOption::BypassRowSecurity(_))) {
+            return Err(denied("must be superuser to change bypassrls attribute"));
+        }
+        // Everybody can give himself a new password.
+        let is_own_password = role.oid == self.ctx.role()
+            && !options.is_empty()
+            && options.iter().all(|option| matches!(option, RoleOption::Password(_)));
+        if is_own_password || self.makes_roles() { Ok(()) } else { Err(denied("permission denied")) }
+    }
+
+    pub(crate) async fn drop_role(&mut self, drop: &DropRole) -> SqlResult<()> {
+        if !self.makes_roles() {
+            return Err(denied("permission denied to drop role"));
+        }
+        for role in &drop.roles {
+            let RoleName::Name(name, _) = role else {
+                let message = "cannot use special role specifier in DROP ROLE";
+                return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+            };
+            let view = self.view();
+            let Some(role) = view.role_named(name) else {
+                let message = format!("role \"{name}\" does not exist");
+                self.skip_or(SqlError::new(sqlstate::UNDEFINED_OBJECT, message), drop.if_exists)?;
+                continue;
+            };
+            let session = self.ctx.session();
+            let whose = [(session.role, "current"), (session.session_role, "session")];
+            if let Some((_, whose)) = whose.iter().find(|(oid, _)| *oid == role.oid) {
+                let message = format!("{whose} user cannot be dropped");
+                return Err(SqlError::new(sqlstate::OBJECT_IN_USE, message));
+            }
+            if role.superuser && !self.is_superuser() {
+                return Err(denied("must be superuser to drop superusers"));
+            }
+            if role.is_system() {
+                let message =
+                    format!("cannot drop role {name} because it is required by the database system");
+                return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
+            }
+            self.lock_to_remove(Object::Role(role.oid)).await?;
+            refuse_role_in_use(self.db, self.ctx, &view, role.oid).await?;
+            self.db.catalog.drop_role(self.txn, role.oid).await?;
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn rename_role(&mut self, name: &str, to: &str) -> SqlResult<()> {
+        let view = self.view();
+        let role = view.role_named(name).ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role \"{name}\" does not exist"))
+        })?;
+        let session = self.ctx.session();
+        let whose = [(session.session_role, "session"), (session.role, "current")];
+        if let Some((_, whose)) = whose.iter().find(|(oid, _)| *oid == role.oid) {
+            return Err(SqlError::new(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                format!("{whose} user cannot be renamed"),
+            ));
+        }
+        refuse_new_name(name)?;
+        refuse_new_name(to)?;
+        self.refuse_known_role(to)?;
+        if role.superuser && !self.is_superuser() {
+            return Err(denied("must be superuser to rename superusers"));
+        }
+        if !self.makes_roles() {
+            return Err(denied("permission denied to rename role"));
+        }
+        let mut new = RoleInfo { name: to.to_owned(), ..RoleInfo::clone(role) };
+        // Such a hash has the name in it.
+        if matches!(new.password.as_deref().and_then(Verifier::parse), Some(Verifier::Md5(_))) {
+            new.password = None;
+            self.notices.push(Notice::note("MD5 password cleared because of role rename"));
+        }
+        self.db.catalog.alter_role(self.txn, new).await
+    }
+
+    /// What COMMENT ON ROLE is about.
+    pub(crate) fn role_commented(&mut self, name: &str) -> SqlResult<Commented> {
+        let view = self.view();
+        let role = self.ctx.role_named(&view, name)?;
+        if view.is_superuser(role) && !self.is_superuser() {
+            return Err(denied("must be superuser"));
+        }
+        if !self.makes_roles() {
+            return Err(denied("must have CREATEROLE privilege"));
+        }
+        Ok(Commented::Role(role))
+    }
+}

@@ -1,0 +1,79 @@
+//! ALTER ROLE and ALTER DATABASE with SET and RESET: what sessions begin with.
+
+use sextant_catalog::SettingsPlace;
+use sextant_parser::ast::{AlterRoleSet, SetValue, SetVariable};
+use sextant_query::database::sessions::undefined_database;
+use sextant_query::parse::setting_value;
+use sextant_values::SqlResult;
+
+use super::role::{denied, refuse_system_role};
+use crate::ddl::Ddl;
+
+impl Ddl<'_> {
+    /// The OID of a database.
+    pub(crate) fn database_named(&mut self, name: &str) -> SqlResult<u32> {
+        let view = self.view();
+        let is_only = !view.has_several_databases() && self.db.name().is_some_and(|own| *own == *name);
+        let found = if is_only { Some(view.own_database()) } else { self.ctx.database_named(&view, name) };
+        found.ok_or_else(|| undefined_database(name))
+    }
+
+    pub(crate) async fn alter_role_set(&mut self, alter: &AlterRoleSet) -> SqlResult<()> {
+        let role = match &alter.role {
+            Some(role) => {
+                refuse_system_role(role)?;
+                let role = self.role_there(role)?;
+                if role.superuser && !self.is_superuser() {
+                    return Err(denied("must be superuser to alter superusers"));
+                }
+                if role.oid != self.ctx.role() && !self.makes_roles() {
+                    return Err(denied("permission denied"));
+                }
+                role.oid
+            }
+            None => 0,
+        };
+        let database = match &alter.database {
+            Some(name) => Some(self.database_named(name)?),
+            None => None,
+        };
+        if role == 0 && !self.is_superuser() {
+            return Err(denied("must be superuser to alter settings globally"));
+        }
+        self.change_settings((database.unwrap_or(0), role), alter.variable.as_ref()).await
+    }
+
+    /// Sets or resets one of the settings of a place; all are reset without a variable.
+    pub(crate) async fn change_settings(
+        &mut self,
+        place: SettingsPlace,
+        to: Option<&SetVariable>,
+    ) -> SqlResult<()> {
+        let mut all = self.view().role_settings(place).to_vec();
+        match to {
+            None => all.clear(),
+            Some(SetVariable { name, value, .. }) => {
+                self.ctx.may_set(&self.db.catalog.view(Some(self.txn)), name)?;
+                let settings = self.ctx.settings();
+                let value = match (value, settings) {
+                    (SetValue::Current, Some(settings)) => Some(settings.show(name)?),
+                    (value, _) => setting_value(name, value)?,
+                };
+                let name = match settings {
+                    Some(settings) => settings.check(name, value.as_deref())?,
+                    None => name.clone(),
+                };
+                let is_it = |one: &String| {
+                    one.split_once('=').is_some_and(|(known, _)| known.eq_ignore_ascii_case(&name))
+                };
+                match (all.iter().position(is_it), value) {
+                    (Some(n), Some(value)) => all[n] = format!("{name}={value}"),
+                    (None, Some(value)) => all.push(format!("{name}={value}")),
+                    (Some(n), None) => _ = all.remove(n),
+                    (None, None) => {}
+                }
+            }
+        }
+        self.db.catalog.set_role_settings(self.txn, place, all).await
+    }
+}

@@ -1,0 +1,53 @@
+//! Validation of the body of an SQL function.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Body, RoutineInfo};
+use sextant_query::bind::Variables;
+use sextant_query::{OpenDatabase, SessionContext, parse};
+use sextant_tables::txn::Transaction;
+use sextant_values::{SqlResult, SqlType, TypeClass};
+
+use crate::prepare;
+use crate::routines::{check_result, take_path};
+
+/// Binds the statements of an SQL function, and checks the type of their result.
+pub(crate) async fn check_sql_body(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    routine: &Arc<RoutineInfo>,
+) -> SqlResult<()> {
+    let body = &routine.body;
+    let statements = match body {
+        Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_) => Vec::new(),
+        Body::Text(text) => parse(text)?,
+        Body::Statements(texts, _) => {
+            let all = texts.iter().map(|text| parse(text)).collect::<SqlResult<Vec<_>>>()?;
+            all.into_iter().flatten().collect()
+        }
+    };
+    let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
+    // What the arguments are is known only when it is called.
+    if types.iter().any(|ty| ty.class() == TypeClass::Pseudo) {
+        return Ok(());
+    }
+    let view = db.catalog.view(Some(txn));
+    let mut ctx = ctx.clone();
+    ctx.set_view(view);
+    if matches!(body, Body::Text(_)) {
+        take_path(&mut ctx, routine);
+    }
+    let variables = Arc::new(Variables::of_arguments(routine, &types, &ctx.names()));
+    let mut last = None;
+    for mut statement in statements {
+        if !statement.kind.is_executed() {
+            last = None;
+            continue;
+        }
+        statement.variables = Some(variables.clone());
+        let prepared = prepare(db, &ctx, Some(txn), &statement, &[]).await?;
+        last = Some(prepared);
+    }
+    check_result(routine, last.as_ref().map(|prepared| &prepared.columns[..]), &ctx.names())
+}

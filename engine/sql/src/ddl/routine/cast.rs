@@ -1,0 +1,125 @@
+//! CREATE CAST and DROP CAST.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    Body, CAST, CacheSlot, CastInfo, Commented, DeclaredType, Language, PG_CATALOG, Parameter, RoutineInfo,
+    Way,
+};
+use sextant_parser::ast::{CreateCast, Drop, ObjectReference, TypeName};
+use sextant_query::Notice;
+use sextant_values::functions::Volatility;
+use sextant_values::{SqlError, SqlResult, TypeClass, sqlstate};
+
+use super::definition::is_alike;
+use crate::ddl::Ddl;
+use crate::ddl::privileges::role::denied;
+
+fn invalid(message: String) -> SqlError {
+    SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
+}
+
+impl Ddl<'_> {
+    pub(crate) async fn create_cast(&mut self, create: &CreateCast) -> SqlResult<()> {
+        let (from, to) = (self.routine_type(&create.from)?, self.routine_type(&create.to)?);
+        let (shown_from, shown_to) = (self.cast_side(from)?, self.cast_side(to)?);
+        for (side, which, shown) in [(from, "source", &shown_from), (to, "target", &shown_to)] {
+            if side.ty.class() == TypeClass::Pseudo {
+                let message = format!("{which} data type {shown} is a pseudo-type");
+                return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+            }
+            if side.oid != side.ty.oid
+                && self.view().type_info(side.oid).is_some_and(|of| of.domain().is_some())
+            {
+                let message = format!("cast will be ignored because the {which} data type is a domain");
+                self.notices.push(Notice::warning(message));
+            }
+        }
+        let owns = |ddl: &mut Self, of: DeclaredType| ddl.must_own(Commented::Type(of.oid)).is_ok();
+        if !owns(self, from) && !owns(self, to) {
+            return Err(denied(format!("must be owner of type {shown_from} or type {shown_to}")));
+        }
+        if from.oid == to.oid {
+            return Err(invalid("source data type and target data type are the same".to_owned()));
+        }
+        if self.view().cast(from.ty.oid, to.ty.oid).is_some() {
+            let message = format!("cast from type {shown_from} to type {shown_to} already exists");
+            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+        }
+        let (mut call, mut volatility) = (None, Volatility::Immutable);
+        if let Some(signature) = &create.function {
+            let first = signature.input_types().and_then(|types| types.first().copied().cloned());
+            if let Some(first) = first
+                && !is_alike(from.ty, self.routine_type(&first)?.ty)
+            {
+                let message =
+                    "argument of cast function must match or be binary-coercible from source data type";
+                return Err(invalid(message.to_owned()));
+            }
+            let found = self.function_of(&signature.name, &[from.ty], false)?;
+            if found.given.oid != to.ty.oid {
+                let message =
+                    "return data type of cast function must match or be binary-coercible to target data type";
+                return Err(invalid(message.to_owned()));
+            }
+            if found.volatility == Volatility::Volatile {
+                return Err(invalid("cast function must not be volatile".to_owned()));
+            }
+            (call, volatility) = (Some(found.text), found.volatility);
+        }
+        let side = |of| Parameter { name: None, way: Way::In, of, default: None };
+        let is_same = create.function.is_none() && !create.inout;
+        let new = RoutineInfo {
+            oid: 0,
+            namespace: PG_CATALOG,
+            name: CAST.to_owned(),
+            is_procedure: false,
+            language: Language::Sql,
+            parameters: vec![side(from), side(to)],
+            result: to,
+            gives_rows: false,
+            volatility,
+            strict: false,
+            definer: false,
+            leakproof: false,
+            parallel: "s".to_owned(),
+            cost: 1.0,
+            rows: 0.0,
+            settings: Vec::new(),
+            body: Body::Cast(Box::new(CastInfo { call, is_same, context: create.context })),
+            program: CacheSlot::default(),
+        };
+        self.define_routine(new, false).await.map(drop)
+    }
+
+    fn cast_side(&mut self, of: DeclaredType) -> SqlResult<String> {
+        Ok(self.binder()?.shown(of.ty))
+    }
+
+    /// The conversion that two types name; `None` when nobody made it.
+    pub(crate) fn cast_meant(
+        &mut self,
+        from: &TypeName,
+        to: &TypeName,
+    ) -> SqlResult<Option<Arc<RoutineInfo>>> {
+        let (from, to) = (self.routine_type(from)?, self.routine_type(to)?);
+        Ok(self.view().cast(from.ty.oid, to.ty.oid).cloned())
+    }
+
+    pub(crate) async fn drop_casts(&mut self, drop: &Drop) -> SqlResult<&'static str> {
+        for object in &drop.objects {
+            let ObjectReference::Cast(from, to) = object else { continue };
+            match self.cast_meant(from, to)? {
+                Some(cast) => {
+                    self.must_own(Commented::Routine(cast.oid))?;
+                    self.drop_routine(&cast, drop.cascade).await?;
+                }
+                None => {
+                    let error = self.missing(drop.kind, object)?;
+                    self.skip_or(error, drop.if_exists)?;
+                }
+            }
+        }
+        Ok("DROP CAST")
+    }
+}

@@ -1,0 +1,741 @@
+//! CREATE FUNCTION, CREATE PROCEDURE, ALTER FUNCTION.
+
+pub(crate) mod aggregate;
+pub(crate) mod body;
+pub(crate) mod cast;
+pub(crate) mod definition;
+pub(crate) mod operator;
+
+use std::sync::Arc;
+
+use body::check_sql_body;
+use sextant_catalog::{
+    Body, CacheSlot, Commented, DeclaredType, Language, Parameter, RoutineInfo, Way, quoted,
+};
+use sextant_parser::ast;
+use sextant_parser::ast::{
+    AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
+    FunctionSignature, ObjectKind, ParameterMode, SetValue, Statement, TypeName,
+};
+use sextant_query::SessionContext;
+use sextant_query::parse::setting_value;
+use sextant_tables::txn::TableLock;
+use sextant_values::functions::Volatility;
+use sextant_values::functions::resolve::is_determined;
+use sextant_values::types::ROW_OF;
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_volume::BoxFuture;
+
+use super::Ddl;
+use super::cascade::others_depend;
+use crate::prepare::{may_use_language, undefined_language};
+use crate::routines::check_body;
+
+/// A definition that cannot be.
+pub(super) fn invalid(message: impl Into<String>) -> SqlError {
+    SqlError::new(sqlstate::INVALID_FUNCTION_DEFINITION, message)
+}
+
+/// `"f" is an aggregate function`, where only others are meant.
+fn refuse_aggregate(routine: &RoutineInfo) -> SqlResult<()> {
+    match routine.aggregate() {
+        Some(_) => {
+            let message = format!("\"{}\" is an aggregate function", routine.name);
+            Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+        }
+        None => Ok(()),
+    }
+}
+
+/// What the words of a definition say, where they say it.
+#[derive(Default)]
+struct Said {
+    language: Option<String>,
+    source: Option<String>,
+    volatility: Option<Volatility>,
+    strict: Option<bool>,
+    definer: Option<bool>,
+    leakproof: Option<bool>,
+    parallel: Option<String>,
+    cost: Option<f32>,
+    rows: Option<f32>,
+    settings: Vec<(String, Option<String>)>,
+    resets: bool,
+}
+
+/// Says something once.
+fn once<T>(place: &mut Option<T>, value: T) -> SqlResult<()> {
+    match place.replace(value) {
+        None => Ok(()),
+        Some(_) => Err(SqlError::syntax("conflicting or redundant options")),
+    }
+}
+
+fn number(text: &str, what: &str) -> SqlResult<f32> {
+    let number = text.parse::<f32>().ok().filter(|number| *number > 0.0);
+    let refused = || SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("{what} must be positive"));
+    number.ok_or_else(refused)
+}
+
+impl Said {
+    fn of(options: &[FunctionOption], ctx: &SessionContext) -> SqlResult<Said> {
+        let mut said = Said::default();
+        for option in options {
+            match option {
+                FunctionOption::As(texts) => match &texts[..] {
+                    [text] => once(&mut said.source, text.clone())?,
+                    _ => return Err(invalid("only one AS item needed for language \"sql\"")),
+                },
+                FunctionOption::Language(name) => once(&mut said.language, name.clone())?,
+                FunctionOption::Immutable => once(&mut said.volatility, Volatility::Immutable)?,
+                FunctionOption::Stable => once(&mut said.volatility, Volatility::Stable)?,
+                FunctionOption::Volatile => once(&mut said.volatility, Volatility::Volatile)?,
+                FunctionOption::Strict(strict) => once(&mut said.strict, *strict)?,
+                FunctionOption::SecurityDefiner(definer) => once(&mut said.definer, *definer)?,
+                FunctionOption::Leakproof(leakproof) => once(&mut said.leakproof, *leakproof)?,
+                FunctionOption::Cost(cost) => once(&mut said.cost, number(cost, "COST")?)?,
+                FunctionOption::Rows(rows) => once(&mut said.rows, number(rows, "ROWS")?)?,
+                FunctionOption::Parallel(word) => {
+                    let letter = match word.as_str() {
+                        "safe" => "s",
+                        "restricted" => "r",
+                        "unsafe" => "u",
+                        _ => {
+                            let message = "parameter \"parallel\" must be SAFE, RESTRICTED, or UNSAFE";
+                            return Err(SqlError::syntax(message));
+                        }
+                    };
+                    once(&mut said.parallel, letter.to_owned())?;
+                }
+                FunctionOption::Set(set) => {
+                    let value = match &set.value {
+                        SetValue::Current => ctx.setting(&set.name),
+                        value => setting_value(&set.name, value)?,
+                    };
+                    said.settings.push((set.name.clone(), value));
+                }
+                FunctionOption::ResetAll => said.resets = true,
+                FunctionOption::Window => return Err(SqlError::unsupported("a window function of your own")),
+                FunctionOption::Transform(_) => return Err(SqlError::unsupported("TRANSFORM")),
+                FunctionOption::Support(_) => return Err(SqlError::unsupported("SUPPORT")),
+            }
+        }
+        Ok(said)
+    }
+
+    /// Settings as a routine keeps them, over those that it has.
+    fn settings(&self, before: &[String]) -> Vec<String> {
+        let mut all = if self.resets { Vec::new() } else { before.to_vec() };
+        for (name, value) in &self.settings {
+            all.retain(|setting| setting.split_once('=').map(|(own, _)| own) != Some(name.as_str()));
+            all.extend(value.iter().map(|value| format!("{name}={value}")));
+        }
+        all
+    }
+}
+
+/// `42P13` for what only functions have.
+fn refuse_for_procedure(is_procedure: bool, options: &[FunctionOption]) -> SqlResult<()> {
+    use FunctionOption as O;
+    let is_of_functions = |option: &FunctionOption| {
+        matches!(
+            option,
+            O::Window
+                | O::Immutable
+                | O::Stable
+                | O::Volatile
+                | O::Strict(_)
+                | O::Leakproof(_)
+                | O::Cost(_)
+                | O::Rows(_)
+        )
+    };
+    match is_procedure && options.iter().any(is_of_functions) {
+        true => Err(invalid("invalid attribute in procedure definition")),
+        false => Ok(()),
+    }
+}
+
+/// What says what a pseudo-type stands for.
+fn needed_for(ty: SqlType) -> &'static str {
+    match ty.oid {
+        oids::ANYRANGE | oids::ANYMULTIRANGE => "anyrange or anymultirange",
+        oids::ANYCOMPATIBLERANGE | oids::ANYCOMPATIBLEMULTIRANGE => {
+            "anycompatiblerange or anycompatiblemultirange"
+        }
+        oids::ANYCOMPATIBLE | oids::ANYCOMPATIBLEARRAY | oids::ANYCOMPATIBLENONARRAY => {
+            "anycompatible, anycompatiblearray, anycompatiblenonarray, anycompatiblerange, or anycompatiblemultirange"
+        }
+        _ => "anyelement, anyarray, anynonarray, anyenum, anyrange, or anymultirange",
+    }
+}
+
+impl Ddl<'_> {
+    /// A type as a routine declares it.
+    pub(super) fn routine_type(&mut self, name: &TypeName) -> SqlResult<DeclaredType> {
+        let binder = self.binder()?;
+        if name.of_column {
+            let of = sextant_parser::plpgsql::DataType::Of(name.name.parts.clone());
+            let mut binder = binder;
+            let (ty, rules) = binder.variable_type(&of)?;
+            return Ok(DeclaredType { ty, oid: rules.map_or(ty.oid, |rules| rules.oid) });
+        }
+        let plain = TypeName { set_of: false, ..name.clone() };
+        let declared = binder.type_or_row(&plain)?;
+        self.may_use_type(declared.user.as_ref())?;
+        let user = declared.user.filter(|user| !user.is_element_of(declared.ty));
+        let oid = user.map_or(declared.ty.oid, |user| user.oid);
+        Ok(DeclaredType { ty: SqlType { typmod: -1, ..declared.ty }, oid })
+    }
+
+    pub(super) fn routine_parameters(&mut self, given: &[FunctionParameter]) -> SqlResult<Vec<Parameter>> {
+        let (mut all, mut has_default) = (Vec::<Parameter>::with_capacity(given.len()), false);
+        for one in given {
+            let of = self.routine_type(&one.ty)?;
+            let way = match one.mode {
+                ParameterMode::In => Way::In,
+                ParameterMode::Out => Way::Out,
+                ParameterMode::InOut => Way::Both,
+                ParameterMode::Variadic => Way::Variadic,
+            };
+            if way == Way::Variadic && !of.ty.is_array() && !matches!(of.ty.oid, oids::ANYARRAY | oids::ANY) {
+                return Err(invalid("VARIADIC parameter must be an array"));
+            }
+            if all.iter().any(|other| other.way == Way::Variadic && way.is_input()) {
+                return Err(invalid("VARIADIC parameter must be the last input parameter"));
+            }
+            let is_taken = |other: &Parameter| {
+                other.name == one.name
+                    && (other.way.is_input() == way.is_input() || other.way.is_output() == way.is_output())
+            };
+            if one.name.is_some() && all.iter().any(is_taken) {
+                let name = one.name.as_deref().unwrap_or_default();
+                return Err(invalid(format!("parameter name \"{name}\" used more than once")));
+            }
+            let default = match &one.default {
+                Some(_) if !way.is_input() => {
+                    return Err(invalid("only input parameters can have default values"));
+                }
+                Some(value) => Some(self.parameter_default(value, of.ty)?),
+                None if has_default && way.is_input() => {
+                    let message = "input parameters after one with a default value must also have defaults";
+                    return Err(invalid(message));
+                }
+                None => None,
+            };
+            has_default |= default.is_some();
+            all.push(Parameter { name: one.name.clone(), way, of, default });
+        }
+        Ok(all)
+    }
+
+    fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<String> {
+        let mut binder = self.binder()?;
+        binder.parameter_default(value, ty)?;
+        binder.kept_text(value)
+    }
+
+    /// What it gives: the type, whether rows, and the parameters that RETURNS TABLE adds.
+    fn routine_result(
+        &mut self,
+        create: &CreateFunction,
+        parameters: &mut Vec<Parameter>,
+    ) -> SqlResult<(DeclaredType, bool)> {
+        let plain = |ty: SqlType| DeclaredType { ty, oid: ty.oid };
+        let outputs: Vec<DeclaredType> =
+            parameters.iter().filter(|one| one.way.is_output()).map(|one| one.of).collect();
+        let of_outputs = match &outputs[..] {
+            [] => None,
+            [one] if !create.procedure => Some(*one),
+            _ => Some(plain(SqlType::RECORD)),
+        };
+        match &create.returns {
+            None if create.procedure => Ok((of_outputs.unwrap_or(plain(SqlType::VOID)), false)),
+            None => match of_outputs {
+                Some(result) => Ok((result, false)),
+                None => Err(invalid("function result type must be specified")),
+            },
+            Some(FunctionResult::Type(ty)) => {
+                let result = self.routine_type(ty)?;
+                if let Some(wanted) = of_outputs.filter(|wanted| wanted.oid != result.oid) {
+                    let shown = self.binder()?.shown(wanted.ty);
+                    let message = format!("function result type must be {shown} because of OUT parameters");
+                    return Err(invalid(message));
+                }
+                Ok((result, ty.set_of))
+            }
+            Some(FunctionResult::Table(columns)) => {
+                for column in columns {
+                    let of = self.routine_type(&column.ty)?;
+                    if parameters.iter().any(|other| other.name.as_ref() == Some(&column.name)) {
+                        let message = format!("parameter name \"{}\" used more than once", column.name);
+                        return Err(invalid(message));
+                    }
+                    let name = Some(column.name.clone());
+                    parameters.push(Parameter { name, way: Way::Table, of, default: None });
+                }
+                let result = match &parameters[parameters.len() - columns.len()..] {
+                    [one] => one.of,
+                    _ => plain(SqlType::RECORD),
+                };
+                Ok((result, true))
+            }
+        }
+    }
+
+    fn routine_body(&mut self, create: &CreateFunction, said: &Said) -> SqlResult<(Language, Body)> {
+        let language = match (&said.language, &create.body) {
+            (Some(name), _) => Language::named(name).ok_or_else(|| undefined_language(name))?,
+            (None, Some(_)) => Language::Sql,
+            (None, None) => return Err(invalid("no language specified")),
+        };
+        let body = match (&create.body, &said.source) {
+            (Some(_), Some(_)) => return Err(invalid("duplicate function body specified")),
+            (Some(_), None) if language != Language::Sql => {
+                return Err(invalid("inline SQL function body only valid for language SQL"));
+            }
+            (Some(FunctionBody::Return(value)), None) => {
+                let text = self.binder()?.kept_text(value)?;
+                Body::Statements(vec![format!("SELECT {text}")], true)
+            }
+            (Some(FunctionBody::Atomic(statements)), None) => {
+                let mut texts = Vec::with_capacity(statements.len());
+                for statement in statements {
+                    texts.push(match statement {
+                        Statement::Return(value) => format!("SELECT {}", self.binder()?.kept_text(value)?),
+                        Statement::Query(query) => self.binder()?.kept_query(query)?,
+                        other => other.to_string(),
+                    });
+                }
+                Body::Statements(texts, false)
+            }
+            (None, Some(text)) => Body::Text(text.clone()),
+            (None, None) => return Err(invalid("no function body specified")),
+        };
+        Ok((language, body))
+    }
+
+    pub(super) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
+        let (namespace, name) = self.place(&create.name)?;
+        refuse_for_procedure(create.procedure, &create.options)?;
+        let said = Said::of(&create.options, self.ctx)?;
+        let mut parameters = self.routine_parameters(&create.parameters)?;
+        let (result, gives_rows) = self.routine_result(create, &mut parameters)?;
+        let declared: Vec<SqlType> =
+            parameters.iter().filter(|one| one.way.is_input()).map(|one| one.of.ty).collect();
+        let outputs = parameters.iter().filter(|one| one.way.is_output()).map(|one| one.of.ty);
+        if let Some(open) = outputs.chain([result.ty]).find(|ty| !is_determined(*ty, &declared)) {
+            let (shown, needed) = (open.name(), needed_for(open));
+            return Err(invalid("cannot determine result data type")
+                .detail(format!("A result of type {shown} requires at least one input of type {needed}.")));
+        }
+        let (language, body) = self.routine_body(create, &said)?;
+        may_use_language(&self.view(), self.ctx, language)?;
+        if result.oid == oids::TRIGGER && !parameters.is_empty() {
+            return Err(invalid("trigger functions cannot have declared arguments")
+                .hint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead."));
+        }
+        if result.oid == oids::EVENT_TRIGGER {
+            if !parameters.is_empty() {
+                return Err(invalid("event trigger functions cannot have declared arguments"));
+            }
+            // Builds that do not know the type could not read the catalog.
+            self.db.catalog.allow_large_objects().await?;
+        }
+        if matches!(result.oid, oids::TRIGGER | oids::EVENT_TRIGGER) && language == Language::Sql {
+            let message = format!("SQL functions cannot return type {}", result.ty.name());
+            return Err(invalid(&message));
+        }
+        if said.rows.is_some() && !gives_rows {
+            let message = "ROWS is not applicable when function does not return a set";
+            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+        }
+        let new = RoutineInfo {
+            oid: 0,
+            namespace,
+            name,
+            is_procedure: create.procedure,
+            language,
+            parameters,
+            result,
+            gives_rows,
+            volatility: said.volatility.unwrap_or(Volatility::Volatile),
+            strict: said.strict.unwrap_or(false),
+            definer: said.definer.unwrap_or(false),
+            leakproof: said.leakproof.unwrap_or(false),
+            parallel: said.parallel.clone().unwrap_or_else(|| "u".to_owned()),
+            cost: said.cost.unwrap_or(100.0),
+            rows: said.rows.unwrap_or(if gives_rows { 1000.0 } else { 0.0 }),
+            settings: said.settings(&[]),
+            body,
+            program: CacheSlot::default(),
+        };
+        let oid = self.define_routine(new, create.or_replace).await?;
+        let checks = self.ctx.settings().and_then(|all| all.show("check_function_bodies").ok());
+        if checks.as_deref() != Some("off") {
+            self.check_routine(oid).await?;
+        }
+        Ok(())
+    }
+
+    /// Makes a routine, or puts it in the place of one with the same arguments; its OID.
+    pub(super) async fn define_routine(&mut self, new: RoutineInfo, or_replace: bool) -> SqlResult<u32> {
+        let view = self.view();
+        let types = new.input_oids();
+        let same =
+            |other: &&Arc<RoutineInfo>| other.namespace == new.namespace && other.input_oids() == types;
+        match view.routines_named(&new.name).iter().find(same) {
+            None => self.db.catalog.create_routine(self.txn, new).await,
+            Some(_) if !or_replace => {
+                let message = format!("function \"{}\" already exists with same argument types", new.name);
+                Err(SqlError::new(sqlstate::DUPLICATE_FUNCTION, message))
+            }
+            Some(old) => {
+                self.must_own(Commented::Routine(old.oid))?;
+                self.check_replaced(old, &new)?;
+                self.db.catalog.alter_routine(self.txn, RoutineInfo { oid: old.oid, ..new }).await?;
+                Ok(old.oid)
+            }
+        }
+    }
+
+    /// What callers count on stays as it was.
+    fn check_replaced(&mut self, old: &RoutineInfo, new: &RoutineInfo) -> SqlResult<()> {
+        let shown = self.binder()?.signature(old);
+        if old.kind() != new.kind() {
+            let kind = match old.kind() {
+                "a" => "an aggregate function",
+                "p" => "a procedure",
+                _ => "a function",
+            };
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot change routine kind")
+                .detail(format!("\"{}\" is {kind}.", old.name)));
+        }
+        let hint = format!("Use DROP {} {shown} first.", old.word().to_uppercase());
+        if (old.result.oid, old.gives_rows) != (new.result.oid, new.gives_rows) {
+            return Err(invalid("cannot change return type of existing function").hint(hint));
+        }
+        let outputs = |of: &RoutineInfo| -> Vec<(Option<String>, u32)> {
+            of.outputs().map(|one| (one.name.clone(), one.of.oid)).collect()
+        };
+        // One OUT parameter is the result itself, whatever it is called.
+        if outputs(old) != outputs(new) && outputs(old).len().max(outputs(new).len()) > 1 {
+            return Err(invalid("cannot change return type of existing function")
+                .detail("Row type defined by OUT parameters is different.")
+                .hint(hint));
+        }
+        for (old, new) in old.inputs().zip(new.inputs()) {
+            if let Some(name) = old.name.as_ref().filter(|name| new.name.as_ref() != Some(name)) {
+                let message = format!("cannot change name of input parameter \"{name}\"");
+                return Err(invalid(message).hint(hint));
+            }
+            if old.default.is_some() && new.default.is_none() {
+                return Err(invalid("cannot remove parameter defaults from existing function").hint(hint));
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a body, and binds what is SQL, for its mistakes.
+    async fn check_routine(&mut self, oid: u32) -> SqlResult<()> {
+        let view = self.view();
+        let Some(routine) = view.routine(oid).cloned() else { return Ok(()) };
+        let shown = format!("compilation of PL/pgSQL function \"{}\"", routine.name);
+        match (&routine.body, routine.language) {
+            (Body::Aggregate(_) | Body::Operator(_) | Body::Cast(_) | Body::Rule(_), _) => Ok(()),
+            (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.within(shown)),
+            (_, Language::Sql) => {
+                let checked = check_sql_body(self.db, self.ctx, self.txn, &routine).await;
+                checked.map_err(|error| error.unplaced().within(format!("SQL function \"{}\"", routine.name)))
+            }
+        }
+    }
+
+    /// The routine that a signature means.
+    pub(super) fn routine_meant(
+        &mut self,
+        kind: ObjectKind,
+        signature: &FunctionSignature,
+    ) -> SqlResult<Option<Arc<RoutineInfo>>> {
+        let found = self.binder()?.routines_called(&signature.name);
+        let fits = |routine: &&Arc<RoutineInfo>| match kind {
+            ObjectKind::Function => !routine.is_procedure,
+            ObjectKind::Procedure => routine.is_procedure,
+            ObjectKind::Aggregate => routine.aggregate().is_some(),
+            _ => true,
+        };
+        let word = match kind {
+            ObjectKind::Procedure => "procedure",
+            ObjectKind::Aggregate => "aggregate",
+            ObjectKind::Routine => "routine",
+            _ => "function",
+        };
+        let routine = match &signature.parameters {
+            None => {
+                let all: Vec<_> = found.iter().filter(fits).collect();
+                match all[..] {
+                    [] => None,
+                    [one] => Some(one.clone()),
+                    _ => {
+                        let name = sextant_catalog::identifiers::shown(&signature.name);
+                        let message = format!("{word} name \"{name}\" is not unique");
+                        return Err(SqlError::new(sqlstate::AMBIGUOUS_FUNCTION, message)
+                            .hint(format!("Specify the argument list to select the {word} unambiguously.")));
+                    }
+                }
+            }
+            Some(parameters) => {
+                let mut inputs = Vec::new();
+                let mut all = Vec::new();
+                for parameter in parameters {
+                    let oid = self.routine_type(&parameter.ty)?.oid;
+                    all.push(oid);
+                    if parameter.mode != ParameterMode::Out {
+                        inputs.push(oid);
+                    }
+                }
+                let every = |routine: &RoutineInfo| -> Vec<u32> {
+                    routine.parameters.iter().map(|parameter| parameter.of.oid).collect()
+                };
+                let by_inputs = found.iter().find(|routine| routine.input_oids() == inputs);
+                by_inputs.or_else(|| found.iter().find(|r| r.is_procedure && every(r) == all)).cloned()
+            }
+        };
+        if let Some(other) = routine.as_ref().filter(|routine| !fits(routine)) {
+            let binder = self.binder()?;
+            let types: Vec<String> = other.inputs().map(|input| binder.shown(input.of.ty)).collect();
+            let shown = format!("{}({})", signature.name, types.join(", "));
+            let message = match kind {
+                ObjectKind::Aggregate => format!("function {shown} is not an aggregate"),
+                _ => format!("{shown} is not a {word}"),
+            };
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        Ok(routine)
+    }
+
+    /// The same where it must be there, to be changed by its owner.
+    pub(super) fn routine_there(
+        &mut self,
+        kind: ObjectKind,
+        signature: &FunctionSignature,
+    ) -> SqlResult<Arc<RoutineInfo>> {
+        match self.routine_meant(kind, signature)? {
+            Some(routine) => self.own_routine(routine),
+            None => Err(self.missing_function(kind, signature)?),
+        }
+    }
+
+    pub(super) async fn alter_function(&mut self, alter: &AlterFunction) -> SqlResult<&'static str> {
+        let old = self.routine_there(alter.kind, &alter.function)?;
+        refuse_aggregate(&old)?;
+        let said = Said::of(&alter.options, self.ctx)?;
+        if said.rows.is_some() && !old.gives_rows {
+            let message = "ROWS is not applicable when function does not return a set";
+            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+        }
+        let mut new = RoutineInfo::clone(&old);
+        new.settings = said.settings(&old.settings);
+        new.volatility = said.volatility.unwrap_or(old.volatility);
+        new.strict = said.strict.unwrap_or(old.strict);
+        new.definer = said.definer.unwrap_or(old.definer);
+        new.leakproof = said.leakproof.unwrap_or(old.leakproof);
+        new.parallel = said.parallel.unwrap_or_else(|| old.parallel.clone());
+        new.cost = said.cost.unwrap_or(old.cost);
+        new.rows = said.rows.unwrap_or(old.rows);
+        self.db.catalog.alter_routine(self.txn, new).await?;
+        Ok(match alter.kind {
+            ObjectKind::Procedure => "ALTER PROCEDURE",
+            ObjectKind::Routine => "ALTER ROUTINE",
+            _ => "ALTER FUNCTION",
+        })
+    }
+
+    /// Gives a routine another name or schema.
+    pub(super) async fn move_routine(
+        &mut self,
+        old: &RoutineInfo,
+        namespace: u32,
+        name: &str,
+    ) -> SqlResult<()> {
+        let types = old.input_oids();
+        let view = self.view();
+        let is_taken = |other: &Arc<RoutineInfo>| {
+            other.oid != old.oid && other.namespace == namespace && other.input_oids() == types
+        };
+        if view.routines_named(name).iter().any(is_taken) {
+            let shown =
+                self.binder()?.signature(&RoutineInfo { oid: 0, name: name.to_owned(), ..old.clone() });
+            let schema = view.namespace_name(namespace).unwrap_or_default();
+            let message = format!("function {shown} already exists in schema \"{schema}\"");
+            return Err(SqlError::new(sqlstate::DUPLICATE_FUNCTION, message));
+        }
+        let new = RoutineInfo { namespace, name: name.to_owned(), ..old.clone() };
+        self.db.catalog.alter_routine(self.txn, new).await
+    }
+
+    /// DROP FUNCTION and its kin.
+    pub(super) async fn drop_routines(&mut self, drop: &ast::Drop) -> SqlResult<&'static str> {
+        for object in &drop.objects {
+            let ast::ObjectReference::Function(signature) = object else { continue };
+            match self.routine_meant(drop.kind, signature)? {
+                Some(routine) => {
+                    if drop.kind == ObjectKind::Function {
+                        let hint = "Use DROP AGGREGATE to drop aggregate functions.";
+                        refuse_aggregate(&routine).map_err(|error| error.hint(hint))?;
+                    }
+                    self.may_drop_routine(&routine, &signature.name)?;
+                    self.drop_routine(&routine, drop.cascade).await?;
+                }
+                None => {
+                    let error = self.missing_function(drop.kind, signature)?;
+                    self.skip_or(error, drop.if_exists)?;
+                }
+            }
+        }
+        Ok(match drop.kind {
+            ObjectKind::Procedure => "DROP PROCEDURE",
+            ObjectKind::Aggregate => "DROP AGGREGATE",
+            ObjectKind::Routine => "DROP ROUTINE",
+            _ => "DROP FUNCTION",
+        })
+    }
+
+    /// `function f(integer)`, as messages about what depends on what have it.
+    pub(super) fn routine_shown(&mut self, routine: &RoutineInfo) -> SqlResult<String> {
+        let signature = self.binder()?.signature(routine);
+        Ok(match routine.kind() {
+            "o" => {
+                let types = signature.rsplit_once('(').map_or("", |(_, types)| types);
+                format!("operator {}({types}", routine.name)
+            }
+            "c" => {
+                let binder = self.binder()?;
+                let types: Vec<String> = routine.inputs().map(|input| binder.shown(input.of.ty)).collect();
+                format!("cast from {}", types.join(" to "))
+            }
+            "p" => format!("procedure {signature}"),
+            "r" => {
+                let view = self.view();
+                let on = routine.rule().and_then(|rule| view.relation(rule.relation));
+                let on = on.map_or(String::new(), |on| format!("{} {}", on.word(), quoted(on.name().1)));
+                format!("rule {} on {on}", quoted(routine.rule_name()))
+            }
+            _ => format!("function {signature}"),
+        })
+    }
+
+    /// Removes a routine, and with CASCADE what needs it; 2BP01 without.
+    pub(super) fn drop_routine<'s>(
+        &'s mut self,
+        routine: &'s RoutineInfo,
+        cascade: bool,
+    ) -> BoxFuture<'s, SqlResult<()>> {
+        Box::pin(self.drop_one_routine(routine, cascade))
+    }
+
+    async fn drop_one_routine(&mut self, routine: &RoutineInfo, cascade: bool) -> SqlResult<()> {
+        self.lock_oid(routine.oid, TableLock::AccessExclusive).await?;
+        let view = self.view();
+        let what = self.routine_shown(routine)?;
+        let asks = |condition: &str| sextant_catalog::stored_expr::names_routine(condition, routine.oid);
+        let triggers = view
+            .triggers()
+            .filter(|one| one.routine == routine.oid || one.condition.as_deref().is_some_and(asks));
+        let triggers: Vec<_> = triggers.cloned().collect();
+        let events = view.event_triggers().into_iter().filter(|one| one.function == routine.oid);
+        let events: Vec<_> = events.collect();
+        let mut others: Vec<_> = view
+            .routines()
+            .filter(|other| other.oid != routine.oid)
+            .filter(|other| {
+                other.texts().any(|text| sextant_catalog::stored_expr::names_routine(text, routine.oid))
+            })
+            .cloned()
+            .collect();
+        others.sort_by_key(|other| other.oid);
+        let needs = super::types::drop::needs_of(&view, &|text| {
+            sextant_catalog::stored_expr::names_routine(text, routine.oid)
+        });
+        let mut shown = Vec::new();
+        for trigger in &triggers {
+            let on = view.relation(trigger.relation).map_or("", |relation| relation.name().1);
+            shown.push(format!("trigger {} on table {}", trigger.name, quoted(on)));
+        }
+        shown.extend(events.iter().map(|one| format!("event trigger {}", quoted(&one.name))));
+        for other in &others {
+            shown.push(self.routine_shown(other)?);
+        }
+        shown.extend(needs.iter().map(|(table, need)| need.shown(table)));
+        if !shown.is_empty() {
+            if !cascade {
+                let lines = shown.iter().map(|one| format!("{one} depends on {what}"));
+                return Err(others_depend(&what, lines));
+            }
+            self.note_cascade(&shown);
+        }
+        self.release_views(routine.oid, None, &what, &[], cascade).await?;
+        for trigger in triggers {
+            self.db.catalog.drop_trigger(self.txn, trigger.oid).await?;
+        }
+        for one in events {
+            self.forget_event_trigger(one.oid).await?;
+        }
+        for (table, need) in needs {
+            self.release_need(table.oid, &need).await?;
+        }
+        for other in others {
+            self.drop_routine(&other, true).await?;
+        }
+        self.db.catalog.drop_routine(self.txn, routine.oid).await
+    }
+
+    /// Removes the routines that use a type which goes; 2BP01 without CASCADE. `what` is what goes, and `on` the type as they see it.
+    pub(super) fn release_routines<'s>(
+        &'s mut self,
+        types: &'s [u32],
+        (what, on): (&'s str, &'s str),
+        cascade: bool,
+    ) -> BoxFuture<'s, SqlResult<()>> {
+        Box::pin(self.release_routines_of(types, (what, on), cascade))
+    }
+
+    async fn release_routines_of(
+        &mut self,
+        types: &[u32],
+        (what, on): (&str, &str),
+        cascade: bool,
+    ) -> SqlResult<()> {
+        let view = self.view();
+        // The rows of a relation have a type; a text names the relation itself.
+        let names = |text: &str, oid: u32| {
+            oid.checked_sub(ROW_OF)
+                .is_some_and(|relation| sextant_catalog::stored_expr::names_relation(text, relation))
+        };
+        let uses = |routine: &&Arc<RoutineInfo>| {
+            types.iter().any(|oid| routine.uses_type(*oid) || routine.texts().any(|text| names(text, *oid)))
+        };
+        // The rules of what goes are its own.
+        let is_own = |routine: &RoutineInfo| {
+            routine.rule().is_some_and(|rule| types.contains(&(rule.relation + ROW_OF)))
+        };
+        let mut using: Vec<_> = view.routines().filter(uses).filter(|one| !is_own(one)).cloned().collect();
+        using.sort_by_key(|routine| routine.oid);
+        if using.is_empty() {
+            return Ok(());
+        }
+        let mut shown = Vec::new();
+        for routine in &using {
+            shown.push(self.routine_shown(routine)?);
+        }
+        if !cascade {
+            let lines = shown.iter().map(|one| format!("{one} depends on {on}"));
+            return Err(others_depend(what, lines));
+        }
+        self.note_cascade(&shown);
+        for routine in using {
+            self.drop_routine(&routine, true).await?;
+        }
+        Ok(())
+    }
+}

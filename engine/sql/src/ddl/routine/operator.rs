@@ -1,0 +1,219 @@
+//! CREATE, ALTER and DROP OPERATOR.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Body, CacheSlot, Commented, Language, OperatorInfo, Parameter, RoutineInfo, Way};
+use sextant_parser::ast;
+use sextant_parser::ast::{
+    AlterOperator, At, CreateOperator, DefinitionOption, Drop, ObjectName, ObjectReference,
+    OperatorSignature, OptionValue,
+};
+use sextant_query::Notice;
+use sextant_query::parse::boolean;
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::definition::{example, name_of, type_of};
+use super::invalid;
+use crate::ddl::Ddl;
+
+/// The options that there are.
+const KNOWN: &[&str] = &[
+    "leftarg",
+    "rightarg",
+    "function",
+    "procedure",
+    "commutator",
+    "negator",
+    "restrict",
+    "join",
+    "hashes",
+    "merges",
+];
+
+fn value<'o>(options: &'o [DefinitionOption], name: &str) -> Option<&'o OptionValue> {
+    options.iter().rfind(|option| option.name == name)?.value.as_ref()
+}
+
+fn flag(options: &[DefinitionOption], name: &str) -> bool {
+    let found = options.iter().rfind(|option| option.name == name);
+    found.is_some_and(|option| boolean(option.value.as_ref()).unwrap_or(true))
+}
+
+/// Another operator, by its symbol.
+fn symbol(options: &[DefinitionOption], name: &str) -> Option<String> {
+    match value(options, name)? {
+        OptionValue::Operator(operator) => Some(operator.symbol.to_string()),
+        _ => None,
+    }
+}
+
+/// The name of an operator as routines have it.
+fn named(operator: &ast::Operator) -> ObjectName {
+    let mut parts = operator.qualifier.clone();
+    parts.push(operator.symbol.to_string());
+    ObjectName { parts, at: At(0) }
+}
+
+impl Ddl<'_> {
+    pub(crate) async fn create_operator(&mut self, create: &CreateOperator) -> SqlResult<()> {
+        let options = &create.options[..];
+        let (namespace, name) = self.place(&named(&create.operator))?;
+        for option in options.iter().filter(|option| !KNOWN.contains(&option.name.as_str())) {
+            let message = format!("operator attribute \"{}\" not recognized", option.name);
+            self.notices.push(Notice { severity: "WARNING", fields: SqlError::syntax(message) });
+        }
+        let function = value(options, "function").or_else(|| value(options, "procedure")).and_then(name_of);
+        let function = function.ok_or_else(|| invalid("operator function must be specified"))?;
+        let (left, right) = (value(options, "leftarg"), value(options, "rightarg"));
+        if right.is_none() {
+            return Err(match left {
+                None => invalid("operator argument types must be specified"),
+                Some(_) => invalid("operator right argument type must be specified")
+                    .detail("Postfix operators are not supported."),
+            });
+        }
+        let mut parameters = Vec::new();
+        for ty in [left, right].into_iter().flatten().filter_map(type_of) {
+            if ty.set_of {
+                return Err(invalid("SETOF type not allowed for operator argument"));
+            }
+            let of = self.routine_type(&ty)?;
+            parameters.push(Parameter { name: None, way: Way::In, of, default: None });
+        }
+        let types: Vec<SqlType> = parameters.iter().map(|side| example(side.of.ty)).collect();
+        let found = self.function_of(&function, &types, false)?;
+        let of = OperatorInfo {
+            call: found.text,
+            commutator: symbol(options, "commutator"),
+            negator: symbol(options, "negator"),
+            restrict: value(options, "restrict").and_then(name_of).map(|name| name.to_string()),
+            join: value(options, "join").and_then(name_of).map(|name| name.to_string()),
+            merges: flag(options, "merges"),
+            hashes: flag(options, "hashes"),
+        };
+        check(&of, parameters.len() == 2, found.declared.oid == oids::BOOL)?;
+        let new = RoutineInfo {
+            oid: 0,
+            namespace,
+            name,
+            is_procedure: false,
+            language: Language::Sql,
+            parameters,
+            result: found.declared,
+            gives_rows: false,
+            volatility: found.volatility,
+            strict: false,
+            definer: false,
+            leakproof: false,
+            parallel: "s".to_owned(),
+            cost: 1.0,
+            rows: 0.0,
+            settings: Vec::new(),
+            body: Body::Operator(Box::new(of)),
+            program: CacheSlot::default(),
+        };
+        let shown = create.operator.symbol.clone();
+        self.define_routine(new, false).await.map(|_| ()).map_err(|error| match error.sqlstate {
+            sqlstate::DUPLICATE_FUNCTION => {
+                SqlError::new(sqlstate::DUPLICATE_FUNCTION, format!("operator {shown} already exists"))
+            }
+            _ => error,
+        })
+    }
+
+    /// The operator of a user's that a signature means.
+    fn operator_meant(&mut self, signature: &OperatorSignature) -> SqlResult<Option<Arc<RoutineInfo>>> {
+        let mut types = Vec::new();
+        for side in [&signature.left, &signature.right].into_iter().flatten() {
+            types.push(self.routine_type(side)?.oid);
+        }
+        let found = self.binder()?.routines_called(&named(&signature.operator));
+        Ok(found.into_iter().find(|one| one.operator().is_some() && one.input_oids() == types))
+    }
+
+    fn missing_operator(&mut self, signature: &OperatorSignature) -> SqlResult<SqlError> {
+        let mut shown = Vec::new();
+        for side in [&signature.left, &signature.right].into_iter().flatten() {
+            let ty = self.routine_type(side)?.ty;
+            shown.push(self.binder()?.shown(ty));
+        }
+        let symbol = &signature.operator.symbol;
+        let message = match &shown[..] {
+            [left, right] => format!("operator does not exist: {left} {symbol} {right}"),
+            _ => format!("operator does not exist: {symbol} {}", shown.join(" ")),
+        };
+        Ok(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message))
+    }
+
+    /// The same where it must be there, to be changed by its owner.
+    pub(crate) fn operator_there(&mut self, signature: &OperatorSignature) -> SqlResult<Arc<RoutineInfo>> {
+        match self.operator_meant(signature)? {
+            Some(operator) => {
+                self.must_own(Commented::Routine(operator.oid))?;
+                Ok(operator)
+            }
+            None => Err(self.missing_operator(signature)?),
+        }
+    }
+
+    /// ALTER OPERATOR ... SET.
+    pub(crate) async fn alter_operator(&mut self, alter: &AlterOperator) -> SqlResult<()> {
+        let old = self.operator_there(&alter.operator)?;
+        let Some(of) = old.operator() else { return Ok(()) };
+        let mut of = of.clone();
+        for option in &alter.options {
+            let name = option.value.as_ref().and_then(name_of).map(|name| name.to_string());
+            match option.name.as_str() {
+                "restrict" => of.restrict = name,
+                "join" => of.join = name,
+                "leftarg" | "rightarg" | "function" | "procedure" | "commutator" | "negator" | "hashes"
+                | "merges" => {
+                    let message = format!("operator attribute \"{}\" cannot be changed", option.name);
+                    return Err(SqlError::syntax(message));
+                }
+                other => {
+                    let message = format!("operator attribute \"{other}\" not recognized");
+                    return Err(SqlError::syntax(message));
+                }
+            }
+        }
+        let new = RoutineInfo { body: Body::Operator(Box::new(of)), ..RoutineInfo::clone(&old) };
+        self.db.catalog.alter_routine(self.txn, new).await
+    }
+
+    pub(crate) async fn drop_operators(&mut self, drop: &Drop) -> SqlResult<&'static str> {
+        for object in &drop.objects {
+            let ObjectReference::Operator(signature) = object else { continue };
+            match self.operator_meant(signature)? {
+                Some(operator) => {
+                    self.must_own_or_schema(Commented::Routine(operator.oid), operator.namespace)?;
+                    self.drop_routine(&operator, drop.cascade).await?;
+                }
+                None => {
+                    let error = self.missing_operator(signature)?;
+                    self.skip_or(error, drop.if_exists)?;
+                }
+            }
+        }
+        Ok("DROP OPERATOR")
+    }
+}
+
+/// What only operators with two sides, or with a truth for a result, can have.
+fn check(of: &OperatorInfo, is_binary: bool, is_boolean: bool) -> SqlResult<()> {
+    let refused = [
+        (!is_binary && of.commutator.is_some(), "only binary operators can have commutators"),
+        (!is_binary && of.join.is_some(), "only binary operators can have join selectivity"),
+        (!is_binary && of.merges, "only binary operators can merge join"),
+        (!is_binary && of.hashes, "only binary operators can hash"),
+        (!is_boolean && of.negator.is_some(), "only boolean operators can have negators"),
+        (!is_boolean && of.restrict.is_some(), "only boolean operators can have restriction selectivity"),
+        (!is_boolean && of.join.is_some(), "only boolean operators can have join selectivity"),
+        (!is_boolean && of.merges, "only boolean operators can merge join"),
+        (!is_boolean && of.hashes, "only boolean operators can hash"),
+    ];
+    match refused.into_iter().find(|(there, _)| *there) {
+        Some((_, message)) => Err(invalid(message)),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,387 @@
+//! ALTER TABLE: its actions, and those on constraints.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Relation, TableInfo};
+use sextant_parser::ast::{
+    AlterTable, AlterTableAction as Action, ObjectKind, ObjectName, ReplicaIdentity, TableConstraint,
+    TableConstraintKind,
+};
+use sextant_query::Notice;
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::create::{no_key_column, refuse_compression, refuse_storage, several_primary_keys, table_key};
+use super::foreign_key::ForeignSpec;
+use super::options::with_options;
+use super::partition::name_of;
+use crate::ddl::object::{not_a, takes};
+use crate::ddl::{Ddl, refuse_pending};
+
+impl Ddl<'_> {
+    /// Runs ALTER TABLE, and what other relations share with it; the command tag.
+    pub(crate) async fn alter_table(&mut self, alter: &AlterTable) -> SqlResult<&'static str> {
+        let tag = match alter.kind {
+            ObjectKind::Table => "ALTER TABLE",
+            ObjectKind::View => "ALTER VIEW",
+            ObjectKind::MaterializedView => "ALTER MATERIALIZED VIEW",
+            ObjectKind::Index => "ALTER INDEX",
+            ObjectKind::Sequence => "ALTER SEQUENCE",
+            other => return Err(SqlError::unsupported(format!("ALTER {}", other.words()))),
+        };
+        let name = &alter.table.name;
+        let found = self.find(name)?;
+        if let Some(found) = &found {
+            self.must_own_relation(found)?;
+        }
+        match found {
+            None if alter.if_exists => {
+                self.skip_missing(name);
+                return Ok(tag);
+            }
+            Some(Relation::Table(table)) => {
+                refuse_pending("ALTER TABLE", &table, self.txn)?;
+                if table.materialized.is_some() {
+                    refuse_for_materialized(&table.name, &alter.actions)?;
+                }
+            }
+            // What is unlogged elsewhere is logged here.
+            Some(Relation::Sequence(_))
+                if matches!(alter.actions[..], [Action::SetLogged | Action::SetUnlogged]) =>
+            {
+                return self.refuse_other_than(alter.kind, name).map(|()| tag);
+            }
+            _ => {}
+        }
+        if let Some(Relation::Index(index)) = self.find(name)? {
+            for action in &alter.actions {
+                match action {
+                    Action::AttachPartition { name: part, bound: None } => {
+                        self.attach_index(&index, part).await?
+                    }
+                    other => alter_index(&index.name, other)?,
+                }
+            }
+            return Ok(tag);
+        }
+        if let Some(view) = self.lock_view(name).await? {
+            // RENAME and OWNER TO are statements of their own.
+            for action in &alter.actions {
+                match action {
+                    Action::SetOptions(options) => self.set_view_options(name, options, &[]).await?,
+                    Action::ResetOptions(names) => self.set_view_options(name, &[], names).await?,
+                    Action::SetDefault { column, value } => {
+                        self.set_view_default(name, column, Some(value)).await?;
+                    }
+                    Action::DropDefault { column } => self.set_view_default(name, column, None).await?,
+                    other => return Err(refused(other, &view.name, "views")),
+                }
+            }
+            return Ok(tag);
+        }
+        self.refuse_other_than(alter.kind, name)?;
+        self.alter_in_order(name, &alter.actions).await.map(|()| tag)
+    }
+
+    /// Says that there is no such relation, where that is all right.
+    pub(crate) fn skip_missing(&mut self, name: &ObjectName) {
+        let message = format!("relation \"{}\" does not exist, skipping", name.name());
+        self.notices.push(Notice::note(message));
+    }
+
+    /// ALTER VIEW is for views only; ALTER TABLE takes all.
+    pub(crate) fn refuse_other_than(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<()> {
+        match self.find(name)? {
+            Some(other) if !takes(kind, &other) => Err(not_a(&other, kind)),
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) async fn alter_table_by(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        self.refuse_shaped(name, action)?;
+        match action {
+            Action::OfType(ty) => self.set_type_of_table(name, Some(ty)).await,
+            Action::NotOf => self.set_type_of_table(name, None).await,
+            Action::AddColumn { if_not_exists, column } => {
+                self.add_column(name, column, *if_not_exists).await?;
+                self.know_rows(name).await
+            }
+            Action::DropColumn { if_exists, name: column, cascade } => {
+                self.drop_column(name, column, *if_exists, *cascade).await
+            }
+            Action::SetType { .. } => self.set_types(name, &[action]).await.map(|_| ()),
+            Action::SetDefault { column, value } => self.set_default(name, column, Some(value)).await,
+            Action::DropDefault { column } => self.set_default(name, column, None).await,
+            Action::SetNotNull { column } => {
+                let (table, _) = self.lock_column(name, column).await?;
+                self.forbid_nulls(table, std::iter::once(column.as_str())).await.map(|_| ())
+            }
+            Action::DropNotNull { column } => self.drop_not_null(name, column).await,
+            Action::AddIdentity { column, always, options } => {
+                self.add_identity(name, column, *always, options).await
+            }
+            Action::SetIdentity { column, always, options } => {
+                self.set_identity(name, column, *always, options).await
+            }
+            Action::DropIdentity { column, if_exists } => self.drop_identity(name, column, *if_exists).await,
+            Action::DropExpression { column, if_exists } => {
+                self.drop_expression(name, column, *if_exists).await
+            }
+            Action::AddConstraint(constraint) => self.add_constraint(name, constraint).await,
+            Action::ValidateConstraint { name: constraint } => {
+                self.validate_constraint(name, constraint).await
+            }
+            Action::DropConstraint { if_exists, name: constraint, cascade } => {
+                self.drop_constraint(name, constraint, *if_exists, *cascade).await
+            }
+            Action::AttachPartition { name: part, bound } => {
+                self.attach_partition(name, part, bound.as_ref()).await
+            }
+            Action::DetachPartition { name: part, finalize, .. } => {
+                self.detach_partition(name, part, *finalize).await
+            }
+            Action::SetOptions(options) => self.set_options(name, options, &[]).await,
+            Action::ResetOptions(names) => self.set_options(name, &[], names).await,
+            Action::SetRule { name: rule, state } => self.set_rule(name, rule, *state).await,
+            Action::SetTrigger { which, state } => self.set_triggers(name, which, *state).await,
+            Action::SetOwner(role) => match self.find(name)? {
+                Some(found) => self.give_relation(&found, name, role).await,
+                None => Ok(()),
+            },
+            Action::RowSecurity(on) => self.set_row_security(name, |security| security.enabled = *on).await,
+            Action::ForceRowSecurity(on) => {
+                self.set_row_security(name, |security| security.forced = *on).await
+            }
+            Action::AlterConstraint { name: constraint, timing } => {
+                self.alter_constraint(name, constraint, *timing).await
+            }
+            Action::ReplicaIdentity(ReplicaIdentity::Index(index)) => {
+                let table = self.lock(name, TableLock::AccessExclusive).await?;
+                if table.indexes.iter().any(|known| known.name == *index) {
+                    return Ok(());
+                }
+                let message = format!("index \"{index}\" for table \"{}\" does not exist", table.name);
+                Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
+            }
+            // It is for subscribers, which there are none.
+            Action::ReplicaIdentity(_) => self.lock(name, TableLock::AccessExclusive).await.map(|_| ()),
+            Action::Inherit(parent) => self.inherit(name, parent).await,
+            Action::NoInherit(parent) => self.disinherit(name, parent).await,
+            Action::ClusterOn(index) => self.mark_clustered(name, Some(index)).await,
+            Action::SetWithoutCluster => self.mark_clustered(name, None).await,
+            // Everything is stored in one way, and is logged.
+            Action::SetWithoutOids | Action::SetLogged | Action::SetUnlogged => Ok(()),
+            Action::SetTablespace(space) => refuse_storage(None, Some(space)),
+            Action::SetAccessMethod(method) => refuse_storage(Some(method), None),
+            Action::SetCompression { column, method } => {
+                self.lock_column(name, column).await.and_then(|_| refuse_compression(method))
+            }
+            Action::SetStatistics { column, .. }
+            | Action::SetStorage { column, .. }
+            | Action::SetColumnOptions { column, .. }
+            | Action::ResetColumnOptions { column, .. } => self.lock_column(name, column).await.map(|_| ()),
+            other => Err(SqlError::unsupported(format!("ALTER TABLE ... {}", words(other)))),
+        }
+    }
+
+    async fn add_constraint(&mut self, name: &ObjectName, constraint: &TableConstraint) -> SqlResult<()> {
+        let lock = match constraint.kind {
+            TableConstraintKind::ForeignKey { .. } => TableLock::ShareRowExclusive,
+            _ => TableLock::AccessExclusive,
+        };
+        let mut table = self.lock(name, lock).await?;
+        let valid = !constraint.timing.not_valid;
+        match &constraint.kind {
+            TableConstraintKind::Check { condition, no_inherit } => {
+                let how = (valid, *no_inherit);
+                self.add_check(table, constraint.name.clone(), condition, how).await?;
+            }
+            TableConstraintKind::ForeignKey { columns, references } => {
+                let key = ForeignSpec::new(&constraint.name, columns.clone(), references, constraint.timing);
+                self.add_foreign_key(table, key, valid).await?;
+            }
+            TableConstraintKind::KeyUsingIndex { primary, index } => {
+                self.key_of_index(table, constraint, (index, *primary)).await?;
+            }
+            _ => {
+                let key = table_key(constraint)?;
+                if key.primary {
+                    if table.primary_key().is_some() {
+                        return Err(several_primary_keys(&table.name));
+                    }
+                    table = self.forbid_nulls(table, key.columns.iter().map(|c| c.name.as_str())).await?;
+                    let below = if self.alone { Vec::new() } else { self.view().followers_of(table.oid) };
+                    for follower in below {
+                        for column in &key.columns {
+                            let action = Action::SetNotNull { column: column.name.clone() };
+                            self.alter_with_parts(&name_of(&follower), &action, true).await?;
+                        }
+                    }
+                }
+                self.add_index(&table, key).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sets columns NOT NULL; 23502 when there are NULLs.
+    pub(crate) async fn forbid_nulls<'n>(
+        &mut self,
+        table: Arc<TableInfo>,
+        names: impl Iterator<Item = &'n str>,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let mut columns = Vec::new();
+        for name in names {
+            let n = table.column(name).ok_or_else(|| no_key_column(name))?;
+            if !table.columns[n].not_null {
+                columns.push(n);
+            }
+        }
+        if columns.is_empty() {
+            return Ok(table);
+        }
+        let snapshot = self.txn.newest();
+        let mut scan = TableScan::new(snapshot);
+        let mut batch = RowBatch::new();
+        while scan.next_batch(&table.store, &mut batch).await? {
+            for (_, bytes) in batch.iter() {
+                let row = table.layout.read(bytes)?;
+                for n in &columns {
+                    if row.get(*n)?.is_null() {
+                        return Err(contains_nulls(&table, *n));
+                    }
+                }
+            }
+        }
+        self.db.catalog.set_not_null(self.txn, &table, &columns, true).await
+    }
+
+    async fn validate_constraint(&mut self, table: &ObjectName, name: &str) -> SqlResult<()> {
+        // Writers go on: they already obey a constraint that is NOT VALID.
+        let table = self.lock(table, TableLock::ShareUpdateExclusive).await?;
+        let mut changed = (*table).clone();
+        if let Some(check) = changed.checks.iter_mut().find(|check| check.name == name && !check.valid) {
+            check.valid = true;
+            self.ask_stored_check(&table, name).await?;
+        } else if let Some(key) = changed.foreign_keys.iter_mut().find(|key| key.name == name && !key.valid) {
+            Arc::make_mut(key).valid = true;
+            let key = key.clone();
+            self.lock_with_partitions(key.parent, TableLock::RowShare).await?;
+            self.ask_keys(&table, &key).await?;
+        } else if !table.has_constraint(name) {
+            let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);
+            return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
+        } else if table.indexes.iter().any(|index| index.constraint && index.name == name) {
+            let message = format!(
+                "constraint \"{name}\" of relation \"{}\" is not a foreign key or check constraint",
+                table.name
+            );
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        Ok(())
+    }
+}
+
+/// What can be said about an index changes nothing here.
+fn alter_index(index: &str, action: &Action) -> SqlResult<()> {
+    match action {
+        Action::SetOptions(options) => with_options(Vec::new(), options, true).map(|_| ()),
+        Action::SetTablespace(space) => refuse_storage(None, Some(space)),
+        Action::ResetOptions(_) | Action::SetStatisticsByNumber { .. } => Ok(()),
+        other => Err(refused(other, index, "indexes")),
+    }
+}
+
+fn refused(action: &Action, relation: &str, kind: &str) -> SqlError {
+    let message = format!("ALTER action {} cannot be performed on relation \"{relation}\"", words(action));
+    SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+        .detail(format!("This operation is not supported for {kind}."))
+}
+
+/// Of a materialized view only that can be changed which says how it is stored.
+fn refuse_for_materialized(name: &str, actions: &[Action]) -> SqlResult<()> {
+    let is_storage = |action: &&Action| {
+        matches!(
+            action,
+            Action::SetStatistics { .. }
+                | Action::SetStorage { .. }
+                | Action::SetColumnOptions { .. }
+                | Action::ResetColumnOptions { .. }
+                | Action::SetOptions(_)
+                | Action::ResetOptions(_)
+                | Action::SetOwner(_)
+                | Action::SetTablespace(_)
+                | Action::SetAccessMethod(_)
+                | Action::SetCompression { .. }
+                | Action::ClusterOn(_)
+                | Action::SetWithoutCluster
+        )
+    };
+    match actions.iter().find(|action| !is_storage(action)) {
+        Some(action) => Err(refused(action, name, "materialized views")),
+        None => Ok(()),
+    }
+}
+
+pub(crate) fn contains_nulls(table: &TableInfo, n: usize) -> SqlError {
+    let column = &table.columns[n].name;
+    SqlError::new(
+        sqlstate::NOT_NULL_VIOLATION,
+        format!("column \"{column}\" of relation \"{}\" contains null values", table.name),
+    )
+    .schema(table.schema.clone())
+    .table(table.name.clone())
+    .column(column.clone())
+}
+
+/// An action as PostgreSQL's errors name it.
+fn words(action: &Action) -> &'static str {
+    match action {
+        Action::AddColumn { .. } => "ADD COLUMN",
+        Action::DropColumn { .. } => "DROP COLUMN",
+        Action::SetType { .. } => "ALTER COLUMN ... SET DATA TYPE",
+        Action::SetDefault { .. } => "ALTER COLUMN ... SET DEFAULT",
+        Action::DropDefault { .. } => "ALTER COLUMN ... DROP DEFAULT",
+        Action::SetNotNull { .. } => "ALTER COLUMN ... SET NOT NULL",
+        Action::DropNotNull { .. } => "ALTER COLUMN ... DROP NOT NULL",
+        Action::DropExpression { .. } => "ALTER COLUMN ... DROP EXPRESSION",
+        Action::AddIdentity { .. } => "ALTER COLUMN ... ADD IDENTITY",
+        Action::SetIdentity { .. } => "ALTER COLUMN ... SET",
+        Action::DropIdentity { .. } => "ALTER COLUMN ... DROP IDENTITY",
+        Action::SetStatistics { .. } | Action::SetStatisticsByNumber { .. } => {
+            "ALTER COLUMN ... SET STATISTICS"
+        }
+        Action::SetColumnOptions { .. } => "ALTER COLUMN ... SET",
+        Action::ResetColumnOptions { .. } => "ALTER COLUMN ... RESET",
+        Action::SetStorage { .. } => "ALTER COLUMN ... SET STORAGE",
+        Action::SetCompression { .. } => "ALTER COLUMN ... SET COMPRESSION",
+        Action::AlterForeignColumnOptions { .. } => "ALTER COLUMN ... OPTIONS",
+        Action::AddConstraint(_) => "ADD CONSTRAINT",
+        Action::AlterConstraint { .. } => "ALTER CONSTRAINT",
+        Action::ValidateConstraint { .. } => "VALIDATE CONSTRAINT",
+        Action::DropConstraint { .. } => "DROP CONSTRAINT",
+        Action::ClusterOn(_) => "CLUSTER ON",
+        Action::SetWithoutCluster => "SET WITHOUT CLUSTER",
+        Action::SetWithoutOids => "SET WITHOUT OIDS",
+        Action::SetLogged => "SET LOGGED",
+        Action::SetUnlogged => "SET UNLOGGED",
+        Action::SetAccessMethod(_) => "SET ACCESS METHOD",
+        Action::SetTablespace(_) => "SET TABLESPACE",
+        Action::SetOptions(_) => "SET",
+        Action::ResetOptions(_) => "RESET",
+        Action::SetTrigger { .. } => "ENABLE or DISABLE TRIGGER",
+        Action::SetRule { .. } => "ENABLE or DISABLE RULE",
+        Action::Inherit(_) => "INHERIT",
+        Action::NoInherit(_) => "NO INHERIT",
+        Action::OfType(_) => "OF",
+        Action::NotOf => "NOT OF",
+        Action::RowSecurity(_) | Action::ForceRowSecurity(_) => "ROW SECURITY",
+        Action::ReplicaIdentity(_) => "REPLICA IDENTITY",
+        Action::AttachPartition { .. } => "ATTACH PARTITION",
+        Action::DetachPartition { .. } => "DETACH PARTITION",
+        Action::SetOwner(_) => "OWNER TO",
+        Action::AlterForeignOptions(_) => "OPTIONS",
+    }
+}

@@ -1,0 +1,370 @@
+//! What ALTER TABLE does to the tables below one: its partitions, and those that inherit it.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Relation, TableInfo, stored_expr};
+use sextant_parser::ast::{
+    AlterTableAction as Action, ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming,
+    ObjectName, TableConstraint, TableConstraintKind,
+};
+use sextant_query::Notice;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::BoxFuture;
+
+use super::create::serial;
+use super::partition::name_of;
+use crate::ddl::Ddl;
+
+impl Ddl<'_> {
+    /// ALTER TABLE ONLY: partitions have the columns and conditions of their table, and heirs nearly so.
+    pub(crate) fn refuse_parent_alone(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
+        if self.view().followers_of(table.oid).is_empty() {
+            return Ok(());
+        }
+        let is_divided = table.partitioning.is_some();
+        let message = match action {
+            Action::AddColumn { .. } => "column must be added to child tables too",
+            Action::DropColumn { .. } if is_divided => {
+                "cannot drop column from only the partitioned table when partitions exist"
+            }
+            Action::SetType { .. } => "type of inherited column must be changed in child tables too",
+            Action::SetNotNull { .. } if is_divided => "constraint must be added to child tables too",
+            Action::DropNotNull { .. } if is_divided => {
+                "cannot remove constraint from only the partitioned table when partitions exist"
+            }
+            Action::DropConstraint { name, .. }
+                if is_divided && table.checks.iter().any(|check| check.name == *name) =>
+            {
+                "cannot remove constraint from only the partitioned table when partitions exist"
+            }
+            Action::AddConstraint(constraint)
+                if matches!(constraint.kind, TableConstraintKind::Check { .. }) =>
+            {
+                "constraint must be added to child tables too"
+            }
+            _ => return Ok(()),
+        };
+        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+    }
+
+    /// What comes from a parent changes with it.
+    pub(crate) fn refuse_on_inherited(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
+        match action {
+            Action::DropColumn { name, .. } => self.refuse_inherited(&table, name, "drop"),
+            Action::SetType { column, .. } => self.refuse_inherited(&table, column, "alter"),
+            Action::AddColumn { .. } if table.partition_of.is_some() => {
+                Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot add column to a partition"))
+            }
+            Action::DropNotNull { column } => {
+                let above = self.view().parents_of(&table);
+                let is_kept = |parent: &Arc<TableInfo>| {
+                    parent.partitioning.is_some()
+                        && parent.column(column).is_some_and(|n| parent.columns[n].not_null)
+                };
+                match above.iter().any(is_kept) {
+                    true => {
+                        let message = format!("column \"{column}\" is marked NOT NULL in parent table");
+                        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+                    }
+                    false => Ok(()),
+                }
+            }
+            Action::DropConstraint { name, .. } => {
+                let gives = |parent: &Arc<TableInfo>| {
+                    let own = parent.foreign_keys.iter().filter_map(|key| table.key_from(parent, key));
+                    parent.partitioning.is_some() && own.into_iter().any(|own| own.name == *name)
+                };
+                let above = self.view().parents_of(&table);
+                match table.checks.iter().any(|check| check.name == *name)
+                    && self.view().parents_with_check(&table, name) > 0
+                    || above.iter().any(gives)
+                    || table.indexes.iter().any(|index| {
+                        index.constraint && index.name == *name && self.view().needs_index(index).is_some()
+                    }) {
+                    true => {
+                        let on = &table.name;
+                        let message =
+                            format!("cannot drop inherited constraint \"{name}\" of relation \"{on}\"");
+                        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+                    }
+                    false => Ok(()),
+                }
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// What changes the columns and conditions of a table changes its partitions and heirs.
+    pub(crate) fn alter_with_parts<'s>(
+        &'s mut self,
+        name: &'s ObjectName,
+        action: &'s Action,
+        below: bool,
+    ) -> BoxFuture<'s, SqlResult<()>> {
+        Box::pin(async move {
+            let Some(Relation::Table(table)) = self.find(name)? else {
+                return self.alter_table_by(name, action).await;
+            };
+            if below && self.is_done(&table, action)? {
+                return Ok(());
+            }
+            let followers = match action {
+                Action::AddConstraint(constraint)
+                    if matches!(constraint.kind, TableConstraintKind::ForeignKey { .. }) =>
+                {
+                    self.view().parts_of(table.oid)
+                }
+                Action::DropConstraint { name, .. }
+                | Action::ValidateConstraint { name }
+                | Action::AlterConstraint { name, .. }
+                    if table.foreign_keys.iter().any(|key| key.name == *name) =>
+                {
+                    self.view().parts_of(table.oid)
+                }
+                Action::DropConstraint { name, .. } | Action::ValidateConstraint { name }
+                    if !table.checks.iter().any(|check| check.name == *name) =>
+                {
+                    Vec::new()
+                }
+                Action::AddConstraint(constraint)
+                    if matches!(constraint.kind, TableConstraintKind::Check { no_inherit: true, .. }) =>
+                {
+                    Vec::new()
+                }
+                Action::DropConstraint { name, .. } | Action::ValidateConstraint { name }
+                    if table.checks.iter().any(|check| check.name == *name && check.alone) =>
+                {
+                    Vec::new()
+                }
+                Action::AddColumn { column, .. } if table.column(&column.name).is_some() => Vec::new(),
+                action if is_inherited(action) && !self.alone => self.view().followers_of(table.oid),
+                _ => Vec::new(),
+            };
+            if !below {
+                self.keep_heirs_own(&table, action).await?;
+            }
+            if followers.is_empty() {
+                return self.alter_table_by(name, action).await;
+            }
+            if let Action::AddColumn { column, .. } = action {
+                return self.add_column_with_parts(name, column, &followers).await;
+            }
+            self.alter_table_by(name, action).await?;
+            let named = self.with_name(&table, action);
+            for follower in followers {
+                // A foreign key gets another name where a constraint of the partition has that.
+                let named = named.as_ref().filter(|named| !is_key_named_as_another(named, &follower));
+                let on_key = on_key_of(&table, action, &follower);
+                let action = on_key.as_ref().or(named).unwrap_or(action);
+                self.alter_with_parts(&name_of(&follower), action, true).await?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Adds a column to a table and its followers. Its constraints reach them as those of ADD CONSTRAINT do.
+    async fn add_column_with_parts(
+        &mut self,
+        name: &ObjectName,
+        column: &ColumnDefinition,
+        followers: &[Arc<TableInfo>],
+    ) -> SqlResult<()> {
+        if column.constraints.iter().any(|of| matches!(of.kind, ColumnConstraintKind::Identity { .. })) {
+            let message = "cannot recursively add identity column to table that has child tables";
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        let (mut column, constraints) = without_table_constraints(column);
+        self.alter_table_by(name, &Action::AddColumn { if_not_exists: false, column: column.clone() })
+            .await?;
+        self.share_sequence(name, &mut column).await?;
+        // Heirs get no keys, only the NOT NULL of a primary key.
+        column
+            .constraints
+            .retain(|constraint| !matches!(constraint.kind, ColumnConstraintKind::Unique { .. }));
+        for constraint in &mut column.constraints {
+            if matches!(constraint.kind, ColumnConstraintKind::PrimaryKey(_)) {
+                (constraint.kind, constraint.timing) =
+                    (ColumnConstraintKind::NotNull, ConstraintTiming::default());
+            }
+        }
+        let inherited = Action::AddColumn { if_not_exists: false, column };
+        for follower in followers {
+            self.alter_with_parts(&name_of(follower), &inherited, true).await?;
+        }
+        for constraint in constraints {
+            self.alter_with_parts(name, &Action::AddConstraint(constraint), false).await?;
+        }
+        Ok(())
+    }
+
+    /// Rewrites a serial column that was just added to a table, so that its child tables draw from the same sequence.
+    async fn share_sequence(&mut self, name: &ObjectName, column: &mut ColumnDefinition) -> SqlResult<()> {
+        let Some(ty) = &mut column.ty else { return Ok(()) };
+        let Some(integer) = serial(ty) else { return Ok(()) };
+        ty.name.parts = vec!["pg_catalog".to_owned(), integer.catalog_name().to_owned()];
+        let (table, n) = self.lock_column(name, &column.name).await?;
+        let default = stored_expr::expression(table.columns[n].default.as_deref().unwrap_or("NULL"))?;
+        for kind in [ColumnConstraintKind::NotNull, ColumnConstraintKind::Default(default)] {
+            let timing = ConstraintTiming::default();
+            column.constraints.push(ColumnConstraint { name: None, kind, timing, at: column.at });
+        }
+        Ok(())
+    }
+
+    /// What heirs have defined before their parent does stays their own, and so does what is dropped of ONLY the parent.
+    async fn keep_heirs_own(&mut self, table: &Arc<TableInfo>, action: &Action) -> SqlResult<()> {
+        let (column, check, is_dropped) = match action {
+            Action::AddColumn { column, .. } => (Some(&*column.name), None, false),
+            Action::AddConstraint(constraint) => (None, constraint.name.as_deref(), false),
+            Action::DropColumn { name, .. } if self.alone => (Some(&**name), None, true),
+            Action::DropConstraint { name, .. } if self.alone => (None, Some(&**name), true),
+            _ => return Ok(()),
+        };
+        let view = self.view();
+        let Some(below) = view.spread(table).filter(|below| below.inherited) else { return Ok(()) };
+        for heir in below.parts.iter().skip(1).map(|part| &part.table) {
+            let keeps = |is_own: bool| if is_dropped { heir.inherits.contains(&table.oid) } else { is_own };
+            let column =
+                column.filter(|name| heir.column(name).is_some() && keeps(view.is_own_column(heir, name)));
+            let check =
+                check.filter(|name| heir.has_constraint(name) && keeps(view.is_own_check(heir, name)));
+            if column.or(check).is_some() {
+                let heir = self.lock(&name_of(heir), TableLock::AccessExclusive).await?;
+                self.keep_as_own(&heir, |name| column == Some(name), |name| check == Some(name)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a table below has already, or keeps, what is to be changed above.
+    fn is_done(&mut self, table: &TableInfo, action: &Action) -> SqlResult<bool> {
+        match action {
+            Action::AddColumn { column, .. } => {
+                let Some(own) = table.column(&column.name).map(|n| &table.columns[n]) else {
+                    return Ok(false);
+                };
+                let new = self.definition(column, &table.name)?.column;
+                let (name, of) = (&column.name, &table.name);
+                if own.ty != new.ty {
+                    let message = format!("child table \"{of}\" has different type for column \"{name}\"");
+                    return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+                }
+                let message = format!("merging definition of column \"{name}\" for child \"{of}\"");
+                self.notices.push(Notice::note(message));
+                Ok(true)
+            }
+            // It is the heir's own, or another parent gives it, too.
+            Action::DropColumn { name, .. } => {
+                let stays = |n: usize| table.columns[n].merged && table.partition_of.is_none();
+                Ok(table.column(name).is_none_or(stays) || self.view().is_inherited(table, name))
+            }
+            Action::DropConstraint { name, .. } if table.partition_of.is_none() => {
+                let stays = table.checks.iter().any(|check| check.name == *name && check.merged);
+                Ok(stays || !table.has_constraint(name) || self.view().parents_with_check(table, name) > 0)
+            }
+            Action::DropConstraint { name, .. }
+            | Action::ValidateConstraint { name }
+            | Action::AlterConstraint { name, .. } => Ok(!table.has_constraint(name)),
+            Action::DropExpression { column, .. } => {
+                Ok(table.column(column).is_none_or(|n| !table.columns[n].generated))
+            }
+            Action::AddConstraint(constraint) => match &constraint.name {
+                Some(name) if table.checks.iter().any(|check| check.name == *name) => {
+                    let message = format!("merging constraint \"{name}\" with inherited definition");
+                    self.notices.push(Notice::note(message));
+                    Ok(true)
+                }
+                _ => Ok(false),
+            },
+            _ => Ok(false),
+        }
+    }
+
+    /// A condition or foreign key has one name in all tables that have it.
+    fn with_name(&mut self, before: &TableInfo, action: &Action) -> Option<Action> {
+        let Action::AddConstraint(constraint) = action else { return None };
+        if constraint.name.is_some() {
+            return None;
+        }
+        let after = self.view().table(before.oid).cloned()?;
+        let mut names = after
+            .checks
+            .iter()
+            .map(|check| &check.name)
+            .chain(after.foreign_keys.iter().map(|key| &key.name));
+        let name = names.find(|name| !before.has_constraint(name)).cloned();
+        Some(Action::AddConstraint(TableConstraint { name: Some(name?), ..constraint.clone() }))
+    }
+}
+
+/// Splits a column's CHECK and REFERENCES off as constraints of its table.
+fn without_table_constraints(column: &ColumnDefinition) -> (ColumnDefinition, Vec<TableConstraint>) {
+    let mut bare = ColumnDefinition { constraints: Vec::new(), ..column.clone() };
+    let mut split = Vec::new();
+    for constraint in column.constraints.iter().cloned() {
+        let kind = match constraint.kind {
+            ColumnConstraintKind::Check { condition, no_inherit } => {
+                TableConstraintKind::Check { condition, no_inherit }
+            }
+            ColumnConstraintKind::References(references) => {
+                TableConstraintKind::ForeignKey { columns: vec![column.name.clone()], references }
+            }
+            _ => {
+                bare.constraints.push(constraint);
+                continue;
+            }
+        };
+        split.push(TableConstraint {
+            name: constraint.name,
+            kind,
+            timing: constraint.timing,
+            at: constraint.at,
+        });
+    }
+    (bare, split)
+}
+
+/// An action on a foreign key, by the name that a partition has for it.
+fn on_key_of(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Action> {
+    let mut own = action.clone();
+    let (Action::DropConstraint { name, .. }
+    | Action::ValidateConstraint { name }
+    | Action::AlterConstraint { name, .. }) = &mut own
+    else {
+        return None;
+    };
+    let key = table.foreign_keys.iter().find(|key| key.name == *name)?;
+    name.clone_from(&part.key_from(table, key)?.name);
+    Some(own)
+}
+
+fn is_key_named_as_another(action: &Action, table: &TableInfo) -> bool {
+    let Action::AddConstraint(constraint) = action else { return false };
+    matches!(constraint.kind, TableConstraintKind::ForeignKey { .. })
+        && constraint.name.as_ref().is_some_and(|name| table.has_constraint(name))
+}
+
+/// Whether an action is one for the tables below, too.
+fn is_inherited(action: &Action) -> bool {
+    match action {
+        Action::AddColumn { .. }
+        | Action::DropColumn { .. }
+        | Action::SetType { .. }
+        | Action::SetDefault { .. }
+        | Action::DropDefault { .. }
+        | Action::SetNotNull { .. }
+        | Action::DropConstraint { .. }
+        | Action::ValidateConstraint { .. }
+        | Action::DropExpression { .. }
+        | Action::DropNotNull { .. } => true,
+        // The indexes of keys are made with the table's.
+        Action::AddConstraint(constraint) => matches!(
+            constraint.kind,
+            TableConstraintKind::Check { .. } | TableConstraintKind::ForeignKey { .. }
+        ),
+        _ => false,
+    }
+}

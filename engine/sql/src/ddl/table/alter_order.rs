@@ -1,0 +1,108 @@
+//! The order of the actions of one ALTER TABLE. As in PostgreSQL it is not the one in which they are written: what is dropped goes first;
+//! then all types change at once, so that each USING sees the old row; then columns come, and then what may name them.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use sextant_catalog::{Relation, TableInfo};
+use sextant_parser::ast::{AlterTableAction as Action, ObjectName};
+use sextant_parser::{Node, ast, walk_expression};
+use sextant_tables::txn::TableLock;
+use sextant_values::SqlResult;
+
+use super::partition::name_of;
+use crate::ddl::Ddl;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Pass {
+    Drops,
+    Types,
+    /// Of columns that a USING reads.
+    LateDrops,
+    Columns,
+    Others,
+}
+
+/// All that may be columns in an expression.
+fn names_in(expr: &ast::Expr) -> Vec<String> {
+    let mut all = Vec::new();
+    walk_expression(&mut expr.clone(), &mut |node| {
+        if let Node::Expr(expr) = node
+            && let ast::ExprKind::Column(names) = &expr.kind
+        {
+            all.extend(names.iter().cloned());
+        }
+    });
+    all
+}
+
+/// What names something that the statement itself makes stays behind that. `read` are the names in all USINGs.
+fn pass_of(action: &Action, table: &TableInfo, read: &[String]) -> Pass {
+    let is_there = |column: &str| table.column(column).is_some();
+    match action {
+        Action::DropColumn { name, .. } if read.contains(name) => Pass::LateDrops,
+        Action::DropColumn { name, if_exists, .. } if is_there(name) || *if_exists => Pass::Drops,
+        Action::DropConstraint { name, if_exists, .. } if table.has_constraint(name) || *if_exists => {
+            Pass::Drops
+        }
+        Action::DropDefault { column }
+        | Action::DropNotNull { column }
+        | Action::DropIdentity { column, .. }
+        | Action::DropExpression { column, .. }
+            if is_there(column) =>
+        {
+            Pass::Drops
+        }
+        Action::SetType { column, .. } if is_there(column) => Pass::Types,
+        Action::AddColumn { .. } | Action::DropColumn { .. } => Pass::Columns,
+        _ => Pass::Others,
+    }
+}
+
+impl Ddl<'_> {
+    /// Runs them all, on the table that is named and on those below.
+    pub(crate) async fn alter_in_order(&mut self, name: &ObjectName, actions: &[Action]) -> SqlResult<()> {
+        let mut read = Vec::new();
+        for action in actions {
+            if let Action::SetType { using: Some(using), .. } = action {
+                read.extend(names_in(using));
+            }
+        }
+        let mut all: Vec<(Pass, &Action)> = match self.find(name)? {
+            Some(Relation::Table(table)) => {
+                actions.iter().map(|action| (pass_of(action, &table, &read), action)).collect()
+            }
+            _ => actions.iter().map(|action| (Pass::Others, action)).collect(),
+        };
+        all.sort_by_key(|(pass, _)| *pass);
+        for together in all.chunk_by(|(a, _), (b, _)| (*a, *b) == (Pass::Types, Pass::Types)) {
+            for (_, action) in together {
+                if self.alone {
+                    self.refuse_parent_alone(name, action)?;
+                }
+                self.refuse_on_inherited(name, action)?;
+            }
+            match together {
+                [(pass, action)] if *pass != Pass::Types => {
+                    self.alter_with_parts(name, action, false).await?
+                }
+                types => {
+                    self.set_types_below(name, &types.iter().map(|(_, action)| *action).collect::<Vec<_>>())
+                        .await?
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// A table that inherits by two ways is converted once.
+    async fn set_types_below(&mut self, name: &ObjectName, types: &[&Action]) -> SqlResult<()> {
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        let (mut todo, mut seen) = (VecDeque::from([name.clone()]), BTreeSet::from([table.oid]));
+        while let Some(name) = todo.pop_front() {
+            let table = self.set_types(&name, types).await?;
+            let followers = self.view().followers_of(table);
+            todo.extend(followers.iter().filter(|one| seen.insert(one.oid)).map(|one| name_of(one)));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,140 @@
+//! CHECK constraints, and dropping constraints. Whoever writes rows asks them: [`sextant_executor::check_row`].
+
+use std::sync::Arc;
+
+use sextant_catalog::{TableInfo, identifiers, stored};
+use sextant_executor::check_row;
+use sextant_parser::ast;
+use sextant_query::Notice;
+use sextant_query::bind::Check;
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::Ddl;
+use crate::routines::plain_cx;
+
+impl Ddl<'_> {
+    /// Adds a CHECK constraint; if it is to be valid, 23514 when a row breaks it. `alone`: NO INHERIT. The table is locked, or new.
+    pub(crate) async fn add_check(
+        &mut self,
+        table: Arc<TableInfo>,
+        name: Option<String>,
+        condition: &ast::Expr,
+        (valid, alone): (bool, bool),
+    ) -> SqlResult<Arc<TableInfo>> {
+        if alone && table.partitioning.is_some() {
+            let message = format!("cannot add NO INHERIT constraint to partitioned table \"{}\"", table.name);
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        let bound = self.binder()?.check(&table, condition)?;
+        let name = name_of_constraint(&table, name, || {
+            let mut columns = Vec::new();
+            bound.columns(&mut columns);
+            (column_of_check(&table, &columns), "check")
+        })?;
+        let check = Check { name, condition: bound };
+        if valid {
+            self.ask_rows(&table, &check).await?;
+        }
+        let text = self.binder()?.kept_text(condition)?;
+        self.db.catalog.add_check(self.txn, &table, (check.name, text), (valid, alone)).await
+    }
+
+    /// Asks the rows that are there for a constraint that the table has.
+    pub(crate) async fn ask_stored_check(&mut self, table: &TableInfo, name: &str) -> SqlResult<()> {
+        let rules = self.binder()?.rules(table)?;
+        match rules.checks.iter().find(|check| check.name == name) {
+            Some(check) => self.ask_rows(table, check).await,
+            None => Ok(()),
+        }
+    }
+
+    /// 23514 if a committed row breaks a check.
+    pub(crate) async fn ask_rows(&mut self, table: &TableInfo, check: &Check) -> SqlResult<()> {
+        let snapshot = self.txn.latest();
+        let mut scan = TableScan::new(snapshot.clone());
+        let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+        let (mut batch, mut wanted) = (RowBatch::new(), Vec::new());
+        check.condition.columns(&mut wanted);
+        while scan.next_batch(&table.store, &mut batch).await? {
+            for (id, bytes) in batch.iter() {
+                let row = stored::decode(table, id, bytes, |n| wanted.contains(&n)).await?;
+                let asked = check_row(table, std::slice::from_ref(check), &row, &mut cx).await;
+                asked.map_err(|error| broken(error, table, check))?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn drop_constraint(
+        &mut self,
+        table: &ast::ObjectName,
+        name: &str,
+        if_exists: bool,
+        cascade: bool,
+    ) -> SqlResult<()> {
+        let mut table = self.lock(table, TableLock::AccessExclusive).await?;
+        if table.checks.iter().any(|check| check.name == name) {
+            self.db.catalog.drop_check(self.txn, &table, name).await?;
+        } else if let Some(key) = table.foreign_keys.iter().find(|key| key.name == name) {
+            self.db.catalog.drop_foreign_key(self.txn, &table, key).await?;
+        } else if let Some(index) = table.indexes.iter().find(|i| i.constraint && i.name == name).cloned() {
+            let (what, on) = (format!("constraint {name} on table {}", table.name), format!("index {name}"));
+            self.release_referrers(table.oid, Some(index.oid), &[], (&what, &on), cascade).await?;
+            // One of its own foreign keys may be gone.
+            table = self.view().table(table.oid).cloned().unwrap_or(table);
+            self.drop_index_with_parts(&table, &index, cascade).await?;
+        } else {
+            let message = format!("constraint \"{name}\" of relation \"{}\" does not exist", table.name);
+            if !if_exists {
+                return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
+            }
+            self.notices.push(Notice::note(format!("{message}, skipping")));
+        }
+        Ok(())
+    }
+}
+
+/// What PostgreSQL says of a row that was there before the constraint.
+pub(crate) fn broken(error: SqlError, table: &TableInfo, check: &Check) -> SqlError {
+    if error.sqlstate != sqlstate::CHECK_VIOLATION {
+        return error;
+    }
+    let message =
+        format!("check constraint \"{}\" of relation \"{}\" is violated by some row", check.name, table.name);
+    SqlError::new(sqlstate::CHECK_VIOLATION, message)
+        .schema(table.schema.clone())
+        .table(table.name.clone())
+        .constraint(check.name.clone())
+}
+
+/// The name that was given, 42710 when another constraint of the table has it; else one made of the columns and the label that
+/// `usual` gives.
+pub(crate) fn name_of_constraint(
+    table: &TableInfo,
+    given: Option<String>,
+    usual: impl FnOnce() -> (String, &'static str),
+) -> SqlResult<String> {
+    match given {
+        Some(name) if table.has_constraint(&name) => {
+            let message = format!("constraint \"{name}\" for relation \"{}\" already exists", table.name);
+            Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message))
+        }
+        Some(name) => Ok(name),
+        None => {
+            let (columns, label) = usual();
+            let mut names = identifiers::made_up(&table.name, &columns, label);
+            Ok(names.find(|name| !table.has_constraint(name)).unwrap_or_default())
+        }
+    }
+}
+
+/// What a condition's name has between the table's and the label: `t_a_check` for one on the column a, `t_check` for one on
+/// several.
+fn column_of_check(table: &TableInfo, columns: &[usize]) -> String {
+    match columns {
+        [first, rest @ ..] if rest.iter().all(|column| column == first) => table.columns[*first].name.clone(),
+        _ => String::new(),
+    }
+}

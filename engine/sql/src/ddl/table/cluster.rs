@@ -1,0 +1,135 @@
+//! CLUSTER: a table's rows copied in the order of one of its indexes. The table remembers which that was, for the next time.
+//! Rows are copied with their history, so older snapshots see what they saw before.
+
+use std::sync::Arc;
+
+use sextant_catalog::{AccessMethod, Commented, IndexInfo, KeySource, Relation, TableInfo};
+use sextant_executor::{Cx, Node, Remembered};
+use sextant_parser::ast::{At, Cluster, ObjectName};
+use sextant_query::bind::{Rel, SortKey};
+use sextant_query::expr::Expr;
+use sextant_query::expr::immutable::tree_of;
+use sextant_query::plan;
+use sextant_tables::table::RowId;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::{Ddl, refuse_pending};
+use crate::routines::plain_cx;
+
+impl Ddl<'_> {
+    /// CLUSTER; without a table all that were clustered before and are the role's own.
+    pub(crate) async fn cluster(&mut self, cluster: &Cluster) -> SqlResult<()> {
+        if let Some(name) = &cluster.table {
+            return self.cluster_table(name, cluster.index.as_deref()).await;
+        }
+        let (view, role) = (self.view(), self.ctx.role());
+        let is_meant = |table: &&Arc<TableInfo>| {
+            marked(table).is_some() && view.owns(role, Commented::Relation(table.oid, 0))
+        };
+        let tables = view.relations().filter_map(|relation| match relation {
+            Relation::Table(table) => Some(table),
+            _ => None,
+        });
+        for table in tables.filter(is_meant) {
+            let parts = vec![table.schema.clone(), table.name.clone()];
+            self.cluster_table(&ObjectName { parts, at: At(0) }, None).await?;
+        }
+        Ok(())
+    }
+
+    async fn cluster_table(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        refuse_pending("CLUSTER", &table, self.txn)?;
+        let index = match index {
+            Some(index) => to_cluster_by(&table, index)?,
+            None => marked(&table).cloned().ok_or_else(|| {
+                let message = format!("there is no previously clustered index for table \"{}\"", table.name);
+                SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+            })?,
+        };
+        let changed = with_mark(&table, Some(index.oid));
+        let changed = self.db.catalog.empty_copy(self.txn, &table, changed).await?;
+        self.copy_in_order(&table, &index, &changed).await?;
+        self.txn.begin_statement();
+        self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
+        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+    }
+
+    async fn copy_in_order(
+        &mut self,
+        table: &Arc<TableInfo>,
+        index: &IndexInfo,
+        copy: &TableInfo,
+    ) -> SqlResult<()> {
+        let (alias, locking, with_id) = (table.name.clone(), None, true);
+        let rows = Rel::Table { table: table.clone(), alias, locking, with_id };
+        let keys = index.columns.iter().map(|part| {
+            let expr = match &part.source {
+                KeySource::Column(n) => Expr::Column(*n),
+                KeySource::Expr(formula) => tree_of(formula).clone(),
+            };
+            SortKey { expr, ty: part.ty, order: part.order }
+        });
+        let sorted = Rel::Sort(Box::new(rows), keys.collect());
+        let plan = plan::plan(
+            Rel::Project(Box::new(sorted), vec![Expr::Column(table.columns.len())]),
+            self.ctx.paths().rewrites,
+        );
+        // A snapshot from before the lock would lose what was committed since.
+        let (snapshot, remembered) = (self.txn.newest(), Remembered::default());
+        let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+        let mut cx = Cx { remembered: Some(&remembered), ..plain };
+        let mut node = Node::new(&plan);
+        while let Some(batch) = node.next(&mut cx).await? {
+            let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));
+            let ids: Vec<RowId> = ids.collect();
+            copy.store.copy_from(cx.txn, &table.store, &ids).await?;
+        }
+        Ok(copy.store.copy_deleted_from(cx.txn, &table.store).await?)
+    }
+
+    /// ALTER TABLE ... CLUSTER ON, SET WITHOUT CLUSTER: says what the next CLUSTER goes by.
+    pub(crate) async fn mark_clustered(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
+        let table = self.lock(name, TableLock::ShareUpdateExclusive).await?;
+        let index = index.map(|index| to_cluster_by(&table, index)).transpose()?;
+        let changed = with_mark(&table, index.map(|index| index.oid));
+        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+    }
+}
+
+/// The index that a table was clustered by.
+fn marked(table: &TableInfo) -> Option<&Arc<IndexInfo>> {
+    table.indexes.iter().find(|index| index.clustered)
+}
+
+fn with_mark(table: &TableInfo, clustered_by: Option<u32>) -> TableInfo {
+    let mut changed = table.clone();
+    for index in &mut changed.indexes {
+        let clustered = clustered_by == Some(index.oid);
+        if index.clustered != clustered {
+            *index = Arc::new(IndexInfo { clustered, ..IndexInfo::clone(index) });
+        }
+    }
+    changed
+}
+
+/// An index of the table in whose order all of its rows can be.
+fn to_cluster_by(table: &TableInfo, name: &str) -> SqlResult<Arc<IndexInfo>> {
+    if table.partitioning.is_some() {
+        return Err(SqlError::unsupported("CLUSTER of a partitioned table"));
+    }
+    let index = table.indexes.iter().find(|index| index.name == name).ok_or_else(|| {
+        let message = format!("index \"{name}\" for table \"{}\" does not exist", table.name);
+        SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+    })?;
+    let refused = |message: String| Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+    match () {
+        () if index.method != AccessMethod::Btree => refused(format!(
+            "cannot cluster on index \"{name}\" because access method does not support clustering"
+        )),
+        () if index.predicate.is_some() => refused(format!("cannot cluster on partial index \"{name}\"")),
+        () if !index.valid => refused(format!("cannot cluster on invalid index \"{name}\"")),
+        () => Ok(index.clone()),
+    }
+}

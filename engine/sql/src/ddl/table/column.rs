@@ -1,0 +1,218 @@
+//! ALTER TABLE ADD COLUMN and ALTER COLUMN.
+//!
+//! Mostly no row is touched: a row says how many columns it has, and the catalog what older rows have in a newer column. That
+//! is DEFAULT, evaluated once, as in PostgreSQL. For what differs from row to row the rows are copied (`rewrite`).
+
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::Spellings;
+use sextant_catalog::{ColumnInfo, NewColumn, TableInfo, stored_expr};
+use sextant_parser::ast;
+use sextant_parser::ast::ObjectName;
+use sextant_query::Notice;
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::TableLock;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::alter::contains_nulls;
+use super::create::{COLUMNS_MAX, several_primary_keys};
+use crate::ddl::Ddl;
+use crate::routines::plain_cx;
+
+impl Ddl<'_> {
+    pub(crate) async fn add_column(
+        &mut self,
+        name: &ObjectName,
+        column: &ast::ColumnDefinition,
+        if_not_exists: bool,
+    ) -> SqlResult<()> {
+        let mut table = self.lock(name, TableLock::AccessExclusive).await?;
+        let definition = self.definition(column, &table.name)?;
+        self.hold_type(definition.column.declared.as_ref()).await?;
+        self.hold_collation(definition.column.ty).await?;
+        let mut new = definition.column;
+        if table.column(&new.name).is_some() {
+            let message = format!("column \"{}\" of relation \"{}\" already exists", new.name, table.name);
+            if if_not_exists {
+                self.notices.push(Notice::skipping(format!("{message}, skipping")));
+                return Ok(());
+            }
+            return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
+        }
+        if table.columns.len() >= COLUMNS_MAX {
+            let message = format!("tables can have at most {COLUMNS_MAX} columns");
+            return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
+        }
+        let primary = definition.keys.iter().any(|key| key.primary);
+        if primary && table.primary_key().is_some() {
+            return Err(several_primary_keys(&table.name));
+        }
+        let sequence = match definition.sequence {
+            Some(options) => {
+                let (default, sequence) =
+                    self.column_sequence(table.namespace, &table.name, &new, options).await?;
+                new.default = Some(default);
+                Some(sequence)
+            }
+            None => None,
+        };
+        let mut column = ColumnInfo {
+            name: new.name,
+            ty: new.ty,
+            declared: new.declared,
+            not_null: new.not_null || primary,
+            default: new.default,
+            generated: new.generated,
+            identity: new.identity,
+            missing: Datum::Null,
+            dropped: false,
+            merged: false,
+        };
+        if column.generated {
+            let mut wider = (*table).clone();
+            wider.columns.push(column.clone());
+            column.default = Some(self.kept_generation(&wider, &column)?);
+        }
+        table = self.with_column(table, column).await?;
+        if let Some(sequence) = sequence {
+            let last = table.columns.len() - 1;
+            self.db.catalog.own_sequence(self.txn, &sequence, table.oid, last).await?;
+        }
+        for key in definition.keys {
+            table = self.add_index(&table, key).await?;
+        }
+        for (name, condition) in definition.checks {
+            table = self.add_check(table, name, condition, (true, false)).await?;
+        }
+        for (name, condition) in definition.alone {
+            table = self.add_check(table, name, condition, (true, true)).await?;
+        }
+        for key in definition.foreign_keys {
+            table = self.add_foreign_key(table, key, true).await?;
+        }
+        Ok(())
+    }
+
+    /// Checks what the columns of a new table are generated of, which takes all of its columns, and keeps that as it was read.
+    pub(crate) async fn settle_generated(&mut self, mut table: Arc<TableInfo>) -> SqlResult<Arc<TableInfo>> {
+        let given = table.clone();
+        for (n, column) in given.live_columns().filter(|(_, column)| column.generated) {
+            let text = Some(self.kept_generation(&given, column)?);
+            if text != column.default {
+                table = self.db.catalog.set_default(self.txn, &table, n, text).await?;
+            }
+        }
+        Ok(table)
+    }
+
+    /// Checks what a new column of a table is generated of; that as the catalog keeps it.
+    fn kept_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
+        let text = column.default.as_deref().unwrap_or("NULL");
+        let value = stored_expr::expression(text)?;
+        let mut binder = self.binder()?.of_text(text);
+        binder.spellings = Some(Spellings::default());
+        binder.generation(table, column, &value, true)?;
+        binder.kept_text(&value)
+    }
+
+    /// A table, locked, and its column of this name.
+    pub(crate) async fn lock_column(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+    ) -> SqlResult<(Arc<TableInfo>, usize)> {
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        match table.column(column) {
+            Some(n) => Ok((table, n)),
+            None => {
+                let message = format!("column \"{column}\" of relation \"{}\" does not exist", table.name);
+                Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message))
+            }
+        }
+    }
+
+    pub(crate) async fn drop_not_null(&mut self, name: &ObjectName, column: &str) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        if table.primary_key().is_some_and(|key| key.has_column(n)) {
+            let message = format!("column \"{column}\" is in a primary key");
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        if table.columns[n].identity.is_some() {
+            let message = format!("column \"{column}\" of relation \"{}\" is an identity column", table.name);
+            return Err(SqlError::new(sqlstate::SYNTAX_ERROR, message));
+        }
+        self.db.catalog.set_not_null(self.txn, &table, &[n], false).await.map(|_| ())
+    }
+
+    /// SET DEFAULT, or DROP DEFAULT without a value.
+    pub(crate) async fn set_default(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+        value: Option<&ast::Expr>,
+    ) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        let info = &table.columns[n];
+        if info.identity.is_some() || info.generated {
+            let kind = if info.generated { "a generated" } else { "an identity" };
+            let message = format!("column \"{column}\" of relation \"{}\" is {kind} column", table.name);
+            return Err(SqlError::new(sqlstate::SYNTAX_ERROR, message));
+        }
+        let text = match value {
+            Some(value) => {
+                let new = NewColumn {
+                    name: column.to_owned(),
+                    ty: info.ty,
+                    declared: info.declared.clone(),
+                    not_null: info.not_null,
+                    default: None,
+                    generated: false,
+                    identity: None,
+                };
+                Some(self.kept_default(&new, value)?)
+            }
+            None => None,
+        };
+        self.db.catalog.set_default(self.txn, &table, n, text).await.map(|_| ())
+    }
+
+    /// The table with a new last column, which has its value in every row.
+    async fn with_column(
+        &mut self,
+        table: Arc<TableInfo>,
+        mut column: ColumnInfo,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let n = table.columns.len();
+        let value = self.binder()?.default_of(&column)?;
+        let has_rows = self.has_rows(&table).await?;
+        if has_rows && (column.generated || !value.is_stable()) {
+            let values = if column.generated { Vec::new() } else { vec![(n, value)] };
+            let mut changed = (*table).clone();
+            changed.columns.push(column);
+            return self.rewrite(&table, changed, &values).await;
+        }
+        // Without rows nothing has it, and a domain that refuses it refuses nothing.
+        if value.is_stable() && (has_rows || column.domain().is_none()) {
+            let snapshot = self.txn.snapshot();
+            let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+            column.missing = cx.compute(&mut |eval| Ok(value.eval(&[], eval)?.into_owned())).await?;
+        }
+        if column.not_null && column.missing.is_null() && has_rows {
+            let mut changed = (*table).clone();
+            changed.columns.push(column);
+            return Err(contains_nulls(&changed, n));
+        }
+        self.db.catalog.add_column(self.txn, &table, column).await
+    }
+
+    async fn has_rows(&mut self, table: &Arc<TableInfo>) -> SqlResult<bool> {
+        let mut scan = TableScan::new(self.txn.newest());
+        let mut batch = RowBatch::new();
+        while scan.next_batch(&table.store, &mut batch).await? {
+            if !batch.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

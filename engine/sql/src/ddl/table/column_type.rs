@@ -1,0 +1,177 @@
+//! ALTER COLUMN TYPE.
+
+use std::sync::Arc;
+
+use sextant_catalog::{ColumnInfo, TableInfo, stored_expr};
+use sextant_parser::ast;
+use sextant_parser::ast::{AlterTableAction as Action, ObjectName};
+use sextant_query::bind::Declared;
+use sextant_query::expr::Expr;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::foreign_key::refuse_types;
+use super::partition::refuse_of_partition_key;
+use crate::ddl::Ddl;
+use crate::ddl::sequence::{Options, ask_identity};
+
+/// What is said about a column's next type.
+#[derive(Clone, Copy)]
+pub(crate) struct NewType<'t> {
+    /// The column, from 0.
+    pub(crate) n: usize,
+    pub(crate) ty: &'t ast::TypeName,
+    pub(crate) collation: Option<&'t ObjectName>,
+    pub(crate) using: Option<&'t ast::Expr>,
+}
+
+impl Ddl<'_> {
+    /// Runs actions that change types on one table; its OID.
+    pub(crate) async fn set_types(&mut self, name: &ObjectName, actions: &[&Action]) -> SqlResult<u32> {
+        let mut all = Vec::new();
+        for action in actions {
+            let Action::SetType { column, ty, collation, using } = action else { continue };
+            self.refuse_shaped(name, action)?;
+            let (_, n) = self.lock_column(name, column).await?;
+            all.push(NewType { n, ty, collation: collation.as_ref(), using: using.as_ref() });
+        }
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        self.alter_types(&table, &all).await.map(|()| table.oid)
+    }
+
+    /// Gives columns other types, in one pass over the rows. The table is locked.
+    pub(crate) async fn alter_types(&mut self, table: &Arc<TableInfo>, all: &[NewType<'_>]) -> SqlResult<()> {
+        let mut changed = (**table).clone();
+        let mut values: Vec<(usize, Expr)> = Vec::new();
+        for new in all {
+            let (n, (to, value)) = (new.n, self.converted(table, new).await?);
+            if changed.columns[n].ty != table.columns[n].ty {
+                let message = format!("cannot alter type of column \"{}\" twice", table.columns[n].name);
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            (changed.columns[n].ty, changed.columns[n].declared) = (to.ty, to.user);
+            values.push((n, value));
+        }
+        changed.layout = TableInfo::layout_of(&changed.columns);
+        let view = self.view();
+        for index in &mut changed.indexes {
+            *index = index.rebound(&changed.name, &changed.columns, &view, &|text| Ok(text.to_owned()))?;
+        }
+        for new in all {
+            self.refuse_key_types(&changed, new.n)?;
+        }
+        // The cast from char(n) to bpchar changes no value, but only bpchar stores the padding.
+        let is_padded = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).is_padded();
+        let keeps_padding = |n: usize| is_padded(&table.columns[n]) == is_padded(&changed.columns[n]);
+        let changed = if values.iter().all(|(n, value)| keeps_padding(*n) && self.is_stored_alike(*n, value))
+        {
+            self.retype(table, changed, &values).await?
+        } else {
+            self.rewrite(table, changed, &values).await?
+        };
+        for NewType { n, .. } in all {
+            let column = &changed.columns[*n];
+            if let Some(sequence) = column.identity.and_then(|_| self.sequence_of(table.oid, *n)) {
+                self.change_sequence(&sequence, &Options::of_type(column.ty)).await?;
+            }
+            self.ask_keys_of(&changed, *n).await?;
+        }
+        Ok(())
+    }
+
+    /// A column's new type, and its value over the old row.
+    async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(Declared, Expr)> {
+        let NewType { n, ty, collation, using } = *new;
+        refuse_of_partition_key(table, n, "alter")?;
+        let to = self.binder()?.type_named(ty)?;
+        self.hold_type(to.user.as_ref()).await?;
+        let to = Declared { ty: self.with_collation(to.ty, collation)?, ..to };
+        self.hold_collation(to.ty).await?;
+        self.refuse_dependents(table, n)?;
+        let column = &table.columns[n];
+        if column.identity.is_some() {
+            ask_identity(to.ty)?;
+        }
+        let value = match column.default.as_deref().filter(|_| column.generated) {
+            Some(_) if using.is_some() => {
+                let message = "cannot specify USING when altering type of generated column";
+                return Err(SqlError::new(sqlstate::INVALID_COLUMN_DEFINITION, message)
+                    .detail(format!("Column \"{}\" is a generated column.", column.name)));
+            }
+            Some(text) => {
+                let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
+                self.binder()?.generation(table, &column, &stored_expr::expression(text)?, true)?
+            }
+            None => self.binder()?.conversion(table, n, &to, using)?,
+        };
+        if !column.generated {
+            self.binder()?.default_after(column, &to)?;
+        }
+        Ok((to, value))
+    }
+
+    /// What is computed of a column, or keeps its type.
+    fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
+        let name = &table.columns[n].name;
+        self.refuse_viewed(table.oid, n, name)?;
+        if let Some((_, trigger)) = self.triggers_naming(table, &[n])?.first() {
+            let message = "cannot alter type of a column used in a trigger definition";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                .detail(format!("{trigger} depends on column \"{name}\"")));
+        }
+        let rules = self.binder()?.rules(table)?;
+        for (generated, value) in &rules.generated {
+            let mut columns = Vec::new();
+            value.columns(&mut columns);
+            if columns.contains(&n) {
+                let message = "cannot alter type of a column used by a generated column";
+                let other = &table.columns[*generated].name;
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                    .detail(format!("Column \"{name}\" is used by generated column \"{other}\".")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Foreign keys of the column, in both directions, must still compare.
+    fn refuse_key_types(&mut self, changed: &TableInfo, n: usize) -> SqlResult<()> {
+        let view = self.view();
+        for key in changed.foreign_keys.iter().filter(|key| key.columns.contains(&n)) {
+            let parent = view.table(key.parent).filter(|parent| parent.oid != changed.oid);
+            let parent = parent.map_or(changed, |parent| parent);
+            for (own, other) in key.columns.iter().zip(&key.parent_columns) {
+                refuse_types(&key.name, changed, *own, parent, *other)?;
+            }
+        }
+        // Keys to a table above this partition were checked there, with that table's column numbers.
+        for (child, key) in
+            view.referring(changed.oid).into_iter().filter(|(_, key)| key.parent == changed.oid)
+        {
+            let child = if child.oid == changed.oid { changed } else { &child };
+            for (own, other) in key.columns.iter().zip(&key.parent_columns) {
+                refuse_types(&key.name, child, *own, changed, *other)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Asks the rows of both ends of the column's foreign keys again.
+    async fn ask_keys_of(&mut self, table: &Arc<TableInfo>, n: usize) -> SqlResult<()> {
+        for key in table.foreign_keys.iter().filter(|key| key.valid && key.columns.contains(&n)) {
+            self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
+            self.ask_keys(table, key).await?;
+        }
+        let view = self.view();
+        for (child, key) in view.referring(table.oid) {
+            let referred = view.table(key.parent).and_then(|parent| parent.column(&table.columns[n].name));
+            if key.valid
+                && child.oid != table.oid
+                && referred.is_some_and(|n| key.parent_columns.contains(&n))
+            {
+                self.lock_oid(child.oid, TableLock::ShareRowExclusive).await?;
+                self.ask_keys(&child, &key).await?;
+            }
+        }
+        Ok(())
+    }
+}

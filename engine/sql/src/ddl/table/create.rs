@@ -1,0 +1,592 @@
+//! CREATE TABLE.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::{
+    ColumnInfo, Commented, ConstraintTiming, NewColumn, NewTable, SequenceInfo, TableInfo, stored_expr,
+};
+use sextant_parser::ast;
+use sextant_parser::ast::{
+    ColumnConstraintKind as Kind, CreateTable, Expr, IndexParameters, SequenceOption, TableConstraint,
+    TableConstraintKind, TableElement, TypeName,
+};
+use sextant_query::Notice;
+use sextant_query::bind::{Declared, is_system_column};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+
+use super::foreign_key::ForeignSpec;
+use super::options::with_options;
+use crate::ddl::Ddl;
+use crate::ddl::index::KeySpec;
+
+/// As many columns as PostgreSQL allows.
+pub(crate) const COLUMNS_MAX: usize = 1600;
+
+/// A column's definition, taken apart.
+pub(crate) struct Definition<'a> {
+    pub(crate) column: NewColumn,
+    /// The sequence that gives its values.
+    pub(crate) sequence: Option<&'a [SequenceOption]>,
+    pub(crate) keys: Vec<KeySpec>,
+    /// CHECK constraints, by name if they have one.
+    pub(crate) checks: Vec<(Option<String>, &'a Expr)>,
+    /// The same with NO INHERIT.
+    pub(crate) alone: Vec<(Option<String>, &'a Expr)>,
+    pub(crate) foreign_keys: Vec<ForeignSpec<'a>>,
+}
+
+/// What a new table is made of.
+#[derive(Default)]
+pub(crate) struct Pieces<'a> {
+    pub(crate) columns: Vec<NewColumn>,
+    /// The names of those that it inherits and has not defined itself.
+    pub(crate) inherited: Vec<String>,
+    /// The names of those that inherit several defaults, and have none of their own.
+    pub(crate) disputed: Vec<String>,
+    /// The sequences that columns (from 0) draw from.
+    pub(crate) sequences: Vec<(usize, Arc<SequenceInfo>)>,
+    pub(crate) keys: Vec<KeySpec>,
+    pub(crate) checks: Vec<(Option<String>, Cow<'a, Expr>)>,
+    /// The same with NO INHERIT.
+    pub(crate) alone: Vec<(Option<String>, &'a Expr)>,
+    pub(crate) foreign_keys: Vec<ForeignSpec<'a>>,
+    pub(crate) partition_by: Option<&'a ast::PartitionBy>,
+    /// Comments on columns (from 0).
+    pub(crate) comments: Vec<(usize, Arc<str>)>,
+}
+
+/// `42701` for a column that comes a second time.
+pub(crate) fn twice(name: &str) -> SqlError {
+    SqlError::new(sqlstate::DUPLICATE_COLUMN, format!("column \"{name}\" specified more than once"))
+}
+
+impl Ddl<'_> {
+    pub(crate) async fn create_table(&mut self, create: &CreateTable) -> SqlResult<()> {
+        refuse_rare(create)?;
+        let options = with_options(Vec::new(), &create.options, false)?;
+        let (namespace, name) = self.place_for(create.persistence, &create.name).await?;
+        if self.is_taken(namespace, &name, create.if_not_exists)? {
+            return Ok(());
+        }
+        self.refuse_type_name(namespace, &name)?;
+        let mut pieces = Pieces { partition_by: create.partition_by.as_ref(), ..Pieces::default() };
+        let parent = match &create.partition_of {
+            Some((parent, bound)) => {
+                let parent = self.lock_partitioned(parent, TableLock::AccessExclusive).await?;
+                self.add_parent(&parent.0, &name, &mut pieces)?;
+                Some((parent, bound))
+            }
+            None => None,
+        };
+        let of_type = match &create.of_type {
+            Some(ty) => self.add_typed(ty, &mut pieces).await?,
+            None => 0,
+        };
+        let inherits = self.add_parents(&create.inherits, &name, &mut pieces).await?;
+        let mut refined: Vec<&str> = Vec::new();
+        for element in &create.elements {
+            match element {
+                TableElement::Column(column) if column.ty.is_none() && (parent.is_some() || of_type != 0) => {
+                    if refined.contains(&column.name.as_str()) {
+                        return Err(twice(&column.name));
+                    }
+                    refined.push(&column.name);
+                    let of = if parent.is_some() { "partitions" } else { "typed tables" };
+                    self.refine_column(column, of, &mut pieces)?;
+                }
+                TableElement::Column(column) => {
+                    self.add_definition(column, (namespace, &name), &mut pieces).await?;
+                }
+                TableElement::Like(like) => self.add_like(like, (namespace, &name), &mut pieces).await?,
+                TableElement::Constraint(constraint) => add_constraint(constraint, &mut pieces)?,
+            }
+        }
+        if let Some(column) = pieces.disputed.first() {
+            let message = format!("column \"{column}\" inherits conflicting default values");
+            return Err(SqlError::new("42611", message)
+                .hint("To resolve the conflict, specify a default explicitly."));
+        }
+        let merged = self.merge_checks(&name, &mut pieces)?;
+        if let Some(((parent, _), _)) = &parent {
+            self.refuse_mixed(&parent.name, (namespace, parent.namespace), "create")?;
+        }
+        if pieces.columns.len() > COLUMNS_MAX {
+            let message = format!("tables can have at most {COLUMNS_MAX} columns");
+            return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
+        }
+        let new = NewTable { namespace, name, columns: Vec::new(), options, materialized: None, of_type };
+        let inherited = std::mem::take(&mut pieces.inherited);
+        let mut table = self.make_table(new, pieces).await?;
+        if !inherits.is_empty() {
+            let is_own = |name: &str| !inherited.iter().any(|column| column == name);
+            table = self.keep_as_own(&table, is_own, |name| merged.iter().any(|check| check == name)).await?;
+            table = self.set_parents(&table, inherits).await?;
+        }
+        if let Some(((parent, by), bound)) = parent {
+            table = self.join_partition((&parent, &by), table, bound).await?;
+        }
+        self.note_on_commit(table.oid, create.on_commit, create.persistence)
+    }
+
+    /// A condition that was inherited, and is said once more under the same name, is one. Gives the names of these.
+    fn merge_checks<'a>(&mut self, table: &str, pieces: &mut Pieces<'a>) -> SqlResult<Vec<String>> {
+        let mut names = Vec::new();
+        let mut merged: Vec<(Option<String>, Cow<'a, Expr>)> = Vec::with_capacity(pieces.checks.len());
+        for (name, condition) in std::mem::take(&mut pieces.checks) {
+            let known = merged.iter().find(|(known, _)| name.is_some() && *known == name);
+            let Some((_, known)) = known else {
+                merged.push((name, condition));
+                continue;
+            };
+            let name = name.unwrap_or_default();
+            if known.to_string() != condition.to_string() {
+                let message = format!("constraint \"{name}\" for relation \"{table}\" already exists");
+                return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+            }
+            let message = format!("merging constraint \"{name}\" with inherited definition");
+            self.notices.push(Notice::note(message));
+            names.push(name);
+        }
+        pieces.checks = merged;
+        Ok(names)
+    }
+
+    /// The columns and conditions of the table that a new one is a partition of.
+    fn add_parent(&mut self, parent: &TableInfo, name: &str, pieces: &mut Pieces<'_>) -> SqlResult<()> {
+        let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: name });
+        for (_, column) in parent.live_columns() {
+            pieces.columns.push(NewColumn {
+                name: column.name.clone(),
+                ty: column.ty,
+                declared: column.declared.clone(),
+                not_null: column.not_null,
+                default: match &column.default {
+                    Some(text) if column.generated => Some(renamed(text)?),
+                    Some(text) if column.identity.is_none() => Some(text.clone()),
+                    _ => None,
+                },
+                generated: column.generated,
+                identity: None,
+            });
+        }
+        for check in &parent.checks {
+            let condition = stored_expr::expression(&renamed(&check.condition)?)?;
+            pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
+        }
+        Ok(())
+    }
+
+    /// What a partition says about a column of its table, or a typed table about one of its type; `of` names these.
+    fn refine_column<'a>(
+        &mut self,
+        column: &'a ast::ColumnDefinition,
+        of: &str,
+        pieces: &mut Pieces<'a>,
+    ) -> SqlResult<()> {
+        let own = pieces.columns.iter().position(|own| own.name == column.name).ok_or_else(|| {
+            SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{}\" does not exist", column.name))
+        })?;
+        for constraint in &column.constraints {
+            match &constraint.kind {
+                Kind::NotNull => pieces.columns[own].not_null = true,
+                Kind::Null => {}
+                Kind::Default(value) => {
+                    let text = self.kept_default(&pieces.columns[own], value)?;
+                    pieces.columns[own].default = Some(text);
+                }
+                Kind::Check { condition, no_inherit: true } => {
+                    pieces.alone.push((constraint.name.clone(), condition));
+                }
+                Kind::Check { condition, .. } => {
+                    pieces.checks.push((constraint.name.clone(), Cow::Borrowed(condition)));
+                }
+                Kind::PrimaryKey(parameters) | Kind::Unique { parameters, .. } => {
+                    refuse_parameters(parameters)?;
+                    let primary = matches!(constraint.kind, Kind::PrimaryKey(_));
+                    let nulls = matches!(constraint.kind, Kind::Unique { nulls_not_distinct: true, .. });
+                    let (name, timing) = (constraint.name.clone(), timing(constraint.timing));
+                    let columns = std::slice::from_ref(&column.name);
+                    let key = KeySpec::constraint(name, columns, primary, timing)?;
+                    pieces.keys.push(key.including(&parameters.include).with_nulls_equal(nulls));
+                }
+                Kind::References(references) => {
+                    let columns = vec![column.name.clone()];
+                    let key = ForeignSpec::new(&constraint.name, columns, references, constraint.timing);
+                    pieces.foreign_keys.push(key);
+                }
+                Kind::Identity { .. } | Kind::Generated(_) => {
+                    let what =
+                        if let Kind::Generated(_) = constraint.kind { "generated" } else { "identity" };
+                    let message = format!("{what} columns are not supported on {of}");
+                    return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn add_definition<'a>(
+        &mut self,
+        column: &'a ast::ColumnDefinition,
+        (namespace, table): (u32, &str),
+        pieces: &mut Pieces<'a>,
+    ) -> SqlResult<()> {
+        let mut definition = self.definition(column, table)?;
+        self.hold_type(definition.column.declared.as_ref()).await?;
+        self.hold_collation(definition.column.ty).await?;
+        let inherited = self.merge_own(&definition.column, pieces)?;
+        if inherited.is_none() && pieces.columns.iter().any(|other| other.name == definition.column.name) {
+            return Err(twice(&definition.column.name));
+        }
+        let at = inherited.unwrap_or(pieces.columns.len());
+        if inherited.is_some_and(|at| pieces.columns[at].generated) {
+            let name = &definition.column.name;
+            let message = match (&definition.column, definition.sequence.is_some()) {
+                (own, _) if own.generated => {
+                    Some(format!("child column \"{name}\" specifies generation expression"))
+                }
+                (own, _) if own.default.is_some() => {
+                    Some(format!("column \"{name}\" inherits from generated column but specifies default"))
+                }
+                (_, true) => {
+                    Some(format!("column \"{name}\" inherits from generated column but specifies identity"))
+                }
+                _ => None,
+            };
+            if let Some(message) = message {
+                return Err(SqlError::new(sqlstate::INVALID_COLUMN_DEFINITION, message));
+            }
+        }
+        if let Some(options) = definition.sequence {
+            let (default, sequence) =
+                self.column_sequence(namespace, table, &definition.column, options).await?;
+            definition.column.default = Some(default);
+            pieces.sequences.push((at, sequence));
+        }
+        pieces.keys.append(&mut definition.keys);
+        let checks = definition.checks.into_iter();
+        pieces.checks.extend(checks.map(|(name, condition)| (name, Cow::Borrowed(condition))));
+        pieces.alone.append(&mut definition.alone);
+        pieces.foreign_keys.append(&mut definition.foreign_keys);
+        match inherited {
+            Some(at) => {
+                let known = &mut pieces.columns[at];
+                definition.column.not_null |= known.not_null;
+                if definition.column.default.is_none() {
+                    definition.column.default = known.default.take();
+                    definition.column.generated = known.generated;
+                } else {
+                    pieces.disputed.retain(|name| *name != known.name);
+                }
+                *known = definition.column;
+            }
+            None => pieces.columns.push(definition.column),
+        }
+        Ok(())
+    }
+
+    /// Makes a table of its pieces.
+    async fn make_table(&mut self, new: NewTable, mut pieces: Pieces<'_>) -> SqlResult<Arc<TableInfo>> {
+        if pieces.keys.iter().filter(|k| k.primary).count() > 1 {
+            return Err(several_primary_keys(&new.name));
+        }
+        for key in pieces.keys.iter().filter(|k| k.primary) {
+            for column in &key.columns {
+                let own = pieces.columns.iter_mut().find(|own| own.name == column.name);
+                own.ok_or_else(|| no_key_column(&column.name))?.not_null = true;
+            }
+        }
+        let new = NewTable { columns: pieces.columns, ..new };
+        let mut table = self.db.catalog.create_table(self.txn, new).await?;
+        if let Some(by) = pieces.partition_by {
+            let partitioning = Some(Arc::new(self.partitioning(&table, by)?));
+            let changed = TableInfo { partitioning, ..(*table).clone() };
+            table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        }
+        table = self.settle_generated(table).await?;
+        pieces.keys.sort_by_key(|k| !k.primary);
+        for key in KeySpec::distinct(pieces.keys) {
+            table = self.add_index(&table, key).await?;
+        }
+        // Those with names first, so that no name is made up that is given below.
+        pieces.checks.sort_by_key(|(name, _)| name.is_none());
+        for (name, condition) in pieces.checks {
+            table = self.add_check(table, name, &condition, (true, false)).await?;
+        }
+        for (name, condition) in pieces.alone {
+            table = self.add_check(table, name, condition, (true, true)).await?;
+        }
+        for key in pieces.foreign_keys {
+            table = self.add_foreign_key(table, key, true).await?;
+        }
+        for (n, sequence) in pieces.sequences {
+            self.db.catalog.own_sequence(self.txn, &sequence, table.oid, n).await?;
+        }
+        for (n, text) in pieces.comments {
+            let on = Commented::Relation(table.oid, n as i32 + 1);
+            self.db.catalog.comment(self.txn, on, Some(&text)).await?;
+        }
+        Ok(table)
+    }
+
+    pub(crate) fn definition<'a>(
+        &mut self,
+        column: &'a ast::ColumnDefinition,
+        table: &str,
+    ) -> SqlResult<Definition<'a>> {
+        let name = &column.name;
+        if is_system_column(name) {
+            let message = format!("column name \"{name}\" conflicts with a system column name");
+            return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
+        }
+        let ty = column.ty.as_ref().ok_or_else(|| SqlError::unsupported("a column without a type"))?;
+        column.compression.as_deref().map_or(Ok(()), refuse_compression)?;
+        if !column.foreign_options.is_empty() {
+            return Err(SqlError::unsupported("OPTIONS of a column"));
+        }
+        let serial = serial(ty);
+        let declared = match serial {
+            Some(ty) => Declared { ty, user: None },
+            None => self.binder()?.type_named(ty)?,
+        };
+        if declared.ty.oid == oids::UNKNOWN {
+            let message = format!("column \"{name}\" has pseudo-type unknown");
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        let ty = self.with_collation(declared.ty, column.collation.as_ref())?;
+        let declared = Declared { ty, ..declared };
+        let mut definition = Definition {
+            column: NewColumn {
+                name: name.clone(),
+                ty: declared.ty,
+                declared: declared.user,
+                not_null: serial.is_some(),
+                default: None,
+                generated: false,
+                identity: None,
+            },
+            sequence: serial.map(|_| &[][..]),
+            keys: Vec::new(),
+            checks: Vec::new(),
+            alone: Vec::new(),
+            foreign_keys: Vec::new(),
+        };
+        let (mut generation, mut nullable) = (None, None);
+        for constraint in &column.constraints {
+            let given = &constraint.name;
+            let key = |primary| {
+                let timing = timing(constraint.timing);
+                KeySpec::constraint(given.clone(), std::slice::from_ref(name), primary, timing)
+            };
+            match &constraint.kind {
+                Kind::Null | Kind::NotNull => {
+                    let null = constraint.kind == Kind::Null;
+                    if nullable.replace(null).is_some_and(|before| before != null) {
+                        let message = format!("conflicting NULL/NOT NULL declarations for column \"{name}\"");
+                        return Err(SqlError::syntax(message));
+                    }
+                    definition.column.not_null |= !null;
+                }
+                Kind::Default(_) if definition.column.default.is_some() => {
+                    let message = format!("multiple default values specified for column \"{name}\"");
+                    return Err(SqlError::syntax(message));
+                }
+                Kind::Default(value) => {
+                    definition.column.default = Some(self.kept_default(&definition.column, value)?);
+                }
+                Kind::Identity { .. } if definition.column.identity.is_some() => {
+                    let message = format!(
+                        "multiple identity specifications for column \"{name}\" of table \"{table}\""
+                    );
+                    return Err(SqlError::syntax(message));
+                }
+                Kind::PrimaryKey(parameters) => {
+                    refuse_parameters(parameters)?;
+                    definition.keys.push(key(true)?.including(&parameters.include));
+                }
+                Kind::Unique { nulls_not_distinct, parameters } => {
+                    refuse_parameters(parameters)?;
+                    let key = key(false)?.including(&parameters.include);
+                    definition.keys.push(key.with_nulls_equal(*nulls_not_distinct));
+                }
+                Kind::Identity { always, options } => {
+                    definition.column.identity = Some(if *always { 'a' } else { 'd' });
+                    definition.column.not_null = true;
+                    definition.sequence = Some(options);
+                }
+                Kind::Generated(_) if generation.is_some() => {
+                    let message = format!(
+                        "multiple generation clauses specified for column \"{name}\" of table \"{table}\""
+                    );
+                    return Err(SqlError::syntax(message));
+                }
+                Kind::Generated(value) => {
+                    definition.column.generated = true;
+                    generation = Some(value);
+                }
+                Kind::Check { condition, no_inherit } => {
+                    let list = if *no_inherit { &mut definition.alone } else { &mut definition.checks };
+                    list.push((given.clone(), condition));
+                }
+                Kind::References(references) => {
+                    let columns = vec![name.clone()];
+                    let key = ForeignSpec::new(given, columns, references, constraint.timing);
+                    definition.foreign_keys.push(key);
+                }
+            }
+        }
+        let is_drawn = definition.column.default.is_some() || serial.is_some();
+        if definition.column.identity.is_some() && is_drawn {
+            let message =
+                format!("both default and identity specified for column \"{name}\" of table \"{table}\"");
+            return Err(SqlError::syntax(message));
+        }
+        if nullable == Some(true) && definition.column.identity.is_some() {
+            let message =
+                format!("conflicting NULL/NOT NULL declarations for column \"{name}\" of table \"{table}\"");
+            return Err(SqlError::syntax(message));
+        }
+        if let Some(value) = generation {
+            let column = &mut definition.column;
+            let other = match (&column.default, definition.sequence) {
+                (Some(_), _) => "default",
+                (None, Some(_)) => "identity",
+                (None, None) => {
+                    column.default = Some(self.binder()?.kept_text(value)?);
+                    return Ok(definition);
+                }
+            };
+            let message = format!(
+                "both {other} and generation expression specified for column \"{}\" of table \"{table}\"",
+                column.name
+            );
+            return Err(SqlError::syntax(message));
+        }
+        Ok(definition)
+    }
+
+    /// A DEFAULT as the catalog keeps it.
+    pub(crate) fn kept_default(&mut self, column: &NewColumn, value: &Expr) -> SqlResult<String> {
+        let info =
+            ColumnInfo { declared: column.declared.clone(), ..ColumnInfo::of_type(&column.name, column.ty) };
+        self.binder()?.new_default(&info, value).map_err(|e| match e.sqlstate {
+            sqlstate::UNDEFINED_COLUMN => {
+                let error = SqlError::new(
+                    sqlstate::FEATURE_NOT_SUPPORTED,
+                    "cannot use column reference in DEFAULT expression",
+                );
+                e.position.map_or(error.clone(), |at| error.position(at))
+            }
+            _ => e,
+        })?;
+        self.binder()?.kept_text(value)
+    }
+}
+
+/// serial and its sizes.
+pub(crate) fn serial(ty: &TypeName) -> Option<SqlType> {
+    if !ty.modifiers.is_empty() || !ty.array_bounds.is_empty() {
+        return None;
+    }
+    match &ty.name.parts[..] {
+        [name] => match name.as_str() {
+            "serial" | "serial4" => Some(SqlType::INT4),
+            "bigserial" | "serial8" => Some(SqlType::INT8),
+            "smallserial" | "serial2" => Some(SqlType::INT2),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// A constraint that an index keeps; others are not implemented.
+pub(crate) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
+    match &constraint.kind {
+        TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters } => {
+            refuse_parameters(parameters)?;
+            let timing = timing(constraint.timing);
+            let key = KeySpec::constraint(constraint.name.clone(), columns, *primary, timing)?;
+            Ok(key.including(&parameters.include).with_nulls_equal(*nulls_not_distinct))
+        }
+        TableConstraintKind::KeyUsingIndex { .. } => Err(SqlError::unsupported("a constraint USING INDEX")),
+        TableConstraintKind::Exclude { access_method, elements, parameters, filter } => {
+            refuse_parameters(parameters)?;
+            let (name, timing) = (constraint.name.clone(), timing(constraint.timing));
+            let key = KeySpec::excluding(name, access_method.as_deref(), elements, filter.as_ref(), timing)?;
+            Ok(key.including(&parameters.include))
+        }
+        _ => Err(SqlError::internal("a constraint that no index keeps")),
+    }
+}
+
+fn refuse_parameters(parameters: &IndexParameters) -> SqlResult<()> {
+    with_options(Vec::new(), &parameters.options, true)?;
+    refuse_tablespace(parameters.tablespace.as_ref())
+}
+
+/// PostgreSQL's methods are taken, and change nothing.
+pub(crate) fn refuse_compression(method: &str) -> SqlResult<()> {
+    if ["default", "pglz", "lz4"].iter().any(|known| method.eq_ignore_ascii_case(known)) {
+        return Ok(());
+    }
+    Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("invalid compression method \"{method}\"")))
+}
+
+pub(crate) fn refuse_tablespace(name: Option<&String>) -> SqlResult<()> {
+    match name.filter(|name| *name != "pg_default") {
+        None => Ok(()),
+        Some(name) => {
+            Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("tablespace \"{name}\" does not exist")))
+        }
+    }
+}
+
+/// DEFERRABLE and INITIALLY.
+pub(crate) fn timing(given: ast::ConstraintTiming) -> ConstraintTiming {
+    ConstraintTiming::of_flags(given.deferrable, given.initially_deferred)
+}
+
+pub(crate) fn several_primary_keys(table: &str) -> SqlError {
+    SqlError::new(
+        sqlstate::INVALID_TABLE_DEFINITION,
+        format!("multiple primary keys for table \"{table}\" are not allowed"),
+    )
+}
+
+pub(crate) fn no_key_column(name: &str) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{name}\" named in key does not exist"))
+}
+
+/// A constraint of the table.
+fn add_constraint<'a>(constraint: &'a TableConstraint, pieces: &mut Pieces<'a>) -> SqlResult<()> {
+    let name = &constraint.name;
+    match &constraint.kind {
+        TableConstraintKind::Check { condition, no_inherit: true } => {
+            pieces.alone.push((name.clone(), condition));
+        }
+        TableConstraintKind::Check { condition, .. } => {
+            pieces.checks.push((name.clone(), Cow::Borrowed(condition)));
+        }
+        TableConstraintKind::ForeignKey { columns, references } => {
+            let key = ForeignSpec::new(name, columns.clone(), references, constraint.timing);
+            pieces.foreign_keys.push(key);
+        }
+        _ => pieces.keys.push(table_key(constraint)?),
+    }
+    Ok(())
+}
+
+/// Refuses what is stored otherwise than everything else.
+pub(crate) fn refuse_storage(access_method: Option<&str>, tablespace: Option<&String>) -> SqlResult<()> {
+    if access_method.is_some_and(|method| method != "heap") {
+        return Err(SqlError::unsupported("a table access method"));
+    }
+    refuse_tablespace(tablespace)
+}
+
+fn refuse_rare(create: &CreateTable) -> SqlResult<()> {
+    refuse_storage(create.access_method.as_deref(), create.tablespace.as_ref())
+}

@@ -1,0 +1,153 @@
+//! CREATE TABLE AS, SELECT INTO and CREATE MATERIALIZED VIEW: a relation with the rows of a query.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use sextant_catalog::{FIRST_USER_OID, Meant, NewColumn, NewTable, TableInfo, ViewInfo, relation};
+use sextant_executor::subquery::Before;
+use sextant_executor::{Cx, Node, Remembered};
+use sextant_parser::ast::{CreateTableAs, CreateTableSource, Query};
+use sextant_query::bind::Rel;
+use sextant_query::{Column, plan};
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, oids, sqlstate};
+
+use super::options::with_options;
+use crate::ddl::Ddl;
+use crate::ddl::collation::refuse_indeterminate;
+use crate::prepare::lock_tables;
+use crate::routines::plain_cx;
+
+/// What is asked for the rows.
+#[derive(Clone, Copy)]
+pub(crate) enum Asked<'q> {
+    /// The query of a statement.
+    Query(&'q Query),
+    /// The same, which a view keeps.
+    Kept(&'q Query),
+    /// What a view shows.
+    View(&'q Arc<ViewInfo>),
+}
+
+/// A query whose tables are locked.
+pub(crate) struct Source {
+    pub(crate) rel: Rel,
+    pub(crate) columns: Vec<Column>,
+    pub(crate) before: Before,
+    pub(crate) tables: Vec<(u32, TableLock)>,
+    /// What the names of one that is kept mean.
+    pub(crate) meant: Vec<Meant>,
+}
+
+impl Ddl<'_> {
+    /// The command tag.
+    pub(crate) async fn create_table_as(&mut self, create: &CreateTableAs) -> SqlResult<Cow<'static, str>> {
+        let CreateTableSource::Query(query, _) = &create.source else {
+            return Err(SqlError::unsupported("CREATE TABLE AS EXECUTE"));
+        };
+        let tag = if create.materialized_view { "CREATE MATERIALIZED VIEW" } else { "CREATE TABLE AS" };
+        super::create::refuse_storage(create.access_method.as_deref(), create.tablespace.as_ref())?;
+        let options = with_options(Vec::new(), &create.options, false)?;
+        let (namespace, name) = self.place_for(create.persistence, &create.name).await?;
+        if self.is_taken(namespace, &name, create.if_not_exists)? {
+            return Ok(Cow::Borrowed(tag));
+        }
+        self.refuse_type_name(namespace, &name)?;
+        let (source, materialized) = match create.materialized_view {
+            true => self.source_of_view(create, query).await.map(|(source, of)| (source, Some(of)))?,
+            false => (self.source(Asked::Query(query)).await?, None),
+        };
+        let columns = self.columns_of(&source.columns, &create.columns)?;
+        for column in &columns {
+            self.hold_collation(column.ty).await?;
+        }
+        let new = NewTable { namespace, name, columns, options, materialized, of_type: 0 };
+        let table = self.db.catalog.create_table(self.txn, new).await?;
+        self.note_on_commit(table.oid, create.on_commit, create.persistence)?;
+        if !create.with_data {
+            return Ok(Cow::Borrowed(tag));
+        }
+        let rows = self.fill(&table, source).await?;
+        Ok(Cow::Owned(format!("SELECT {rows}")))
+    }
+
+    pub(crate) async fn source(&mut self, asked: Asked<'_>) -> SqlResult<Source> {
+        loop {
+            let (version, rewrites) = (self.view().version, self.ctx.paths().rewrites);
+            let (tables, source) = {
+                let params = self.params;
+                let mut binder = self.binder()?;
+                let bound = match asked {
+                    Asked::Query(query) => {
+                        (binder.variables, binder.used) = (params.variables.cloned(), params.used.to_vec());
+                        binder.query(query).map(|bound| (bound, Vec::new()))
+                    }
+                    Asked::Kept(query) => binder.view_query(query),
+                    Asked::View(view) => binder.rows_of_view(view).map(|bound| (bound, Vec::new())),
+                };
+                let bound = bound.and_then(|bound| binder.check_rights().map(|()| bound));
+                let of_user = binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
+                let tables: Vec<_> = of_user.copied().collect();
+                let source = bound.map(|(bound, meant)| {
+                    let before = Before::new(binder.subqueries, binder.changes, rewrites);
+                    Source { rel: bound.rel, columns: bound.columns, before, tables: tables.clone(), meant }
+                });
+                (tables, source)
+            };
+            lock_tables(self.txn, &tables).await?;
+            self.txn.begin_statement();
+            // What was waited for may have changed what the query means, also if it was an error.
+            if self.view().version == version {
+                return source;
+            }
+        }
+    }
+
+    fn columns_of(&mut self, given: &[Column], names: &[String]) -> SqlResult<Vec<NewColumn>> {
+        if names.len() > given.len() {
+            return Err(SqlError::syntax("too many column names were specified"));
+        }
+        let view = self.view();
+        let mut columns: Vec<NewColumn> = Vec::with_capacity(given.len());
+        for (n, column) in given.iter().enumerate() {
+            let name = names.get(n).unwrap_or(&column.name).clone();
+            if columns.iter().any(|other| other.name == name) {
+                let message = format!("column \"{name}\" specified more than once");
+                return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));
+            }
+            if matches!(column.ty.element().unwrap_or(column.ty).oid, oids::RECORD | oids::VOID) {
+                let message = format!("column \"{name}\" has pseudo-type {}", column.ty.name());
+                return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+            }
+            refuse_indeterminate(&name, column.ty)?;
+            let element = column.ty.element().unwrap_or(column.ty);
+            columns.push(NewColumn {
+                name,
+                ty: view.collated(column.ty, column.ty.collation.oid)?,
+                declared: view.type_of_values(element).cloned(),
+                not_null: false,
+                default: None,
+                generated: false,
+                identity: None,
+            });
+        }
+        Ok(columns)
+    }
+
+    /// Gives a table without entries in indexes the rows of a query; how many there are.
+    pub(crate) async fn fill(&mut self, table: &TableInfo, source: Source) -> SqlResult<u64> {
+        let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
+        let snapshot = self.txn.snapshot();
+        let remembered = Remembered::default();
+        let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+        let mut cx = Cx { params: self.params.values, remembered: Some(&remembered), ..plain };
+        let answers = source.before.run(&mut cx, None).await?;
+        let mut cx = Cx { subqueries: &answers, ..cx.part() };
+        let (mut node, mut count) = (Node::new(&plan), 0);
+        while let Some(batch) = node.next(&mut cx).await? {
+            relation::insert_unindexed(cx.txn, table, &batch).await?;
+            count += batch.len() as u64;
+        }
+        Ok(count)
+    }
+}

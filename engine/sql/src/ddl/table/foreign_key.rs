@@ -1,0 +1,328 @@
+//! FOREIGN KEY constraints: defining them, checking the rows that are there, and what depends on them.
+
+use std::sync::Arc;
+
+use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, NewForeignKey, Relation, TableInfo, stored};
+use sextant_executor::{is_there, key_to_ask, must_not_be_needed};
+use sextant_parser::ast;
+use sextant_parser::ast::{ForeignKeyAction, ForeignKeyMatch, References};
+use sextant_query::bind::same_keys;
+use sextant_query::expr::cast::{Context, context};
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::TableLock;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::check::name_of_constraint;
+use super::create::timing;
+use crate::ddl::Ddl;
+use crate::ddl::cascade::others_depend;
+use crate::routines::plain_cx;
+
+/// A constraint to be made.
+pub(crate) struct ForeignSpec<'a> {
+    name: Option<String>,
+    columns: Vec<String>,
+    references: &'a References,
+    timing: ast::ConstraintTiming,
+}
+
+impl<'a> ForeignSpec<'a> {
+    pub(crate) fn new(
+        name: &Option<String>,
+        columns: Vec<String>,
+        references: &'a References,
+        timing: ast::ConstraintTiming,
+    ) -> ForeignSpec<'a> {
+        ForeignSpec { name: name.clone(), columns, references, timing }
+    }
+}
+
+impl Ddl<'_> {
+    /// Adds a constraint; if it is to be valid, 23503 when a row breaks it. The table is locked, or new.
+    pub(crate) async fn add_foreign_key(
+        &mut self,
+        table: Arc<TableInfo>,
+        spec: ForeignSpec<'_>,
+        valid: bool,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let references = spec.references;
+        let parent = match self.find(&references.table)? {
+            Some(Relation::Table(parent)) if parent.oid == table.oid => table.clone(),
+            // Nobody may take a key away while the rows are checked.
+            _ => {
+                let lock = TableLock::ShareRowExclusive;
+                self.lock_if(&references.table, lock, |ddl, parent| ddl.may_refer_to_any(parent)).await?
+            }
+        };
+        self.lock_with_partitions(parent.oid, TableLock::ShareRowExclusive).await?;
+        if parent.materialized.is_some() {
+            let message = format!("referenced relation \"{}\" is not a table", parent.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        let columns = columns_of(&table, &spec.columns)?;
+        let (index, parent_columns) = referred(&parent, &references.columns)?;
+        if parent.oid != table.oid {
+            self.may_refer(parent.oid, &parent_columns)?;
+        }
+        if columns.len() != parent_columns.len() {
+            let message = "number of referencing and referenced columns for foreign key disagree";
+            return Err(SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message));
+        }
+        let set = columns_set(&table, &columns, &references.on_delete)?;
+        // `t_a_b_fkey`.
+        let usual = || (spec.columns.join("_"), "fkey");
+        let name = name_of_constraint(&table, spec.name, usual)?;
+        for (own, other) in columns.iter().zip(&parent_columns) {
+            refuse_types(&name, &table, *own, &parent, *other)?;
+        }
+        let new = NewForeignKey {
+            name,
+            columns,
+            parent: parent.oid,
+            parent_columns,
+            index: index.oid,
+            on_delete: action(&references.on_delete),
+            set_on_delete: set,
+            on_update: action(&references.on_update),
+            full: references.matching == ForeignKeyMatch::Full,
+            timing: timing(spec.timing),
+            valid,
+        };
+        refuse_generated(&table, &new)?;
+        let table = self.db.catalog.add_foreign_key(self.txn, &table, new).await?;
+        if let Some(key) = table.foreign_keys.last().filter(|key| key.valid) {
+            self.ask_keys(&table, key).await?;
+        }
+        Ok(table)
+    }
+
+    /// Checks the rows that are there against a foreign key. No row need be locked: both tables are read with one snapshot, and later
+    /// writers know the key.
+    pub(crate) async fn ask_keys(
+        &mut self,
+        table: &Arc<TableInfo>,
+        key: &Arc<ForeignKeyInfo>,
+    ) -> SqlResult<()> {
+        let link = self.binder()?.link(table.clone(), key)?;
+        let latest = self.txn.latest();
+        let mut scan = TableScan::new(latest.clone());
+        let mut batch = RowBatch::new();
+        // Rows that lie together often refer to the same.
+        let mut last: Option<Vec<Datum>> = None;
+        while scan.next_batch(&table.store, &mut batch).await? {
+            for (id, bytes) in batch.iter() {
+                let wanted = |n| link.key.columns.contains(&n);
+                let row = stored::decode(table, id, bytes, wanted).await?;
+                let Some(key) = key_to_ask(&link, &row)? else { continue };
+                if last.as_ref() != Some(&key) {
+                    is_there(&link, &key, &latest).await?;
+                    last = Some(key);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// 23503 if a row of a partition, which is about to be none, is referred to.
+    pub(crate) async fn refuse_referred(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
+        let parts = self.view().partitions(table);
+        let referential = self.binder()?.linked(table, parts.as_deref(), |_, _, _| true)?;
+        let view = self.view();
+        let detached = view.with_descendants(table.oid);
+        for linked in referential.tables.values().filter(|linked| detached.contains(&linked.table.oid)) {
+            // Keys that refer to the partition itself go on doing so.
+            let keys = view.referring(linked.table.oid).into_iter();
+            let above = keys.filter(|(_, key)| !detached.contains(&key.parent));
+            let above: Vec<u32> = above.map(|(_, key)| key.oid).collect();
+            if above.is_empty() {
+                continue;
+            }
+            let mut scan = TableScan::new(self.txn.newest());
+            let mut batch = RowBatch::new();
+            while scan.next_batch(&linked.table.store, &mut batch).await? {
+                for (id, bytes) in batch.iter() {
+                    let row = stored::decode(&linked.table, id, bytes, |_| true).await?;
+                    for link in linked.referred.iter().filter(|link| above.contains(&link.key.oid)) {
+                        let snapshot = self.txn.snapshot();
+                        let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+                        must_not_be_needed(link, &link.key_of(&row), ForeignAction::Restrict, &mut cx)
+                            .await?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes away, with CASCADE, the foreign keys of other tables that refer to a table, or by an index of its; 2BP01
+    /// without. `what` is what goes, and `on` what the keys depend on.
+    pub(crate) async fn release_referrers(
+        &mut self,
+        parent: u32,
+        index: Option<u32>,
+        along: &[u32],
+        (what, on): (&str, &str),
+        cascade: bool,
+    ) -> SqlResult<()> {
+        let concerns = |key: &sextant_catalog::ForeignKeyInfo| index.is_none_or(|index| key.index == index);
+        let keys = self.view().referring(parent);
+        let others: Vec<_> = keys
+            .iter()
+            .filter(|(child, key)| concerns(key) && (index.is_some() || child.oid != parent))
+            .collect();
+        let depend: Vec<String> = others
+            .iter()
+            .filter(|(child, _)| !along.contains(&child.oid))
+            .map(|(child, key)| format!("constraint {} on table {}", key.name, child.name))
+            .collect();
+        if !cascade && !depend.is_empty() {
+            let lines = depend.iter().map(|one| format!("{one} depends on {on}"));
+            return Err(others_depend(what, lines));
+        }
+        self.note_cascade(&depend);
+        for (child, key) in others {
+            self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
+            // As it is now that the lock is had.
+            let Some(child) = self.view().table(child.oid).cloned() else { continue };
+            if child.foreign_keys.iter().any(|other| other.oid == key.oid) {
+                self.db.catalog.drop_foreign_key(self.txn, &child, key).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// 0A000 when rows of tables that are not truncated could refer to those that are.
+    pub(crate) fn refuse_truncate(&mut self, tables: &[u32]) -> SqlResult<()> {
+        let view = self.view();
+        for parent in tables {
+            let keys = view.referring(*parent);
+            if let Some((child, _)) = keys.iter().find(|(child, _)| !tables.contains(&child.oid)) {
+                let name = view.table(*parent).map_or("", |table| table.name.as_str());
+                let message = "cannot truncate a table referenced in a foreign key constraint";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                    .detail(format!("Table \"{}\" references \"{name}\".", child.name))
+                    .hint(format!(
+                        "Truncate table \"{}\" at the same time, or use TRUNCATE ... CASCADE.",
+                        child.name
+                    )));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn action(action: &ForeignKeyAction) -> ForeignAction {
+    match action {
+        ForeignKeyAction::NoAction => ForeignAction::NoAction,
+        ForeignKeyAction::Restrict => ForeignAction::Restrict,
+        ForeignKeyAction::Cascade => ForeignAction::Cascade,
+        ForeignKeyAction::SetNull(_) => ForeignAction::SetNull,
+        ForeignKeyAction::SetDefault(_) => ForeignAction::SetDefault,
+    }
+}
+
+/// The columns that ON DELETE SET names.
+fn columns_set(table: &TableInfo, of_key: &[usize], action: &ForeignKeyAction) -> SqlResult<Vec<usize>> {
+    let (ForeignKeyAction::SetNull(names) | ForeignKeyAction::SetDefault(names)) = action else {
+        return Ok(Vec::new());
+    };
+    let set = columns_of(table, names)?;
+    match names.iter().zip(&set).find(|(_, n)| !of_key.contains(n)) {
+        None => Ok(set),
+        Some((name, _)) => {
+            let message =
+                format!("column \"{name}\" referenced in ON DELETE SET action must be part of foreign key");
+            Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message))
+        }
+    }
+}
+
+fn columns_of(table: &TableInfo, names: &[String]) -> SqlResult<Vec<usize>> {
+    let one = |name: &String| {
+        table.column(name).ok_or_else(|| {
+            let message = format!("column \"{name}\" referenced in foreign key constraint does not exist");
+            SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+        })
+    };
+    names.iter().map(one).collect()
+}
+
+/// The index that a key refers to, and its columns in the order in which they were named.
+fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, Vec<usize>)> {
+    if named.is_empty() {
+        let key = parent.primary_key().filter(|key| key.valid).ok_or_else(|| {
+            let message = format!("there is no primary key for referenced table \"{}\"", parent.name);
+            SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+        })?;
+        refuse_deferrable(key, "primary key", parent)?;
+        return Ok((key.clone(), key.plain_columns().unwrap_or_default()));
+    }
+    let columns = columns_of(parent, named)?;
+    if columns.iter().enumerate().any(|(n, column)| columns[..n].contains(column)) {
+        let message = "foreign key referenced-columns list must not contain duplicates";
+        return Err(SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message));
+    }
+    let fits = |index: &&Arc<IndexInfo>| {
+        index.is_key()
+            && index.valid
+            && index.columns.len() == columns.len()
+            && columns.iter().all(|column| index.has_column(*column))
+    };
+    let always = parent.indexes.iter().filter(fits).find(|index| index.is_always_unique());
+    let index = always.or_else(|| parent.indexes.iter().find(fits)).ok_or_else(|| {
+        let message = format!(
+            "there is no unique constraint matching given keys for referenced table \"{}\"",
+            parent.name
+        );
+        SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message)
+    })?;
+    refuse_deferrable(index, "unique constraint", parent)?;
+    Ok((index.clone(), columns))
+}
+
+/// A key that may be there twice for a while is none to refer to.
+fn refuse_deferrable(index: &IndexInfo, what: &str, parent: &TableInfo) -> SqlResult<()> {
+    if index.is_always_unique() {
+        return Ok(());
+    }
+    let message = format!("cannot use a deferrable {what} for referenced table \"{}\"", parent.name);
+    Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message))
+}
+
+/// The types of which values can be compared: as they are, or because the own becomes the other's by itself.
+pub(crate) fn refuse_types(
+    name: &str,
+    table: &TableInfo,
+    own: usize,
+    parent: &TableInfo,
+    other: usize,
+) -> SqlResult<()> {
+    let (own, other) = (&table.columns[own], &parent.columns[other]);
+    let (a, b) = (own.ty, other.ty);
+    if same_keys(a, b) || context(a, b) == Some(Context::Implicit) {
+        return Ok(());
+    }
+    let message = format!("foreign key constraint \"{name}\" cannot be implemented");
+    Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message).detail(format!(
+        "Key columns \"{}\" and \"{}\" are of incompatible types: {} and {}.",
+        own.name,
+        other.name,
+        own.type_name(),
+        other.type_name()
+    )))
+}
+
+/// An action cannot write what is computed.
+fn refuse_generated(table: &TableInfo, new: &NewForeignKey) -> SqlResult<()> {
+    use ForeignAction as A;
+    if !new.columns.iter().any(|n| table.columns[*n].generated) {
+        return Ok(());
+    }
+    let which = match (new.on_delete, new.on_update) {
+        (_, A::SetNull | A::SetDefault | A::Cascade) => "ON UPDATE",
+        (A::SetNull | A::SetDefault, _) => "ON DELETE",
+        _ => return Ok(()),
+    };
+    let message = format!("invalid {which} action for foreign key constraint containing generated column");
+    Err(SqlError::new(sqlstate::SYNTAX_ERROR, message))
+}

@@ -1,0 +1,122 @@
+//! ALTER TABLE ... ALTER COLUMN: identity columns, and generated ones that become plain.
+
+use sextant_catalog::{NewColumn, Relation, SequenceInfo, TableInfo};
+use sextant_parser::ast::{ObjectName, SequenceOption};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::Ddl;
+use crate::ddl::sequence::{Options, ask_identity};
+
+fn refused(table: &TableInfo, n: usize, what: &str) -> SqlError {
+    let message = format!("column \"{}\" of relation \"{}\" {what}", table.columns[n].name, table.name);
+    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+}
+
+impl Ddl<'_> {
+    /// ADD GENERATED ... AS IDENTITY.
+    pub(crate) async fn add_identity(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+        always: bool,
+        options: &[SequenceOption],
+    ) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        let info = &table.columns[n];
+        ask_identity(info.ty)?;
+        match () {
+            () if !info.not_null => {
+                return Err(refused(&table, n, "must be declared NOT NULL before identity can be added"));
+            }
+            () if info.identity.is_some() => {
+                return Err(refused(&table, n, "is already an identity column"));
+            }
+            () if info.default.is_some() => return Err(refused(&table, n, "already has a default value")),
+            () => {}
+        }
+        let new = NewColumn {
+            name: column.to_owned(),
+            ty: info.ty,
+            declared: None,
+            not_null: true,
+            default: None,
+            generated: false,
+            identity: None,
+        };
+        let (default, sequence) = self.column_sequence(table.namespace, &table.name, &new, options).await?;
+        let mut changed = (*table).clone();
+        changed.columns[n].default = Some(default);
+        changed.columns[n].identity = Some(if always { 'a' } else { 'd' });
+        let table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        self.db.catalog.own_sequence(self.txn, &sequence, table.oid, n).await
+    }
+
+    /// SET GENERATED, SET of the sequence's options, RESTART.
+    pub(crate) async fn set_identity(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+        always: Option<bool>,
+        options: &[SequenceOption],
+    ) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        if table.columns[n].identity.is_none() {
+            return Err(refused(&table, n, "is not an identity column"));
+        }
+        if let (Some(sequence), false) = (self.sequence_of(table.oid, n), options.is_empty()) {
+            self.change_sequence(&sequence, &Options::of(options)?).await?;
+        }
+        if let Some(always) = always {
+            let mut changed = (*table).clone();
+            changed.columns[n].identity = Some(if always { 'a' } else { 'd' });
+            self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        }
+        Ok(())
+    }
+
+    /// DROP IDENTITY.
+    pub(crate) async fn drop_identity(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+        if_exists: bool,
+    ) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        if table.columns[n].identity.is_none() {
+            return self.skip_or(refused(&table, n, "is not an identity column"), if_exists);
+        }
+        let mut changed = (*table).clone();
+        (changed.columns[n].identity, changed.columns[n].default) = (None, None);
+        self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        match self.sequence_of(table.oid, n) {
+            Some(sequence) => self.db.catalog.drop_sequence(self.txn, &sequence).await,
+            None => Ok(()),
+        }
+    }
+
+    /// DROP EXPRESSION: the values that are there stay.
+    pub(crate) async fn drop_expression(
+        &mut self,
+        name: &ObjectName,
+        column: &str,
+        if_exists: bool,
+    ) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        if !table.columns[n].generated {
+            return self.skip_or(refused(&table, n, "is not a stored generated column"), if_exists);
+        }
+        let mut changed = (*table).clone();
+        (changed.columns[n].generated, changed.columns[n].default) = (false, None);
+        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+    }
+
+    /// The sequence that goes with a column.
+    pub(crate) fn sequence_of(&mut self, table: u32, n: usize) -> Option<std::sync::Arc<SequenceInfo>> {
+        self.view().relations().find_map(|relation| match relation {
+            Relation::Sequence(sequence) if sequence.owner == Some((table, n as i16 + 1)) => {
+                Some(sequence.clone())
+            }
+            _ => None,
+        })
+    }
+}

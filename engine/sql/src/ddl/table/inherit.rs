@@ -1,0 +1,239 @@
+//! INHERITS, INHERIT and NO INHERIT: tables that have the columns and conditions of others, and whose rows are theirs, too.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::{NewColumn, TableInfo, stored_expr};
+use sextant_parser::ast::ObjectName;
+use sextant_query::Notice;
+use sextant_query::bind::undefined_table;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::create::Pieces;
+use crate::ddl::Ddl;
+
+fn mismatch(message: String) -> SqlError {
+    SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+}
+
+impl Ddl<'_> {
+    /// The columns and conditions of the tables that a new one inherits.
+    pub(crate) async fn add_parents(
+        &mut self,
+        names: &[ObjectName],
+        name: &str,
+        pieces: &mut Pieces<'_>,
+    ) -> SqlResult<Vec<u32>> {
+        let mut parents: Vec<u32> = Vec::new();
+        for parent in names {
+            let table = self.lock(parent, TableLock::ShareUpdateExclusive).await?;
+            let refused = |message: String| Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+            if table.partitioning.is_some() {
+                return refused(format!("cannot inherit from partitioned table \"{}\"", table.name));
+            }
+            if table.partition_of.is_some() {
+                return refused(format!("cannot inherit from partition \"{}\"", table.name));
+            }
+            if parents.contains(&table.oid) {
+                let message = format!("relation \"{}\" would be inherited from more than once", table.name);
+                return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
+            }
+            for (_, column) in table.live_columns() {
+                let generated = |text: &str| rename(text, Renaming::Table { from: &table.name, to: name });
+                let default = match &column.default {
+                    Some(text) if column.generated => Some(generated(text)?),
+                    Some(text) if column.identity.is_none() => Some(text.clone()),
+                    _ => None,
+                };
+                let new = NewColumn {
+                    name: column.name.clone(),
+                    ty: column.ty,
+                    declared: column.declared.clone(),
+                    not_null: column.not_null && column.identity.is_none(),
+                    default,
+                    generated: column.generated,
+                    identity: None,
+                };
+                self.merge_inherited(new, pieces)?;
+            }
+            for check in table.checks.iter().filter(|check| !check.alone) {
+                if pieces.checks.iter().any(|(known, _)| known.as_ref() == Some(&check.name)) {
+                    continue;
+                }
+                let text = rename(&check.condition, Renaming::Table { from: &table.name, to: name })?;
+                pieces.checks.push((Some(check.name.clone()), Cow::Owned(stored_expr::expression(&text)?)));
+            }
+            parents.push(table.oid);
+        }
+        pieces.inherited = pieces.columns.iter().map(|column| column.name.clone()).collect();
+        Ok(parents)
+    }
+
+    /// A column of a parent, which another one may have, too.
+    fn merge_inherited(&mut self, new: NewColumn, pieces: &mut Pieces<'_>) -> SqlResult<()> {
+        let name = &new.name;
+        let Some(known) = pieces.columns.iter_mut().find(|known| known.name == *name) else {
+            pieces.columns.push(new);
+            return Ok(());
+        };
+        self.notices
+            .push(Notice::note(format!("merging multiple inherited definitions of column \"{name}\"")));
+        if known.ty != new.ty {
+            let detail = format!("{} versus {}", known.ty.spelled(), new.ty.spelled());
+            return Err(mismatch(format!("inherited column \"{name}\" has a type conflict")).detail(detail));
+        }
+        known.not_null |= new.not_null;
+        match (&known.default, new.default) {
+            (Some(one), Some(other)) if *one != other => pieces.disputed.push(name.clone()),
+            (None, other) => known.default = other,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// A column of the table's own that it inherits, too: its place, once types agree.
+    pub(crate) fn merge_own(&mut self, own: &NewColumn, pieces: &mut Pieces<'_>) -> SqlResult<Option<usize>> {
+        let Some(before) = pieces.inherited.iter().position(|known| *known == own.name) else {
+            return Ok(None);
+        };
+        pieces.inherited.swap_remove(before);
+        let at = pieces.columns.iter().position(|known| known.name == own.name).unwrap_or_default();
+        let name = &own.name;
+        self.notices.push(Notice::note(format!("merging column \"{name}\" with inherited definition")));
+        let inherited = pieces.columns[at].ty;
+        if inherited != own.ty {
+            let detail = format!("{} versus {}", inherited.spelled(), own.ty.spelled());
+            return Err(mismatch(format!("column \"{name}\" has a type conflict")).detail(detail));
+        }
+        Ok(Some(at))
+    }
+
+    /// Says of a table which others it inherits.
+    pub(crate) async fn set_parents(
+        &mut self,
+        table: &Arc<TableInfo>,
+        inherits: Vec<u32>,
+    ) -> SqlResult<Arc<TableInfo>> {
+        self.db.catalog.allow_heirs().await?;
+        let changed = TableInfo { inherits, ..(**table).clone() };
+        self.db.catalog.alter_table(self.txn, table, changed).await
+    }
+
+    /// Has columns and conditions of a table, by their names, stay when those of a parent go.
+    pub(crate) async fn keep_as_own(
+        &mut self,
+        table: &Arc<TableInfo>,
+        is_column: impl Fn(&str) -> bool,
+        is_check: impl Fn(&str) -> bool,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let mut changed = (**table).clone();
+        changed
+            .columns
+            .iter_mut()
+            .for_each(|column| column.merged |= !column.dropped && is_column(&column.name));
+        changed.checks.iter_mut().for_each(|check| check.merged |= is_check(&check.name));
+        self.db.catalog.alter_table(self.txn, table, changed).await
+    }
+
+    /// ALTER TABLE ... INHERIT.
+    pub(crate) async fn inherit(&mut self, name: &ObjectName, parent: &ObjectName) -> SqlResult<()> {
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        let parent = self.lock(parent, TableLock::ShareUpdateExclusive).await?;
+        let wrong = |message: String| Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        match () {
+            () if table.partition_of.is_some() => {
+                return wrong("cannot change inheritance of a partition".to_owned());
+            }
+            () if table.partitioning.is_some() => {
+                return wrong("cannot change inheritance of partitioned table".to_owned());
+            }
+            () if parent.partitioning.is_some() => {
+                return wrong(format!("cannot inherit from partitioned table \"{}\"", parent.name));
+            }
+            () if parent.partition_of.is_some() => {
+                return wrong("cannot inherit from a partition".to_owned());
+            }
+            () if table.inherits.contains(&parent.oid) => {
+                let message = format!("relation \"{}\" would be inherited from more than once", parent.name);
+                return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
+            }
+            () => {}
+        }
+        let view = self.view();
+        let below = view.spread(&table);
+        let is_below = |part: &sextant_catalog::Part| part.table.oid == parent.oid;
+        if table.oid == parent.oid || below.is_some_and(|below| below.parts.iter().any(is_below)) {
+            let detail = format!("\"{}\" is already a child of \"{}\".", parent.name, table.name);
+            return Err(
+                SqlError::new(sqlstate::DUPLICATE_TABLE, "circular inheritance not allowed").detail(detail)
+            );
+        }
+        self.refuse_transitions(&table, ("an inheritance child", "in inheritance hierarchies"))?;
+        refuse_unlike_columns(&parent, &table)?;
+        if let Some(check) =
+            parent.checks.iter().find(|check| !check.alone && !table.has_constraint(&check.name))
+        {
+            return Err(mismatch(format!("child table is missing constraint \"{}\"", check.name)));
+        }
+        let is_column = |name: &str| view.is_own_column(&table, name);
+        let table = self.keep_as_own(&table, is_column, |name| view.is_own_check(&table, name)).await?;
+        let mut inherits = table.inherits.clone();
+        inherits.push(parent.oid);
+        self.set_parents(&table, inherits).await.map(|_| ())
+    }
+
+    /// ALTER TABLE ... NO INHERIT: the columns stay.
+    pub(crate) async fn disinherit(&mut self, name: &ObjectName, parent: &ObjectName) -> SqlResult<()> {
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        if table.partition_of.is_some() {
+            let message = "cannot change inheritance of a partition";
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        let found = self.find(parent)?.ok_or_else(|| undefined_table(parent))?;
+        let mut inherits = table.inherits.clone();
+        inherits.retain(|oid| *oid != found.oid());
+        if inherits.len() == table.inherits.len() {
+            let (parent, table) = (found.name().1, &table.name);
+            let message = format!("relation \"{parent}\" is not a parent of relation \"{table}\"");
+            return Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message));
+        }
+        self.set_parents(&table, inherits).await.map(|_| ())
+    }
+
+    /// 42P16 for a column that comes from a parent; `verb` says what was to become of it.
+    pub(crate) fn refuse_inherited(&mut self, table: &TableInfo, column: &str, verb: &str) -> SqlResult<()> {
+        if !self.view().is_inherited(table, column) {
+            return Ok(());
+        }
+        let message = format!("cannot {verb} inherited column \"{column}\"");
+        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+    }
+}
+
+/// A table that is to be a partition or an heir has its parent's columns, each as that has it.
+pub(crate) fn refuse_unlike_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
+    for (_, column) in parent.live_columns() {
+        let name = &column.name;
+        let Some(own) = table.column(name).map(|n| &table.columns[n]) else {
+            return Err(mismatch(format!("child table is missing column \"{name}\"")));
+        };
+        if own.ty != column.ty {
+            let table = &table.name;
+            return Err(mismatch(format!(
+                "child table \"{table}\" has different type for column \"{name}\""
+            )));
+        }
+        let lacking = match () {
+            () if column.not_null && !own.not_null => "must be marked NOT NULL",
+            () if column.generated && !own.generated => "must be a generated column",
+            () if column.generated && own.default != column.default => {
+                "has a conflicting generation expression"
+            }
+            () => continue,
+        };
+        return Err(mismatch(format!("column \"{name}\" in child table {lacking}")));
+    }
+    Ok(())
+}

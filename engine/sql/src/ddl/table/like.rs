@@ -1,0 +1,172 @@
+//! CREATE TABLE (LIKE ...): columns of another relation, and what else of it is asked for.
+
+use std::borrow::Cow;
+
+use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::{
+    ColumnInfo, Commented, NewColumn, NewSequence, Relation, SequenceInfo, TableInfo, stored_expr,
+};
+use sextant_parser::ast::LikeClause;
+use sextant_query::bind::undefined_table;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::create::{Pieces, twice};
+use crate::ddl::Ddl;
+use crate::ddl::index::KeySpec;
+
+/// What is copied beside names, types and NOT NULL.
+#[derive(Debug, Default)]
+struct Including {
+    comments: bool,
+    constraints: bool,
+    defaults: bool,
+    generated: bool,
+    identity: bool,
+    indexes: bool,
+}
+
+impl Including {
+    fn of(options: &[(bool, String)]) -> Including {
+        let mut including = Including::default();
+        for (included, name) in options {
+            let Including { comments, constraints, defaults, generated, identity, indexes } = &mut including;
+            let meant: Vec<&mut bool> = match name.to_ascii_lowercase().as_str() {
+                "all" => vec![comments, constraints, defaults, generated, identity, indexes],
+                "comments" => vec![comments],
+                "constraints" => vec![constraints],
+                "defaults" => vec![defaults],
+                "generated" => vec![generated],
+                "identity" => vec![identity],
+                "indexes" => vec![indexes],
+                // Compression, storage and statistics are the same for all columns.
+                _ => Vec::new(),
+            };
+            meant.into_iter().for_each(|one| *one = *included);
+        }
+        including
+    }
+}
+
+impl Ddl<'_> {
+    /// Adds what LIKE asks for to the pieces of a new table, which is called `name`.
+    pub(crate) async fn add_like(
+        &mut self,
+        like: &LikeClause,
+        (namespace, name): (u32, &str),
+        pieces: &mut Pieces<'_>,
+    ) -> SqlResult<()> {
+        let including = Including::of(&like.options);
+        let table = match self.find(&like.table)? {
+            Some(Relation::Table(table)) if !table.is_system() => {
+                let ask = |ddl: &mut Self, table: &TableInfo| ddl.may_copy(table.oid);
+                self.lock_if(&like.table, TableLock::AccessShare, ask).await?
+            }
+            Some(Relation::Table(table)) => table,
+            Some(Relation::View(view)) => {
+                self.may_copy(view.oid)?;
+                for (n, column) in view.columns.iter().enumerate() {
+                    let comment = including.comments.then_some((view.oid, n));
+                    self.add_column_like(column, comment, pieces)?;
+                }
+                return Ok(());
+            }
+            Some(other) => {
+                let message = format!("relation \"{}\" is invalid in LIKE clause", other.name().1);
+                return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+            }
+            None => {
+                let (_, fields) = match self.type_of_table(&like.table).await {
+                    Err(error) if error.sqlstate == sqlstate::UNDEFINED_OBJECT => {
+                        return Err(undefined_table(&like.table));
+                    }
+                    found => found?,
+                };
+                for field in fields.iter() {
+                    self.add_column_like(field, None, pieces)?;
+                }
+                return Ok(());
+            }
+        };
+        let renamed = |text: &str| rename(text, Renaming::Table { from: &table.name, to: name });
+        for (n, column) in table.live_columns() {
+            let comment = including.comments.then_some((table.oid, n));
+            let at = self.add_column_like(column, comment, pieces)?;
+            let new = &mut pieces.columns[at];
+            match &column.default {
+                Some(text) if column.generated && including.generated => {
+                    (new.default, new.generated) = (Some(renamed(text)?), true);
+                }
+                Some(text) if !column.generated && column.identity.is_none() && including.defaults => {
+                    new.default = Some(text.clone());
+                }
+                _ => {}
+            }
+            if let (Some(identity), true) = (column.identity, including.identity) {
+                new.identity = Some(identity);
+                let sequence = self.sequence_like((&table, n), (namespace, name), &column.name).await?;
+                pieces.columns[at].default = Some(format!("nextval('{}'::regclass)", sequence.oid));
+                pieces.sequences.push((at, sequence));
+            }
+        }
+        if including.constraints {
+            for check in &table.checks {
+                let condition = stored_expr::expression(&renamed(&check.condition)?)?;
+                pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
+            }
+        }
+        if including.indexes {
+            for index in table.indexes.iter().filter(|index| index.valid) {
+                pieces.keys.push(KeySpec::like(index, &table, &renamed)?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a column of the same name and type; its place. `comment`: the column whose comment it gets.
+    fn add_column_like(
+        &mut self,
+        column: &ColumnInfo,
+        comment: Option<(u32, usize)>,
+        pieces: &mut Pieces<'_>,
+    ) -> SqlResult<usize> {
+        let new = NewColumn {
+            name: column.name.clone(),
+            ty: column.ty,
+            declared: column.declared.clone(),
+            not_null: column.not_null,
+            default: None,
+            generated: false,
+            identity: None,
+        };
+        let inherited = self.merge_own(&new, pieces)?;
+        if inherited.is_none() && pieces.columns.iter().any(|other| other.name == column.name) {
+            return Err(twice(&column.name));
+        }
+        let at = inherited.unwrap_or(pieces.columns.len());
+        let place = comment.map(|(of, n)| Commented::Relation(of, n as i32 + 1).place());
+        if let Some(text) = place.and_then(|place| self.view().comment(place).cloned()) {
+            pieces.comments.push((at, text));
+        }
+        match inherited {
+            Some(at) => pieces.columns[at].not_null |= new.not_null,
+            None => pieces.columns.push(new),
+        }
+        Ok(at)
+    }
+
+    /// A sequence with the options of the one that gives an identity column its values.
+    async fn sequence_like(
+        &mut self,
+        (table, n): (&TableInfo, usize),
+        (namespace, new): (u32, &str),
+        column: &str,
+    ) -> SqlResult<std::sync::Arc<SequenceInfo>> {
+        let name = self.free_name(namespace, new, column, "seq");
+        let old = self.sequence_of(table.oid, n);
+        let old = old.ok_or_else(|| SqlError::corrupt("an identity column has no sequence"))?;
+        let SequenceInfo { ty, start, increment, min, max, cycle, cache, .. } = *old;
+        let new = NewSequence { namespace, name, ty, start, increment, min, max, cycle, cache };
+        self.db.catalog.create_sequence(self.txn, new).await
+    }
+}

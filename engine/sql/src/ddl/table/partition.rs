@@ -1,0 +1,528 @@
+//! Partitioned tables: PARTITION BY, PARTITION OF, ATTACH and DETACH PARTITION. What is done to a partitioned table is done to its
+//! partitions: an index of it is one of each of them.
+
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{Renaming, rename};
+use sextant_catalog::{
+    AccessMethod, ForeignKeyInfo, IndexColumn, KeySource, Limit, NewForeignKey, PartitionBound, PartitionOf,
+    Partitioning, Strategy, TableInfo, compare_limits, stored, stored_expr,
+};
+use sextant_parser::ast;
+use sextant_parser::ast::{At, ExprKind, ObjectName};
+use sextant_query::expr::immutable::tree_of;
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::TableLock;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+
+use super::check::name_of_constraint;
+use super::inherit::refuse_unlike_columns;
+use super::partition_repair::has_lost_bound;
+use crate::ddl::Ddl;
+use crate::ddl::index::KeyColumn;
+
+fn invalid(message: String) -> SqlError {
+    SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
+}
+
+/// A table as statements name it.
+pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
+    ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: At(0) }
+}
+
+/// A partition has all conditions of its table.
+fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
+    for check in &parent.checks {
+        let name = &check.name;
+        let wrong = |message: String| Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+        let Some(own) = table.checks.iter().find(|own| own.name == *name) else {
+            return wrong(format!("child table is missing constraint \"{name}\""));
+        };
+        let meant = rename(&check.condition, Renaming::Table { from: &parent.name, to: &table.name })?;
+        if stored_expr::expression(&own.condition)?.to_string()
+            != stored_expr::expression(&meant)?.to_string()
+        {
+            let of = &table.name;
+            return wrong(format!(
+                "child table \"{of}\" has different definition for check constraint \"{name}\""
+            ));
+        }
+        if check.valid && !own.valid {
+            let of = &table.name;
+            return Err(invalid(format!(
+                "constraint \"{name}\" conflicts with NOT VALID constraint on child table \"{of}\""
+            )));
+        }
+        if own.alone {
+            let message = format!(
+                "constraint \"{name}\" conflicts with non-inherited constraint on child table \"{}\"",
+                table.name
+            );
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+    }
+    Ok(())
+}
+
+impl Ddl<'_> {
+    /// PARTITION BY of a new table.
+    pub(crate) fn partitioning(
+        &mut self,
+        table: &TableInfo,
+        by: &ast::PartitionBy,
+    ) -> SqlResult<Partitioning> {
+        let strategy = match by.strategy.to_ascii_lowercase().as_str() {
+            "range" => Strategy::Range,
+            "list" => Strategy::List,
+            "hash" => Strategy::Hash,
+            other => {
+                let message = format!("unrecognized partitioning strategy \"{other}\"");
+                return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+            }
+        };
+        if strategy == Strategy::List && by.columns.len() != 1 {
+            return Err(invalid(
+                "cannot use \"list\" partition strategy with more than one column".to_owned(),
+            ));
+        }
+        let keys = by.columns.iter().map(|column| {
+            let part = KeyColumn::of(column)?;
+            let key = self.index_column(table, &part, (AccessMethod::Btree, false));
+            let key = key.and_then(|key| match key.recollated {
+                true => Err(SqlError::unsupported("a partition key that is not ordered as its column")),
+                false => Ok(key),
+            });
+            key.map_err(|error| match error.sqlstate {
+                sqlstate::UNDEFINED_COLUMN => {
+                    let message = format!("column \"{}\" named in partition key does not exist", part.name);
+                    SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+                }
+                _ => error,
+            })
+        });
+        let keys: Vec<IndexColumn> = keys.collect::<SqlResult<_>>()?;
+        for key in &keys {
+            let inputs = match &key.source {
+                KeySource::Column(n) => std::slice::from_ref(n),
+                KeySource::Expr(formula) => formula.inputs(),
+            };
+            let message = match inputs {
+                [] => "cannot use constant expression as partition key",
+                all if all.iter().any(|n| table.columns[*n].generated) => {
+                    "cannot use generated column in partition key"
+                }
+                _ => continue,
+            };
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        Ok(Partitioning { strategy, keys })
+    }
+
+    /// Locks a table that is about to get or lose a partition, and its default partition.
+    pub(crate) async fn lock_partitioned(
+        &mut self,
+        name: &ObjectName,
+        lock: TableLock,
+    ) -> SqlResult<(Arc<TableInfo>, Arc<Partitioning>)> {
+        let table = self.lock(name, lock).await?;
+        self.lock_default_partition(table.oid).await?;
+        match table.partitioning.clone() {
+            Some(partitioning) => Ok((table, partitioning)),
+            None => {
+                let message = format!("\"{}\" is not partitioned", table.name);
+                Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message))
+            }
+        }
+    }
+
+    /// FOR VALUES, of the keys' types.
+    pub(crate) fn bound(
+        &mut self,
+        by: &Partitioning,
+        bound: &ast::PartitionBound,
+    ) -> SqlResult<PartitionBound> {
+        let wrong = |what: &str| {
+            let message = format!("invalid bound specification for a {what} partition");
+            SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message)
+        };
+        let wanted = match by.strategy {
+            Strategy::Range => "range",
+            Strategy::List => "list",
+            Strategy::Hash => "hash",
+        };
+        match (bound, by.strategy) {
+            (ast::PartitionBound::Default, Strategy::Hash) => {
+                let message = "a hash-partitioned table may not have a default partition";
+                Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+            }
+            (ast::PartitionBound::Default, _) => Ok(PartitionBound::Default),
+            (ast::PartitionBound::In(values), Strategy::List) => {
+                let ty = by.keys[0].ty;
+                let values = values.iter().map(|value| self.binder()?.bound_value(value, ty));
+                let mut all: Vec<Datum> = Vec::new();
+                for value in values.collect::<SqlResult<Vec<Datum>>>()? {
+                    if !all.contains(&value) {
+                        all.push(value);
+                    }
+                }
+                Ok(PartitionBound::In(all))
+            }
+            (ast::PartitionBound::Range(from, to), Strategy::Range) => {
+                Ok(PartitionBound::Range(self.limits(by, from, "FROM")?, self.limits(by, to, "TO")?))
+            }
+            (ast::PartitionBound::Hash { modulus, remainder }, Strategy::Hash) => {
+                let (Ok(modulus), Ok(remainder)) = (u32::try_from(*modulus), u32::try_from(*remainder))
+                else {
+                    let message = "modulus for hash partition must be an integer value greater than zero";
+                    return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+                };
+                if remainder >= modulus {
+                    let message = "remainder for hash partition must be less than modulus";
+                    return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+                }
+                Ok(PartitionBound::Hash { modulus, remainder })
+            }
+            _ => Err(wrong(wanted)),
+        }
+    }
+
+    fn limits(&mut self, by: &Partitioning, values: &[ast::Expr], word: &str) -> SqlResult<Vec<Limit>> {
+        if values.len() != by.keys.len() {
+            let message = format!("{word} must specify exactly one value per partitioning column");
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        let limits = values.iter().zip(&by.keys).map(|(value, key)| {
+            if let ExprKind::Column(names) = &value.kind {
+                match names.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+                    ["minvalue"] => return Ok(Limit::Least),
+                    ["maxvalue"] => return Ok(Limit::Greatest),
+                    _ => {}
+                }
+            }
+            match self.binder()?.bound_value(value, key.ty)? {
+                Datum::Null => {
+                    let message = "cannot specify NULL in range bound";
+                    Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+                }
+                value => Ok(Limit::At(value)),
+            }
+        });
+        limits.collect()
+    }
+
+    /// Refuses a bound that has nothing, or something of another partition.
+    pub(crate) fn refuse_overlap(
+        &mut self,
+        parent: &TableInfo,
+        by: &Partitioning,
+        name: &str,
+        bound: &PartitionBound,
+    ) -> SqlResult<()> {
+        self.view().require(sextant_catalog::Definition::PartitionKey(parent.oid))?;
+        if let PartitionBound::Range(from, to) = bound
+            && compare_limits(from, to, &by.keys).is_ge()
+        {
+            return Err(invalid(format!("empty range bound specified for partition \"{name}\"")));
+        }
+        for other in self.view().parts_of(parent.oid) {
+            let Some(of) = &other.partition_of else { continue };
+            let meets = match (bound, &of.bound) {
+                (PartitionBound::Default, PartitionBound::Default) => {
+                    return Err(invalid(format!(
+                        "partition \"{name}\" conflicts with existing default partition \"{}\"",
+                        other.name
+                    )));
+                }
+                (PartitionBound::In(values), existing @ PartitionBound::In(_)) => {
+                    values.iter().any(|value| existing.has(std::slice::from_ref(value), by))
+                }
+                (PartitionBound::Range(from, to), PartitionBound::Range(start, end)) => {
+                    compare_limits(from, end, &by.keys).is_lt() && compare_limits(start, to, &by.keys).is_lt()
+                }
+                (
+                    PartitionBound::Hash { modulus, remainder },
+                    PartitionBound::Hash { modulus: m, remainder: r },
+                ) => {
+                    let (small, large) = (*modulus.min(m), *modulus.max(m));
+                    if large % small != 0 {
+                        let message =
+                            "every hash partition modulus must be a factor of the next larger modulus";
+                        return Err(invalid(message.to_owned()));
+                    }
+                    remainder % small == r % small
+                }
+                _ => false,
+            };
+            if meets {
+                let message = format!("partition \"{name}\" would overlap partition \"{}\"", other.name);
+                return Err(invalid(message));
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes a table that has the columns a partition of another one.
+    pub(crate) async fn join_partition(
+        &mut self,
+        (parent, by): (&Arc<TableInfo>, &Partitioning),
+        table: Arc<TableInfo>,
+        bound: &ast::PartitionBound,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let bound = self.bound(by, bound)?;
+        self.refuse_overlap(parent, by, &table.name, &bound)?;
+        if bound != PartitionBound::Default {
+            self.ask_default(parent, by, &bound).await?;
+        }
+        let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
+        let of = PartitionOf { parent: parent.oid, types, bound };
+        let changed = TableInfo { partition_of: Some(Arc::new(of)), ..(*table).clone() };
+        let mut table = self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        for index in &parent.indexes {
+            table = self.index_like(parent, index, table).await?;
+        }
+        for key in &parent.foreign_keys {
+            table = self.foreign_key_like(parent, key, table).await?;
+        }
+        Ok(table)
+    }
+
+    /// Rows that are in the default partition do not move to a new one.
+    async fn ask_default(
+        &mut self,
+        parent: &TableInfo,
+        by: &Partitioning,
+        bound: &PartitionBound,
+    ) -> SqlResult<()> {
+        let Some(part) = self.lock_default_partition(parent.oid).await? else { return Ok(()) };
+        if let Some(part) = self.leaf_with(parent, &part, &|row| Ok(bound.has(&by.key(row)?, by))).await? {
+            let message = format!(
+                "updated partition constraint for default partition \"{}\" would be violated by some row",
+                part.name
+            );
+            return Err(SqlError::new(sqlstate::CHECK_VIOLATION, message));
+        }
+        Ok(())
+    }
+
+    /// The first partition of `table`, or `table` itself, with a row that passes a test. The test gets rows with the columns of `parent`.
+    pub(crate) async fn leaf_with(
+        &mut self,
+        parent: &TableInfo,
+        table: &Arc<TableInfo>,
+        test: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
+    ) -> SqlResult<Option<Arc<TableInfo>>> {
+        let leaves = match self.view().partitions(table) {
+            Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
+            None => vec![table.clone()],
+        };
+        for leaf in leaves {
+            let places: Vec<Option<usize>> =
+                parent.columns.iter().map(|column| leaf.column(&column.name)).collect();
+            let mut scan = TableScan::new(self.txn.newest());
+            let mut batch = RowBatch::new();
+            while scan.next_batch(&leaf.store, &mut batch).await? {
+                for (id, bytes) in batch.iter() {
+                    let row = stored::decode(&leaf, id, bytes, |_| true).await?;
+                    let row: Vec<Datum> =
+                        places.iter().map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect();
+                    if test(&row)? {
+                        return Ok(Some(leaf));
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Gives a partition, and those below it, a foreign key of its table. One that it has already is validated if need be.
+    async fn foreign_key_like(
+        &mut self,
+        parent: &TableInfo,
+        key: &ForeignKeyInfo,
+        table: Arc<TableInfo>,
+    ) -> SqlResult<Arc<TableInfo>> {
+        self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
+        let is_same = |own: &&Arc<ForeignKeyInfo>| (own.timing, own.full) == (key.timing, key.full);
+        let (table, own, is_checked) = match table.key_from(parent, key).filter(is_same).cloned() {
+            Some(own) if own.valid || !key.valid => (table, own, true),
+            Some(own) => {
+                let own = Arc::new(ForeignKeyInfo { valid: true, ..(*own).clone() });
+                let mut changed = (*table).clone();
+                changed
+                    .foreign_keys
+                    .iter_mut()
+                    .filter(|old| old.oid == own.oid)
+                    .for_each(|old| *old = own.clone());
+                (self.db.catalog.alter_table(self.txn, &table, changed).await?, own, false)
+            }
+            None => {
+                let table = self.copy_foreign_key(parent, key, &table).await?;
+                let own = table.foreign_keys.last().cloned();
+                (table, own.ok_or_else(|| SqlError::internal("a new foreign key is missing"))?, !key.valid)
+            }
+        };
+        if !is_checked {
+            self.ask_keys(&table, &own).await?;
+        }
+        for part in self.view().parts_of(table.oid) {
+            Box::pin(self.foreign_key_like(&table, &own, part)).await?;
+        }
+        Ok(table)
+    }
+
+    async fn copy_foreign_key(
+        &mut self,
+        parent: &TableInfo,
+        key: &ForeignKeyInfo,
+        table: &Arc<TableInfo>,
+    ) -> SqlResult<Arc<TableInfo>> {
+        let name =
+            name_of_constraint(table, (!table.has_constraint(&key.name)).then(|| key.name.clone()), || {
+                let names: Vec<&str> = key.columns.iter().map(|n| parent.columns[*n].name.as_str()).collect();
+                (names.join("_"), "fkey")
+            })?;
+        let place = |n: &usize| table.column(&parent.columns[*n].name);
+        let columns = key.columns.iter().map(place).collect::<Option<Vec<usize>>>();
+        let new = NewForeignKey {
+            name,
+            columns: columns.ok_or_else(|| SqlError::internal("a partition without a key's column"))?,
+            parent: key.parent,
+            parent_columns: key.parent_columns.clone(),
+            index: key.index,
+            on_delete: key.on_delete,
+            set_on_delete: key.set_on_delete.iter().filter_map(place).collect(),
+            on_update: key.on_update,
+            full: key.full,
+            timing: key.timing,
+            valid: key.valid,
+        };
+        self.db.catalog.add_foreign_key(self.txn, table, new).await
+    }
+
+    /// ATTACH PARTITION.
+    pub(crate) async fn attach_partition(
+        &mut self,
+        name: &ObjectName,
+        part: &ObjectName,
+        bound: Option<&ast::PartitionBound>,
+    ) -> SqlResult<()> {
+        let (parent, by) = self.lock_partitioned(name, TableLock::ShareUpdateExclusive).await?;
+        let table = self.lock(part, TableLock::AccessExclusive).await?;
+        self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
+        let Some(bound) = bound else { return Err(SqlError::unsupported("ATTACH PARTITION of an index")) };
+        if has_lost_bound(&parent, &table) {
+            return self.replace_lost_bound((&parent, &by), &table, bound).await;
+        }
+        if table.partition_of.is_some() {
+            let message = format!("\"{}\" is already a partition", table.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        self.refuse_circle(&parent, &table)?;
+        let kind = match () {
+            () if table.of_type != 0 => Some("a typed table"),
+            () if !table.inherits.is_empty() => Some("inheritance child"),
+            () if table.partitioning.is_none() && !self.view().followers_of(table.oid).is_empty() => {
+                Some("inheritance parent")
+            }
+            () => None,
+        };
+        if let Some(kind) = kind {
+            let message = format!("cannot attach {kind} as partition");
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        refuse_other_columns(&parent, &table)?;
+        refuse_other_checks(&parent, &table)?;
+        self.refuse_transitions(&table, ("a partition", "on partitions"))?;
+        self.refuse_mixed(&parent.name, (table.namespace, parent.namespace), "attach")?;
+        let meant = self.bound(&by, bound)?;
+        let others = self.view().partitions(&parent);
+        let fits = |key: &[Datum]| match (&meant, &others) {
+            (PartitionBound::Default, Some(others)) => others.part_of(key).is_none(),
+            (bound, _) => bound.has(key, &by),
+        };
+        // The rows must also be within the bounds of the tables further up.
+        let above = self.binder()?.membership(&parent);
+        let is_outside = |row: &[Datum]| {
+            Ok(!fits(&by.key(row)?) || !above.as_ref().map_or(Ok(true), |above| above.admits(row))?)
+        };
+        if let Some(table) = self.leaf_with(&parent, &table, &is_outside).await? {
+            let message =
+                format!("partition constraint of relation \"{}\" is violated by some row", table.name);
+            return Err(SqlError::new(sqlstate::CHECK_VIOLATION, message));
+        }
+        self.join_partition((&parent, &by), table, bound).await.map(|_| ())
+    }
+
+    /// A table cannot be a partition of its own partitions.
+    fn refuse_circle(&mut self, parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
+        let view = self.view();
+        let (mut above, mut of) = (parent.oid, parent.partition_of.clone());
+        while above != table.oid {
+            let Some(up) = of else { return Ok(()) };
+            above = up.parent;
+            of = view.table(above).and_then(|table| table.partition_of.clone());
+        }
+        let detail = format!("\"{}\" is already a child of \"{}\".", parent.name, table.name);
+        Err(SqlError::new(sqlstate::DUPLICATE_TABLE, "circular inheritance not allowed").detail(detail))
+    }
+
+    /// DETACH PARTITION: the table stays, with its rows and indexes. CONCURRENTLY is atomic too, so there is never one to `finalize`.
+    pub(crate) async fn detach_partition(
+        &mut self,
+        name: &ObjectName,
+        part: &ObjectName,
+        finalize: bool,
+    ) -> SqlResult<()> {
+        let (parent, _) = self.lock_partitioned(name, TableLock::AccessExclusive).await?;
+        let table = self.lock(part, TableLock::AccessExclusive).await?;
+        self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
+        if table.partition_of.as_ref().is_none_or(|of| of.parent != parent.oid) {
+            let message =
+                format!("relation \"{}\" is not a partition of relation \"{}\"", table.name, parent.name);
+            return Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message));
+        }
+        if finalize {
+            let message = format!("cannot complete detaching partition \"{}\"", table.name);
+            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+                .detail("There's no pending concurrent detach."));
+        }
+        self.refuse_referred(&table).await?;
+        let changed = TableInfo { partition_of: None, ..(*table).clone() };
+        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+    }
+}
+
+/// 42P16 for what a table is divided by; `verb` says what was to become of it.
+pub(crate) fn refuse_of_partition_key(table: &TableInfo, n: usize, verb: &str) -> SqlResult<()> {
+    let is_of = |key: &IndexColumn| {
+        let mut columns: Vec<usize> = key.column().into_iter().collect();
+        key.formula().into_iter().for_each(|formula| tree_of(formula).columns(&mut columns));
+        columns.contains(&n)
+    };
+    match &table.partitioning {
+        Some(by) if by.keys.iter().any(is_of) => {
+            let message = format!(
+                "cannot {verb} column \"{}\" because it is part of the partition key of relation \"{}\"",
+                table.columns[n].name, table.name
+            );
+            Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn refuse_other_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
+    let refused = |message: String| SqlError::new(sqlstate::DATATYPE_MISMATCH, message);
+    for (_, column) in table.live_columns() {
+        if parent.column(&column.name).is_none() {
+            let message = format!(
+                "table \"{}\" contains column \"{}\" not found in parent \"{}\"",
+                table.name, column.name, parent.name
+            );
+            return Err(
+                refused(message).detail("The new partition may contain only the columns present in parent.")
+            );
+        }
+    }
+    refuse_unlike_columns(parent, table)
+}

@@ -1,0 +1,51 @@
+//! ATTACH PARTITION of a table that is a partition already, but whose stored bound cannot be read: the statement replaces the bound.
+//!
+//! Rows may have been routed to the wrong partition while the bound was lost. They cannot be moved before it is known again, so they
+//! cause a warning here instead of an error.
+
+use std::sync::Arc;
+
+use sextant_catalog::{PartitionBound, PartitionOf, Partitioning, TableInfo};
+use sextant_parser::ast;
+use sextant_query::Notice;
+use sextant_values::{Datum, SqlResult};
+
+use crate::ddl::Ddl;
+
+/// Whether `table` is a partition of `parent` with an unreadable bound.
+pub(crate) fn has_lost_bound(parent: &TableInfo, table: &TableInfo) -> bool {
+    let is_lost =
+        |of: &Arc<PartitionOf>| of.parent == parent.oid && matches!(of.bound, PartitionBound::Unreadable(_));
+    table.partition_of.as_ref().is_some_and(is_lost)
+}
+
+impl Ddl<'_> {
+    /// Gives a partition its bound back. Both tables are locked.
+    pub(crate) async fn replace_lost_bound(
+        &mut self,
+        (parent, by): (&TableInfo, &Partitioning),
+        table: &Arc<TableInfo>,
+        bound: &ast::PartitionBound,
+    ) -> SqlResult<()> {
+        let bound = self.bound(by, bound)?;
+        self.refuse_overlap(parent, by, &table.name, &bound)?;
+        let mut is_misplaced = false;
+        for part in self.view().parts_of(parent.oid) {
+            let is_own = part.oid == table.oid;
+            let is_wrong = |row: &[Datum]| Ok(bound.has(&by.key(row)?, by) != is_own);
+            is_misplaced = is_misplaced || self.leaf_with(parent, &part, &is_wrong).await?.is_some();
+        }
+        if is_misplaced {
+            let mut warning =
+                Notice::warning(format!("some rows of \"{}\" are in the wrong partition", parent.name));
+            warning.fields = warning
+                .fields
+                .detail("Queries by partition key do not find them.")
+                .hint("Run \"sextant check\": it prints the statements that move them.");
+            self.notices.push(warning);
+        }
+        let of = PartitionOf { parent: parent.oid, types: by.keys.iter().map(|key| key.ty).collect(), bound };
+        let changed = TableInfo { partition_of: Some(Arc::new(of)), ..TableInfo::clone(table) };
+        self.db.catalog.alter_table(self.txn, table, changed).await.map(drop)
+    }
+}

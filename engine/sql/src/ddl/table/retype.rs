@@ -1,0 +1,100 @@
+//! Changes of a column's type that leave its stored bytes as they are, such as a longer `varchar` or a wider `numeric`.
+//!
+//! They need no rewrite, so they are quick and older snapshots keep their rows. They are the changes for which PostgreSQL rewrites nothing.
+
+use std::sync::Arc;
+
+use sextant_catalog::TableInfo;
+use sextant_query::expr::Expr;
+use sextant_values::{Datum, SqlResult, SqlType, oids};
+
+use crate::ddl::Ddl;
+use crate::routines::plain_cx;
+
+/// Time zones, in lower case, that never had an offset from UTC.
+const ALWAYS_UTC: [&str; 6] = ["utc", "etc/utc", "gmt", "etc/gmt", "uct", "zulu"];
+
+/// Whether every value of one type is stored with the same bytes after a cast to another.
+fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
+    use oids::{CIDR, CITEXT, INET, TEXT, TIMESTAMP, TIMESTAMPTZ, VARBIT, VARCHAR};
+    let is_same_kind = match (from.oid, to.oid) {
+        (TEXT | VARCHAR | CITEXT, TEXT | VARCHAR | CITEXT) | (CIDR, INET) | (oids::BIT, VARBIT) => true,
+        (TIMESTAMP, TIMESTAMPTZ) | (TIMESTAMPTZ, TIMESTAMP) => is_utc,
+        (from, to) => from == to,
+    };
+    if !is_same_kind || from.typmod == to.typmod {
+        return is_same_kind;
+    }
+    // The low half of a modifier is the digits of a second; the high half of an interval's is its fields.
+    let fields = |ty: SqlType| (ty.typmod >> 16) & 0x7fff;
+    let digits = |ty: SqlType| (ty.typmod & 0xffff).min(6);
+    match to.oid {
+        // Its padding is not stored, but follows from the length.
+        _ if to.element().unwrap_or(to).oid == oids::BPCHAR => false,
+        _ if to.typmod < 0 => true,
+        TIMESTAMP | TIMESTAMPTZ | oids::TIME | oids::TIMETZ => digits(to) >= digits(from),
+        oids::INTERVAL => fields(from) & !fields(to) == 0 && digits(to) >= digits(from),
+        VARCHAR | VARBIT => from.typmod >= 0 && to.typmod >= from.typmod,
+        oids::NUMERIC => {
+            from.precision().zip(to.precision()).is_some_and(|(old, new)| old.1 == new.1 && old.0 <= new.0)
+        }
+        _ => false,
+    }
+}
+
+impl Ddl<'_> {
+    /// Whether `value`, the new value of column `n`, is always stored as the old one is.
+    pub(crate) fn is_stored_alike(&self, n: usize, value: &Expr) -> bool {
+        let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
+        let mut value = value;
+        while let Expr::Cast(cast) = value
+            && keeps_bytes(cast.from, cast.to, ALWAYS_UTC.contains(&zone.as_str()))
+        {
+            value = &cast.expr;
+        }
+        *value == Expr::Column(n)
+    }
+
+    /// Describes a locked table as `changed` does, without copying its rows. `values` are the columns that have other types.
+    pub(crate) async fn retype(
+        &mut self,
+        table: &Arc<TableInfo>,
+        mut changed: TableInfo,
+        values: &[(usize, Expr)],
+    ) -> SqlResult<Arc<TableInfo>> {
+        let snapshot = self.txn.snapshot();
+        let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+        let missing: Vec<Datum> = table.columns.iter().map(|column| column.missing.clone()).collect();
+        for (n, value) in values {
+            changed.columns[*n].missing =
+                cx.compute(&mut |eval| Ok(value.eval(&missing, eval)?.into_owned())).await?;
+        }
+        changed.layout = TableInfo::layout_of(&changed.columns);
+        for index in &mut changed.indexes {
+            *index = index.over(index.store.tree.root, &changed.columns);
+        }
+        // These columns may compare differently now.
+        let compares =
+            |ty: SqlType| (if ty.oid == oids::VARCHAR { oids::TEXT } else { ty.oid }, ty.text_order());
+        let differs = |n: &usize| compares(table.columns[*n].ty) != compares(changed.columns[*n].ty);
+        let others: Vec<usize> = values.iter().map(|(n, _)| *n).filter(differs).collect();
+        for check in self.binder()?.rules(&changed)?.checks {
+            let mut columns = Vec::new();
+            check.condition.columns(&mut columns);
+            let is_valid = changed.checks.iter().any(|stored| stored.name == check.name && stored.valid);
+            if is_valid && columns.iter().any(|n| others.contains(n)) {
+                self.ask_rows(&changed, &check).await?;
+            }
+        }
+        let changed = self.db.catalog.alter_table(self.txn, table, changed).await?;
+        let stale = changed.indexes.iter().filter(|index| index.inputs.iter().any(|n| others.contains(n)));
+        let stale: Vec<u32> = stale.map(|index| index.oid).collect();
+        if !stale.is_empty() && changed.partitioning.is_none() {
+            self.db
+                .catalog
+                .rebuild_indexes(self.txn, &changed, &stale, self.ctx.maintenance_memory())
+                .await?;
+        }
+        Ok(self.view().table(table.oid).cloned().unwrap_or(changed))
+    }
+}

@@ -1,0 +1,87 @@
+//! Copying a table's rows where an ALTER TABLE changes their bytes: a column's type, a new column whose value differs from row
+//! to row. As in PostgreSQL the copies are rows of this transaction: a snapshot from before finds the table empty.
+
+use std::sync::Arc;
+
+use sextant_catalog::{TableInfo, must_exclude_all, relation, stored};
+use sextant_executor::{ApplyRules, check_row};
+use sextant_query::bind::Rules;
+use sextant_query::expr::Expr;
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_values::{Datum, SqlResult};
+
+use super::alter::contains_nulls;
+use super::check::broken;
+use crate::ddl::Ddl;
+use crate::routines::plain_cx;
+
+/// Bytes of strings that are enough for writing the copies of some rows.
+const COPIED_AT_ONCE: usize = 1 << 20;
+
+impl Ddl<'_> {
+    /// Makes `table`, which is locked, the one that `changed` describes; `values` are those of its columns that differ from
+    /// the old row's, over that. Generated columns are computed, NOT NULL and CHECK asked.
+    pub(crate) async fn rewrite(
+        &mut self,
+        table: &Arc<TableInfo>,
+        mut changed: TableInfo,
+        values: &[(usize, Expr)],
+    ) -> SqlResult<Arc<TableInfo>> {
+        // Every copy has all columns.
+        changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
+        changed.layout = TableInfo::layout_of(&changed.columns);
+        let rules = self.binder()?.rules(&changed)?;
+        let changed = self.db.catalog.empty_copy(self.txn, table, changed).await?;
+        let mut scan = TableScan::new(self.txn.newest());
+        let mut batch = RowBatch::new();
+        while scan.next_batch(&table.store, &mut batch).await? {
+            let (mut copies, mut strings) = (sextant_catalog::RowBatch::new(changed.columns.len()), 0);
+            for (id, bytes) in batch.iter() {
+                let old = stored::decode(table, id, bytes, |_| true).await?;
+                let new = self.copied(&old, &changed, values, &rules).await?;
+                strings += new.iter().map(Datum::string_bytes).sum::<usize>();
+                copies.push(new);
+                if strings >= COPIED_AT_ONCE {
+                    relation::insert_unindexed(self.txn, &changed, &copies).await?;
+                    (copies, strings) = (sextant_catalog::RowBatch::new(changed.columns.len()), 0);
+                }
+            }
+            relation::insert_unindexed(self.txn, &changed, &copies).await?;
+        }
+        self.txn.begin_statement();
+        self.db.catalog.fill_indexes(self.txn, &changed, self.ctx.maintenance_memory()).await?;
+        for index in changed.indexes.iter().filter(|index| index.exclusion.is_some()) {
+            must_exclude_all(self.txn, &changed, index).await?;
+        }
+        self.db.catalog.alter_table(self.txn, table, changed).await
+    }
+
+    async fn copied(
+        &mut self,
+        old: &[Datum],
+        changed: &TableInfo,
+        values: &[(usize, Expr)],
+        rules: &Rules,
+    ) -> SqlResult<Vec<Datum>> {
+        let snapshot = self.txn.snapshot();
+        let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+        let mut new = old.to_vec();
+        new.resize(changed.columns.len(), Datum::Null);
+        cx.compute(&mut |eval| {
+            for (n, value) in values {
+                new[*n] = value.eval(old, eval)?.into_owned();
+            }
+            Ok(())
+        })
+        .await?;
+        rules.complete(&mut new, &mut cx).await?;
+        if let Some((n, _)) = changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null()) {
+            return Err(contains_nulls(changed, n));
+        }
+        for check in &rules.checks {
+            let asked = check_row(changed, std::slice::from_ref(check), &new, &mut cx).await;
+            asked.map_err(|error| broken(error, changed, check))?;
+        }
+        Ok(new)
+    }
+}

@@ -1,0 +1,194 @@
+//! Temporary tables and views. They lie in a schema of their session, `pg_temp_N`, which nobody else searches. They are kept as
+//! others are; when the session ends they are dropped, and what a crash leaves is dropped when the database is opened.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Rights, SUPERUSER, TEMPORARY, is_temporary};
+use sextant_parser::ast::{CreateView, ObjectKind, ObjectName, OnCommit, Persistence, Query};
+use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::{Isolation, Transaction};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_volume::BoxFuture;
+
+use super::partition::name_of;
+use crate::ddl::Ddl;
+
+impl Ddl<'_> {
+    /// The schema to make something in that may be temporary, and the name there.
+    pub(crate) async fn place_for(
+        &mut self,
+        persistence: Persistence,
+        name: &ObjectName,
+    ) -> SqlResult<(u32, String)> {
+        let own = self.ctx.temporary_schema();
+        let in_own = name.schema().is_some_and(|schema| self.ctx.schema(schema) == own);
+        if persistence != Persistence::Temporary && !in_own {
+            return self.place(name);
+        }
+        if name.schema().is_some() && !in_own {
+            let message = "cannot create temporary relation in non-temporary schema";
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        if let Some(view) = self.limited()
+            && !view.rights(self.ctx.role(), view.this_database()).has(Rights::TEMPORARY)
+        {
+            let database = &self.ctx.session().database;
+            let message = format!("permission denied to create temporary tables in database \"{database}\"");
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        if self.view().namespace(own).is_none() {
+            // It is nobody's in particular: the session may go on as another role.
+            self.db.catalog.make_as(self.txn, SUPERUSER);
+            self.db.catalog.create_namespace(self.txn, own).await?;
+            self.db.catalog.make_as(self.txn, self.ctx.role());
+        }
+        let namespace = self.view().namespace(own).unwrap_or_default();
+        Ok((namespace, name.name().to_owned()))
+    }
+
+    /// Temporary tables have no permanent partitions, nor the other way round. The schemas are the partition's and its table's.
+    pub(crate) fn refuse_mixed(&mut self, parent: &str, (part, of): (u32, u32), verb: &str) -> SqlResult<()> {
+        let view = self.view();
+        let kind = |schema: u32| match view.namespace_name(schema) {
+            Some(name) if name.starts_with(TEMPORARY) => "temporary",
+            _ => "permanent",
+        };
+        if kind(part) == kind(of) {
+            return Ok(());
+        }
+        let message = format!(
+            "cannot {verb} a {} relation as partition of {} relation \"{parent}\"",
+            kind(part),
+            kind(of)
+        );
+        Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+    }
+
+    /// A view of temporary relations is one, too.
+    pub(crate) fn persistence_of_view(
+        &mut self,
+        create: &CreateView,
+        query: &Query,
+    ) -> SqlResult<Persistence> {
+        let view = self.view();
+        if create.persistence == Persistence::Temporary
+            || view.namespace(self.ctx.temporary_schema()).is_none()
+        {
+            return Ok(create.persistence);
+        }
+        let mut binder = self.binder()?;
+        binder.is_described = true;
+        let (_, meant) = binder.view_query(query)?;
+        let used = binder.tables.iter().map(|(oid, _)| *oid).chain(meant.iter().map(|meant| meant.oid));
+        if !used.into_iter().any(|oid| is_temporary(&view, oid)) {
+            return Ok(create.persistence);
+        }
+        let message = format!("view \"{}\" will be a temporary view", create.name.name());
+        self.notices.push(Notice::note(message));
+        Ok(Persistence::Temporary)
+    }
+
+    /// Notes what becomes of a new table when the transaction commits.
+    pub(crate) fn note_on_commit(
+        &mut self,
+        table: u32,
+        action: Option<OnCommit>,
+        persistence: Persistence,
+    ) -> SqlResult<()> {
+        let Some(action) = action else { return Ok(()) };
+        if persistence != Persistence::Temporary {
+            let message = "ON COMMIT can only be used on temporary tables";
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
+        if action != OnCommit::PreserveRows {
+            self.ctx.note_on_commit(table, action);
+        }
+        Ok(())
+    }
+
+    /// Drops what is temporary in this session.
+    pub(crate) async fn drop_temporary(&mut self) -> SqlResult<()> {
+        let own = self.ctx.temporary_schema();
+        let before = self.notices.len();
+        self.drop_schema(own, true).await?;
+        self.notices.truncate(before);
+        Ok(())
+    }
+
+    /// ON COMMIT DROP and DELETE ROWS.
+    async fn end_temporary(&mut self) -> SqlResult<()> {
+        let (committed, own) = (self.db.catalog.view(None), self.view());
+        // Gone for good, or its transaction was rolled back.
+        self.ctx.forget_on_commit(|table| committed.table(table).is_none() && own.table(table).is_none());
+        for (oid, action) in self.ctx.on_commit() {
+            let Some(table) = self.view().table(oid).cloned() else { continue };
+            if action == OnCommit::Drop {
+                // With what is part of it, or looks at it.
+                self.drop_relation(ObjectKind::Table, &name_of(&table), &[], true).await?;
+                continue;
+            }
+            let mut scan = TableScan::new(self.txn.newest());
+            if scan.next_batch(&table.store, &mut RowBatch::new()).await? {
+                self.db.catalog.truncate(self.txn, &table).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// What temporary tables want to be done before a transaction commits.
+pub(crate) async fn before_commit(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+) -> SqlResult<()> {
+    if ctx.on_commit().is_empty() {
+        return Ok(());
+    }
+    txn.begin_statement();
+    let mut notices = Vec::new();
+    let mut ddl = Ddl::new(db, ctx, txn, &mut notices);
+    Box::pin(ddl.end_temporary()).await
+}
+
+/// Drops the temporary tables of a session, outside of any transaction: at its end, and for DISCARD.
+pub fn drop_temporary<'a>(
+    db: &'a Arc<OpenDatabase>,
+    ctx: &'a SessionContext,
+) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        if db.catalog.view(None).namespace(ctx.temporary_schema()).is_none() {
+            return Ok(());
+        }
+        drop_schema_of(db, ctx, ctx.temporary_schema()).await
+    })
+}
+
+/// Whether the session has temporary tables or views.
+#[must_use]
+pub fn has_temporary(db: &OpenDatabase, ctx: &SessionContext) -> bool {
+    let view = db.catalog.view(None);
+    let own = view.namespace(ctx.temporary_schema());
+    own.is_some_and(|own| view.relations().any(|relation| relation.name().0 == own))
+}
+
+/// Drops what sessions have left that ended with their engine.
+pub(crate) async fn drop_leftovers(db: &Arc<OpenDatabase>) -> SqlResult<()> {
+    let ctx = SessionContext::new("", "");
+    let view = db.catalog.view(None);
+    for (schema, _) in view.namespaces().filter(|(name, _)| name.starts_with(TEMPORARY)) {
+        drop_schema_of(db, &ctx, schema).await?;
+    }
+    Ok(())
+}
+
+async fn drop_schema_of(db: &Arc<OpenDatabase>, ctx: &SessionContext, schema: &str) -> SqlResult<()> {
+    let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    let mut notices = Vec::new();
+    let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);
+    ddl.drop_schema(schema, true).await?;
+    txn.commit().await?;
+    Ok(())
+}

@@ -1,0 +1,112 @@
+//! TRUNCATE.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Events, Firing, Relation, TableInfo};
+use sextant_executor::FireTriggers;
+use sextant_parser::ast::Truncate;
+use sextant_query::Notice;
+use sextant_query::bind::undefined_table;
+use sextant_tables::txn::TableLock;
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::ddl::{Ddl, refuse_materialized, refuse_pending};
+use crate::routines::plain_cx;
+
+impl Ddl<'_> {
+    pub(crate) async fn truncate(&mut self, truncate: &Truncate) -> SqlResult<()> {
+        let (mut tables, mut alone): (Vec<Arc<TableInfo>>, Vec<u32>) = Default::default();
+        for target in &truncate.tables {
+            if self.find(&target.name)?.is_none() {
+                return Err(undefined_table(&target.name));
+            }
+            let lock = TableLock::AccessExclusive;
+            let table = self.lock_if(&target.name, lock, |ddl, table| ddl.may_empty(table)).await?;
+            refuse_materialized(&table)?;
+            if target.only && table.partitioning.is_some() {
+                let error =
+                    SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot truncate only a partitioned table");
+                return Err(error.hint(
+                    "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.",
+                ));
+            }
+            refuse_pending("TRUNCATE", &table, self.txn)?;
+            if !tables.iter().any(|other| other.oid == table.oid) {
+                alone.extend(target.only.then_some(table.oid));
+                tables.push(table);
+            }
+        }
+        let mut n = 0;
+        while let Some(table) = tables.get(n) {
+            let followers = match alone.contains(&table.oid) {
+                true => Vec::new(),
+                false => self.view().followers_of(table.oid),
+            };
+            for part in followers {
+                if !tables.iter().any(|other| other.oid == part.oid) {
+                    self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
+                    tables.extend(self.view().table(part.oid).cloned());
+                }
+            }
+            n += 1;
+        }
+        if truncate.cascade {
+            self.add_referrers(&mut tables).await?;
+        }
+        self.refuse_truncate(&tables.iter().map(|table| table.oid).collect::<Vec<_>>())?;
+        self.fire_truncate(&tables, Firing::Before).await?;
+        for table in &tables {
+            self.db.catalog.truncate(self.txn, table).await?;
+        }
+        if truncate.restart_identity {
+            for table in &tables {
+                self.restart_sequences(table.oid).await?;
+            }
+        }
+        self.fire_truncate(&tables, Firing::After).await
+    }
+
+    async fn fire_truncate(&mut self, tables: &[Arc<TableInfo>], time: Firing) -> SqlResult<()> {
+        for table in tables {
+            let Some(triggers) = self.binder()?.triggers(table)? else { continue };
+            let snapshot = self.txn.snapshot();
+            let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+            triggers.statement(time, Events::TRUNCATE, None, None, &mut cx).await?;
+        }
+        Ok(())
+    }
+
+    /// TRUNCATE CASCADE: all tables whose rows refer to those of the tables, or to theirs.
+    async fn add_referrers(&mut self, tables: &mut Vec<Arc<TableInfo>>) -> SqlResult<()> {
+        let mut n = 0;
+        while let Some(table) = tables.get(n) {
+            for (child, _) in self.view().referring(table.oid) {
+                if tables.iter().any(|other| other.oid == child.oid) {
+                    continue;
+                }
+                self.notices.push(Notice::note(format!("truncate cascades to table \"{}\"", child.name)));
+                self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
+                // As it is now that the lock is had.
+                if let Some(child) = self.view().table(child.oid).cloned() {
+                    refuse_pending("TRUNCATE", &child, self.txn)?;
+                    tables.push(child);
+                }
+            }
+            n += 1;
+        }
+        Ok(())
+    }
+
+    async fn restart_sequences(&mut self, table: u32) -> SqlResult<()> {
+        let view = self.view();
+        for relation in view.relations() {
+            if let Relation::Sequence(sequence) = relation
+                && sequence.owner.is_some_and(|(owner, _)| owner == table)
+            {
+                self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
+                self.db.catalog.restart_sequence(self.txn, sequence).await?;
+            }
+        }
+        Ok(())
+    }
+}

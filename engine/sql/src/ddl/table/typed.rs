@@ -1,0 +1,312 @@
+//! Tables that have a type's columns (CREATE TABLE OF), and tables whose rows are a type of columns elsewhere.
+
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogView, ColumnInfo, NewColumn, Relation, TableInfo, TypeInfo, TypeKind};
+use sextant_parser::ast::{
+    AlterTableAction as Action, AttributeChange, ColumnConstraintKind, ColumnDeclaration, ColumnDefinition,
+    ExprKind, Literal, ObjectName, TypeName,
+};
+use sextant_tables::txn::TableLock;
+use sextant_values::types::{ARRAY_OF, ROW_OF};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::column_type::NewType;
+use super::create::Pieces;
+use super::partition::name_of;
+use crate::ddl::Ddl;
+use crate::ddl::cascade::others_depend;
+use crate::ddl::types::drop::Need;
+
+fn wrong_object(message: String) -> SqlError {
+    SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+}
+
+/// Whether a new column is NULL in rows that are there, and may be.
+fn is_null_at_first(column: &ColumnDefinition) -> bool {
+    column.constraints.iter().all(|constraint| match &constraint.kind {
+        ColumnConstraintKind::Null => true,
+        ColumnConstraintKind::Default(value) => value.kind == ExprKind::Literal(Literal::Null),
+        _ => false,
+    })
+}
+
+fn mismatch(message: String) -> SqlError {
+    SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
+}
+
+/// A column whose values are rows of a table, or have them in them.
+fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
+    let row = table + ROW_OF;
+    let of_type = |info: &Arc<TypeInfo>| match &info.kind {
+        TypeKind::Composite(fields) => fields.iter().any(|field| has_rows_of(field, table)),
+        TypeKind::Domain(domain) => domain.base.oid == row || domain.base.oid == row + ARRAY_OF,
+        TypeKind::Enum(_) => false,
+    };
+    column.ty.oid == row || column.ty.oid == row + ARRAY_OF || column.declared.as_ref().is_some_and(of_type)
+}
+
+/// The tables that have a type's columns, the oldest first.
+pub(crate) fn typed(view: &CatalogView, oid: u32) -> Vec<Arc<TableInfo>> {
+    let tables = view.relations().filter_map(|relation| match relation {
+        Relation::Table(table) if table.of_type == oid => Some(table.clone()),
+        _ => None,
+    });
+    let mut tables: Vec<Arc<TableInfo>> = tables.collect();
+    tables.sort_by_key(|table| table.oid);
+    tables
+}
+
+impl Ddl<'_> {
+    /// The type that a table is of.
+    pub(crate) async fn type_of_table(
+        &mut self,
+        name: &ObjectName,
+    ) -> SqlResult<(Arc<TypeInfo>, Arc<[ColumnInfo]>)> {
+        let plain = TypeName {
+            name: name.clone(),
+            modifiers: Vec::new(),
+            interval: None,
+            array_bounds: Vec::new(),
+            set_of: false,
+            of_column: false,
+        };
+        let declared = self.binder()?.type_named(&plain)?;
+        let is_own = |info: &Arc<TypeInfo>| matches!(info.kind, TypeKind::Composite(_)) && info.oid < ROW_OF;
+        let info = declared.user.filter(is_own);
+        let info =
+            info.ok_or_else(|| wrong_object(format!("type {} is not a composite type", name.name())))?;
+        self.hold_type(Some(&info)).await?;
+        let TypeKind::Composite(fields) = &info.kind else {
+            return Err(SqlError::internal("a composite type without fields"));
+        };
+        let fields = fields.clone();
+        Ok((info, fields))
+    }
+
+    /// The columns that CREATE TABLE OF gives; the type's OID.
+    pub(crate) async fn add_typed(&mut self, name: &ObjectName, pieces: &mut Pieces<'_>) -> SqlResult<u32> {
+        let (info, fields) = self.type_of_table(name).await?;
+        pieces.columns.extend(fields.iter().map(|field| NewColumn {
+            name: field.name.clone(),
+            ty: field.ty,
+            declared: field.declared.clone(),
+            not_null: false,
+            default: None,
+            generated: false,
+            identity: None,
+        }));
+        Ok(info.oid)
+    }
+
+    /// ALTER TABLE OF and NOT OF.
+    pub(crate) async fn set_type_of_table(
+        &mut self,
+        name: &ObjectName,
+        ty: Option<&ObjectName>,
+    ) -> SqlResult<()> {
+        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        let of_type = match ty {
+            None if table.of_type == 0 => {
+                return Err(wrong_object(format!("\"{}\" is not a typed table", table.name)));
+            }
+            None => 0,
+            Some(ty) => {
+                let (info, fields) = self.type_of_table(ty).await?;
+                same_columns(&table, &fields)?;
+                info.oid
+            }
+        };
+        let changed = TableInfo { of_type, ..(*table).clone() };
+        self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
+    }
+
+    /// Refuses to change the columns of a table that must have those of a type, or of which there are rows elsewhere.
+    pub(crate) fn refuse_shaped(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
+        let message = match action {
+            Action::AddColumn { .. } => "cannot add column to typed table",
+            Action::DropColumn { .. } => "cannot drop column from typed table",
+            Action::SetType { .. } => "cannot alter column type of typed table",
+            Action::Inherit(_) | Action::NoInherit(_) => "cannot change inheritance of typed table",
+            _ => return Ok(()),
+        };
+        let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
+        if table.of_type != 0 {
+            return Err(wrong_object(message.to_owned()));
+        }
+        if matches!(action, Action::Inherit(_) | Action::NoInherit(_)) {
+            return Ok(());
+        }
+        if let Action::AddColumn { column: ColumnDefinition { ty: Some(ty), .. }, .. }
+        | Action::SetType { ty, .. } = action
+        {
+            // serial is no type.
+            let declared = self.binder()?.type_named(ty).ok();
+            let column = declared.map(|declared| ColumnInfo {
+                declared: declared.user,
+                ..ColumnInfo::of_type("", declared.ty)
+            });
+            if column.is_some_and(|column| has_rows_of(&column, table.oid)) {
+                let message = format!("composite type {} cannot be made a member of itself", table.name);
+                return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+            }
+        }
+        // Rows that are there keep the fields that they have. New ones are NULL in them, which the keys of an index do not know.
+        let may_grow = |(other, n): &(Arc<TableInfo>, usize)| {
+            let row = table.oid + ROW_OF;
+            let is_direct = other.columns[*n].ty.oid == row || other.columns[*n].ty.oid == row + ARRAY_OF;
+            is_direct && !other.indexes.iter().any(|index| index.inputs.contains(n))
+        };
+        let adds_null = matches!(action, Action::AddColumn { column, .. } if is_null_at_first(column));
+        let users = self.columns_of_rows(&table);
+        match users.iter().find(|user| !adds_null || !may_grow(user)) {
+            None => Ok(()),
+            Some((other, n)) => {
+                let message = format!(
+                    "cannot alter table \"{}\" because column \"{}.{}\" uses its row type",
+                    table.name, other.name, other.columns[*n].name
+                );
+                Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+            }
+        }
+    }
+
+    /// Tells the tables that have rows of a table in them that these have another column.
+    pub(crate) async fn know_rows(&mut self, name: &ObjectName) -> SqlResult<()> {
+        let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
+        for (other, _) in self.columns_of_rows(&table) {
+            // Its description is replaced, so no other DDL may change it meanwhile.
+            self.lock_oid(other.oid, TableLock::ShareUpdateExclusive).await?;
+            self.db.catalog.know_rows(self.txn, &other);
+        }
+        Ok(())
+    }
+
+    /// The columns of other tables that have rows of a table in them.
+    pub(crate) fn columns_of_rows(&mut self, table: &TableInfo) -> Vec<(Arc<TableInfo>, usize)> {
+        let view = self.view();
+        let mut found = Vec::new();
+        for relation in view.relations() {
+            let Relation::Table(other) = relation else { continue };
+            let uses = other.live_columns().filter(|(_, column)| has_rows_of(column, table.oid));
+            found.extend(uses.map(|(n, _)| (other.clone(), n)));
+        }
+        // Those with arrays of them first, as PostgreSQL names them.
+        let row = table.oid + ROW_OF;
+        found.sort_by_key(|(other, n)| (other.columns[*n].ty.oid == row, other.oid, *n));
+        found
+    }
+
+    /// Takes away, with CASCADE, the columns that have rows of a table in them; 2BP01 without.
+    pub(crate) async fn release_rows(
+        &mut self,
+        table: &TableInfo,
+        what: &str,
+        along: &[u32],
+        cascade: bool,
+    ) -> SqlResult<()> {
+        let mut columns = self.columns_of_rows(table);
+        columns.retain(|(other, _)| other.oid != table.oid && !along.contains(&other.oid));
+        let needs = columns.into_iter().map(|(other, n)| (other, Need::Column(n)));
+        let needs: Vec<(Arc<TableInfo>, Need)> = needs.collect();
+        let shown: Vec<String> = needs.iter().map(|(other, need)| need.shown(other)).collect();
+        let types: Vec<Arc<TypeInfo>> = self.view().types().cloned().collect();
+        let fields_of = |info: &Arc<TypeInfo>| match &info.kind {
+            TypeKind::Composite(fields) => fields.iter().position(|field| has_rows_of(field, table.oid)),
+            _ => None,
+        };
+        let fields: Vec<String> = types
+            .iter()
+            .filter_map(|info| {
+                let TypeKind::Composite(fields) = &info.kind else { return None };
+                let field = &fields[fields_of(info)?].name;
+                Some(format!("column {field} of composite type {}", info.name))
+            })
+            .collect();
+        // The fields of a type stay even with CASCADE.
+        if !fields.is_empty() || !cascade && !shown.is_empty() {
+            let on = format!("type {}", table.name);
+            let lines = shown.iter().chain(&fields).map(|one| format!("{one} depends on {on}"));
+            return Err(others_depend(what, lines));
+        }
+        self.note_cascade(&shown);
+        for (other, need) in needs {
+            self.release_need(other.oid, &need).await?;
+        }
+        Ok(())
+    }
+
+    /// Changes the tables of a type along with it; 2BP01 without CASCADE.
+    pub(crate) async fn alter_typed(&mut self, info: &TypeInfo, change: &AttributeChange) -> SqlResult<()> {
+        let (AttributeChange::Add { cascade, .. }
+        | AttributeChange::Drop { cascade, .. }
+        | AttributeChange::SetType { cascade, .. }) = change;
+        for table in self.typed_tables(info, *cascade)? {
+            let name = name_of(&table);
+            match change {
+                AttributeChange::Add { attribute, .. } => {
+                    self.add_column(&name, &definition_of(attribute), false).await?;
+                }
+                AttributeChange::Drop { if_exists, name: column, .. } => {
+                    self.drop_column(&name, column, *if_exists, true).await?;
+                }
+                AttributeChange::SetType { attribute, .. } => {
+                    let (table, n) = self.lock_column(&name, &attribute.name).await?;
+                    let new = NewType {
+                        n,
+                        ty: &attribute.ty,
+                        collation: attribute.collation.as_ref(),
+                        using: None,
+                    };
+                    self.alter_types(&table, &[new]).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The tables of a type that is about to change.
+    pub(crate) fn typed_tables(&mut self, info: &TypeInfo, cascade: bool) -> SqlResult<Vec<Arc<TableInfo>>> {
+        let tables = typed(&self.view(), info.oid);
+        if tables.is_empty() || cascade {
+            return Ok(tables);
+        }
+        let message = format!("cannot alter type \"{}\" because it is the type of a typed table", info.name);
+        Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
+            .hint("Use ALTER ... CASCADE to alter the typed tables too."))
+    }
+}
+
+fn definition_of(attribute: &ColumnDeclaration) -> sextant_parser::ast::ColumnDefinition {
+    sextant_parser::ast::ColumnDefinition {
+        name: attribute.name.clone(),
+        ty: Some(attribute.ty.clone()),
+        compression: None,
+        foreign_options: Vec::new(),
+        collation: attribute.collation.clone(),
+        constraints: Vec::new(),
+        at: sextant_parser::ast::At(0),
+    }
+}
+
+/// A table of a type has its columns, and no others.
+fn same_columns(table: &TableInfo, fields: &[ColumnInfo]) -> SqlResult<()> {
+    let mut own = table.live_columns().map(|(_, column)| column);
+    for field in fields {
+        let Some(column) = own.next() else {
+            return Err(mismatch(format!("table is missing column \"{}\"", field.name)));
+        };
+        if column.name != field.name {
+            let (own, wanted) = (&column.name, &field.name);
+            return Err(mismatch(format!("table has column \"{own}\" where type requires \"{wanted}\"")));
+        }
+        if column.ty != field.ty {
+            let (table, column) = (&table.name, &column.name);
+            return Err(mismatch(format!("table \"{table}\" has different type for column \"{column}\"")));
+        }
+    }
+    match own.next() {
+        None => Ok(()),
+        Some(more) => Err(mismatch(format!("table has extra column \"{}\"", more.name))),
+    }
+}

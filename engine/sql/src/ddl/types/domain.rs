@@ -1,0 +1,291 @@
+//! CREATE and ALTER DOMAIN. Whoever changes what values must meet asks the values that are there, of every table that has some.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    ColumnInfo, DomainCheck, DomainInfo, Relation, TableInfo, TypeInfo, TypeKind, identifiers, stored,
+    stored_expr,
+};
+use sextant_parser::ast::{
+    AlterDomain, ColumnConstraintKind as Kind, CreateDomain, DomainChange, Expr as Tree, ObjectName,
+    TableConstraintKind,
+};
+use sextant_query::bind::undefined_type;
+use sextant_query::expr::Expr;
+use sextant_tables::table::{RowBatch, TableScan};
+use sextant_tables::txn::TableLock;
+use sextant_values::types::ROW_OF;
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use crate::ddl::Ddl;
+use crate::routines::plain_cx;
+
+impl Ddl<'_> {
+    pub(crate) async fn create_domain(&mut self, create: &CreateDomain) -> SqlResult<()> {
+        let (namespace, name) = self.place(&create.name)?;
+        self.refuse_type_name(namespace, &name)?;
+        let base = self.binder()?.type_named(&create.ty)?;
+        self.hold_type(base.user.as_ref()).await?;
+        let ty = self.with_collation(base.ty, create.collation.as_ref())?;
+        self.hold_collation(ty).await?;
+        // The catalog knows domains before tables.
+        let row = ty.element().unwrap_or(ty).oid.checked_sub(ROW_OF);
+        if row.is_some_and(|relation| self.view().relation(relation).is_some()) {
+            return Err(SqlError::unsupported("a domain over the rows of a table"));
+        }
+        let mut domain =
+            DomainInfo { base: ty, below: base.user, not_null: false, default: None, checks: Vec::new() };
+        let mut nullable = None;
+        let inherited = domain.below.as_ref().and_then(|below| below.domain()?.default.clone());
+        let mut checks: Vec<(Option<String>, &Tree)> = Vec::new();
+        for constraint in &create.constraints {
+            match &constraint.kind {
+                Kind::Null | Kind::NotNull => {
+                    let null = constraint.kind == Kind::Null;
+                    if nullable.replace(null).is_some_and(|before| before != null) {
+                        return Err(SqlError::syntax("conflicting NULL/NOT NULL constraints"));
+                    }
+                }
+                Kind::Default(_) if domain.default.is_some() => {
+                    return Err(SqlError::syntax("multiple default expressions"));
+                }
+                Kind::Default(value) => {
+                    domain.default = Some(self.domain_default(&name, &domain, value)?);
+                }
+                Kind::Check { condition, .. } => checks.push((constraint.name.clone(), condition)),
+                other => return Err(not_of_domains(other)),
+            }
+        }
+        domain.not_null = nullable == Some(false);
+        domain.default = domain.default.or(inherited);
+        // Those with names first, so that no name is made up that is given below.
+        checks.sort_by_key(|(name, _)| name.is_none());
+        for (given, condition) in checks {
+            let check = self.new_check(&name, &domain, given, condition, true)?;
+            domain = domain.with_checks(domain.checks.iter().cloned().chain([check]).collect());
+        }
+        self.db.catalog.create_domain(self.txn, (namespace, name), domain).await
+    }
+
+    fn domain_default(&mut self, name: &str, domain: &DomainInfo, value: &Tree) -> SqlResult<String> {
+        self.binder()?.domain_default(name, domain, value)?;
+        self.binder()?.kept_text(value)
+    }
+
+    fn new_check(
+        &mut self,
+        name: &str,
+        domain: &DomainInfo,
+        given: Option<String>,
+        condition: &Tree,
+        valid: bool,
+    ) -> SqlResult<DomainCheck> {
+        self.binder()?.domain_check(domain.base, condition)?;
+        let taken = |one: &str| domain.checks.iter().any(|check| check.name == one);
+        let name = match given {
+            Some(given) if taken(&given) => {
+                let message = format!("constraint \"{given}\" for domain \"{name}\" already exists");
+                return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+            }
+            Some(given) => given,
+            None => identifiers::made_up(name, "", "check").find(|one| !taken(one)).unwrap_or_default(),
+        };
+        let condition = self.binder()?.kept_text(condition)?;
+        Ok(DomainCheck { oid: self.db.catalog.part_oid(), name, condition, valid })
+    }
+
+    /// A domain, locked: tables that are being made with it are waited for, for they have values, too.
+    async fn lock_domain(&mut self, name: &ObjectName) -> SqlResult<(Arc<TypeInfo>, DomainInfo)> {
+        let info = self.lock_own_type(name, TableLock::AccessExclusive).await?;
+        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let Some(domain) = info.domain() else {
+            let message = format!("{} is not a domain", info.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        };
+        let domain = DomainInfo::clone(domain);
+        Ok((info, domain))
+    }
+
+    async fn change_domain(&mut self, info: &Arc<TypeInfo>, changed: DomainInfo) -> SqlResult<()> {
+        let kind = TypeKind::Domain(Arc::new(changed));
+        let changed = TypeInfo { kind, ..TypeInfo::clone(info) };
+        self.db.catalog.alter_type(self.txn, info, changed).await
+    }
+
+    pub(crate) async fn rename_domain_constraint(
+        &mut self,
+        name: &ObjectName,
+        from: &str,
+        to: &str,
+    ) -> SqlResult<()> {
+        let (info, mut changed) = self.lock_domain(name).await?;
+        rename_check(&info, &mut changed, from, to)?;
+        self.change_domain(&info, changed).await
+    }
+
+    pub(crate) async fn alter_domain(&mut self, alter: &AlterDomain) -> SqlResult<()> {
+        let (info, mut changed) = self.lock_domain(&alter.name).await?;
+        match &alter.change {
+            DomainChange::SetDefault(value) => {
+                changed.default = Some(self.domain_default(&info.name, &changed, value)?);
+            }
+            DomainChange::DropDefault => changed.default = None,
+            DomainChange::SetNotNull => {
+                changed.not_null = true;
+                self.ask_values(&info, None).await?;
+            }
+            DomainChange::DropNotNull => changed.not_null = false,
+            DomainChange::AddConstraint(constraint) => {
+                let TableConstraintKind::Check { condition, .. } = &constraint.kind else {
+                    return Err(SqlError::syntax("only CHECK constraints are possible for domains"));
+                };
+                let (given, valid) = (constraint.name.clone(), !constraint.timing.not_valid);
+                let check = self.new_check(&info.name, &changed, given, condition, valid)?;
+                if valid {
+                    self.ask_values(&info, Some(&check.condition)).await?;
+                }
+                changed = changed.with_checks(changed.checks.iter().cloned().chain([check]).collect());
+            }
+            DomainChange::DropConstraint { name, if_exists, cascade: _ } => {
+                let before = changed.checks.len();
+                changed.checks.retain(|check| check.name != *name);
+                if changed.checks.len() == before {
+                    return self.skip_or(no_constraint(&info, name), *if_exists);
+                }
+            }
+            DomainChange::ValidateConstraint(name) => {
+                let check = changed.checks.iter_mut().find(|check| check.name == *name);
+                let check = check.ok_or_else(|| no_constraint(&info, name))?;
+                if !std::mem::replace(&mut check.valid, true) {
+                    let condition = check.condition.clone();
+                    self.ask_values(&info, Some(&condition)).await?;
+                }
+            }
+        }
+        self.change_domain(&info, changed).await
+    }
+
+    /// Asks the values of a domain, and of those over it, that are in tables: 23514 for one that a condition forbids, 23502 for
+    /// a NULL when there is none. Their tables take no rows until the transaction ends.
+    async fn ask_values(&mut self, info: &TypeInfo, condition: Option<&str>) -> SqlResult<()> {
+        let condition = match condition {
+            Some(text) => {
+                let parsed = stored_expr::expression(text)?;
+                Some(self.binder()?.domain_check(info.value_type(), &parsed)?)
+            }
+            None => None,
+        };
+        let is_of = |column: &ColumnInfo| {
+            !column.dropped && column.declared.as_ref().is_some_and(|declared| declared.is_over(info.oid))
+        };
+        let mut tables: Vec<u32> = self
+            .view()
+            .relations()
+            .filter_map(|relation| match relation {
+                Relation::Table(table) if table.columns.iter().any(is_of) => Some(table.oid),
+                _ => None,
+            })
+            .collect();
+        tables.sort_unstable();
+        for oid in tables {
+            self.lock_oid(oid, TableLock::Share).await?;
+            // As it is now that the lock is had.
+            let Some(table) = self.view().table(oid).cloned() else { continue };
+            let columns: Vec<usize> = table
+                .columns
+                .iter()
+                .enumerate()
+                .filter(|(_, column)| is_of(column))
+                .map(|(n, _)| n)
+                .collect();
+            // Of arrays nobody asks the elements.
+            let is_array = |n: &&usize| {
+                let column = &table.columns[**n];
+                column.declared.as_ref().is_some_and(|declared| declared.is_element_of(column.ty))
+            };
+            if let Some(n) = columns.iter().find(is_array) {
+                let (of, column) = (&table.name, &table.columns[*n].name);
+                let message =
+                    format!("cannot alter type \"{}\" because column \"{of}.{column}\" uses it", info.name);
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
+            self.ask_rows_of(&table, &columns, condition.as_ref()).await?;
+        }
+        Ok(())
+    }
+
+    async fn ask_rows_of(
+        &mut self,
+        table: &TableInfo,
+        columns: &[usize],
+        condition: Option<&Expr>,
+    ) -> SqlResult<()> {
+        let snapshot = self.txn.newest();
+        let mut scan = TableScan::new(snapshot.clone());
+        let mut batch = RowBatch::new();
+        while scan.next_batch(&table.store, &mut batch).await? {
+            for (id, bytes) in batch.iter() {
+                let wanted = |n| condition.is_some() && columns.contains(&n);
+                let row = stored::decode(table, id, bytes, wanted).await?;
+                let cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
+                let eval = cx.eval();
+                for n in columns {
+                    let broken = match condition {
+                        Some(condition) => {
+                            let value = std::slice::from_ref(&row[*n]);
+                            matches!(*condition.eval(value, &eval)?, Datum::Bool(false))
+                        }
+                        None => row[*n].is_null(),
+                    };
+                    if broken {
+                        return Err(broken_value(table, *n, condition.is_some()));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn broken_value(table: &TableInfo, n: usize, by_check: bool) -> SqlError {
+    let (code, what) = match by_check {
+        true => (sqlstate::CHECK_VIOLATION, "values that violate the new constraint"),
+        false => (sqlstate::NOT_NULL_VIOLATION, "null values"),
+    };
+    let column = &table.columns[n].name;
+    SqlError::new(code, format!("column \"{column}\" of table \"{}\" contains {what}", table.name))
+        .schema(table.schema.clone())
+        .table(table.name.clone())
+        .column(column.clone())
+}
+
+fn no_constraint(info: &TypeInfo, name: &str) -> SqlError {
+    let message = format!("constraint \"{name}\" of domain \"{}\" does not exist", info.name);
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+}
+
+fn rename_check(info: &TypeInfo, domain: &mut DomainInfo, from: &str, to: &str) -> SqlResult<()> {
+    let shown = TypeInfo::spelled(&info.schema, &info.name);
+    if !domain.checks.iter().any(|check| check.name == from) {
+        let message = format!("constraint \"{from}\" for domain {shown} does not exist");
+        return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
+    }
+    if domain.checks.iter().any(|check| check.name == to) {
+        let message = format!("constraint \"{to}\" for domain {shown} already exists");
+        return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+    }
+    let mut checks = domain.checks.clone();
+    checks.iter_mut().filter(|check| check.name == from).for_each(|check| to.clone_into(&mut check.name));
+    *domain = domain.with_checks(checks);
+    Ok(())
+}
+
+fn not_of_domains(kind: &Kind) -> SqlError {
+    let what = match kind {
+        Kind::PrimaryKey(_) => "primary key",
+        Kind::Unique { .. } => "unique",
+        Kind::References(_) => "foreign key",
+        _ => return SqlError::syntax("specifying GENERATED not supported for domains"),
+    };
+    SqlError::syntax(format!("{what} constraints not possible for domains"))
+}

@@ -1,0 +1,239 @@
+//! CREATE TYPE AS ENUM and ALTER TYPE.
+
+use std::sync::Arc;
+
+use sextant_catalog::{Commented, PG_CATALOG, TypeInfo, TypeKind};
+use sextant_parser::ast::{AlterEnum, CreateType, EnumChange, ObjectName, TypeDefinition};
+use sextant_query::Notice;
+use sextant_query::bind::{find_type, undefined_type};
+use sextant_tables::txn::TableLock;
+use sextant_values::types::ROW_OF;
+use sextant_values::{EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};
+
+use crate::ddl::Ddl;
+
+/// Bytes that a label may have, as many as a name.
+const LABEL_MAX: usize = 63;
+
+impl Ddl<'_> {
+    pub(crate) async fn create_type(&mut self, create: &CreateType) -> SqlResult<()> {
+        let labels = match &create.definition {
+            TypeDefinition::Enum(labels) => labels,
+            TypeDefinition::Composite(attributes) => {
+                let (namespace, name) = self.place(&create.name)?;
+                self.refuse_type_name(namespace, &name)?;
+                return self.create_composite((namespace, name), attributes).await;
+            }
+            TypeDefinition::Range(_) => return Err(SqlError::unsupported("CREATE TYPE of a range type")),
+            TypeDefinition::Base(_) | TypeDefinition::Shell => {
+                return Err(SqlError::unsupported("CREATE TYPE of a base type"));
+            }
+        };
+        let (namespace, name) = self.place(&create.name)?;
+        self.refuse_type_name(namespace, &name)?;
+        labels.iter().try_for_each(|label| refuse_label(label))?;
+        self.db.catalog.create_enum(self.txn, (namespace, name), labels).await
+    }
+
+    /// 42710 for a name that a type has, or a relation with rows, which is a type of its own.
+    pub(crate) fn refuse_type_name(&mut self, namespace: u32, name: &str) -> SqlResult<()> {
+        use sextant_catalog::Relation;
+        let view = self.view();
+        let relation = view.find(namespace, name);
+        let is_row_type = matches!(relation, Some(Relation::Table(_) | Relation::View(_)));
+        if view.find_type(namespace, name).is_none() && !is_row_type {
+            return Ok(());
+        }
+        Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, format!("type \"{name}\" already exists")))
+    }
+
+    /// A type that a user made, locked, as it is then.
+    pub(crate) async fn lock_type(
+        &mut self,
+        name: &ObjectName,
+        lock: TableLock,
+    ) -> SqlResult<Option<Arc<TypeInfo>>> {
+        let (schema, name) = (name.schema(), name.name());
+        loop {
+            let Some(found) = find_type(&self.view(), self.ctx, schema, name)? else {
+                return Ok(None);
+            };
+            self.lock_oid(found.oid, lock).await?;
+            // The name may stand for another type now, or for none.
+            let again = find_type(&self.view(), self.ctx, schema, name)?;
+            if let Some(again) = again.filter(|again| again.oid == found.oid) {
+                return Ok(Some(again));
+            }
+        }
+    }
+
+    /// The same to change it, which is for its owner.
+    pub(crate) async fn lock_own_type(
+        &mut self,
+        name: &ObjectName,
+        lock: TableLock,
+    ) -> SqlResult<Option<Arc<TypeInfo>>> {
+        let info = self.lock_type(name, lock).await?;
+        info.iter().try_for_each(|info| self.must_own(Commented::Type(info.oid)))?;
+        Ok(info)
+    }
+
+    /// Keeps a type that a column is about to have; 42704 when it is gone.
+    pub(crate) async fn hold_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
+        let Some(declared) = declared else { return Ok(()) };
+        if let Some(relation) = declared.oid.checked_sub(ROW_OF) {
+            // The rows of a relation: nobody may change its columns meanwhile.
+            self.lock_oid(relation, TableLock::AccessShare).await?;
+            let is_there = self.view().relation(relation).is_some();
+            return if is_there { Ok(()) } else { Err(undefined_type(None, &declared.name)) };
+        }
+        self.may_use_type(Some(declared))?;
+        self.lock_oid(declared.oid, TableLock::AccessShare).await?;
+        match self.view().type_info(declared.oid) {
+            Some(_) => Ok(()),
+            None => Err(undefined_type(None, &declared.name)),
+        }
+    }
+
+    /// ADD VALUE and RENAME VALUE.
+    pub(crate) async fn alter_enum(&mut self, alter: &AlterEnum) -> SqlResult<()> {
+        let info = self.lock_own_type(&alter.name, TableLock::ShareUpdateExclusive).await?;
+        let info = info.ok_or_else(|| undefined_type(alter.name.schema(), alter.name.name()))?;
+        match &alter.change {
+            EnumChange::Add { if_not_exists, label, beside } => {
+                self.add_value(&info, label, *if_not_exists, beside.as_ref()).await
+            }
+            EnumChange::Rename { from, to } => self.rename_value(&info, from, to).await,
+        }
+    }
+
+    pub(crate) async fn move_type(&mut self, name: &ObjectName, schema: &str) -> SqlResult<()> {
+        let info = self.lock_own_type(name, TableLock::ShareUpdateExclusive).await?;
+        let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
+        let view = self.view();
+        let namespace = self.ctx.schema_named(&view, schema)?.ok_or_else(|| {
+            SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
+        })?;
+        if namespace == info.namespace {
+            return Ok(());
+        }
+        if namespace == PG_CATALOG {
+            let message = "cannot move objects into or out of the system schema";
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        self.ctx.may_create_in(&view, namespace)?;
+        if self.view().find_type(namespace, &info.name).is_some() {
+            let message = format!("type \"{}\" already exists in schema \"{schema}\"", info.name);
+            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+        }
+        let changed = info.moved((namespace, schema), &info.name);
+        self.db.catalog.alter_type(self.txn, &info, changed).await
+    }
+
+    /// A new label BEFORE (true) or AFTER another one; last when there is none.
+    async fn add_value(
+        &mut self,
+        info: &TypeInfo,
+        new: &str,
+        if_not_exists: bool,
+        beside: Option<&(bool, String)>,
+    ) -> SqlResult<()> {
+        let of = enum_of(info)?;
+        refuse_label(new)?;
+        if of.find(new).is_some() {
+            let message = format!("enum label \"{new}\" already exists");
+            if !if_not_exists {
+                return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+            }
+            self.notices.push(Notice::skipping(format!("{message}, skipping")));
+            return Ok(());
+        }
+        let at = match beside {
+            None => of.labels().len(),
+            Some((before, neighbour)) => {
+                let at = of.labels().iter().position(|label| *label.name == **neighbour);
+                let at = at.ok_or_else(|| no_label(neighbour))?;
+                if *before { at } else { at + 1 }
+            }
+        };
+        let labels = with_label(of, at, self.db.catalog.part_oid(), new);
+        self.relabel(info, of, labels).await
+    }
+
+    /// Describes a type with these labels.
+    pub(crate) async fn relabel(
+        &mut self,
+        info: &TypeInfo,
+        of: &EnumType,
+        labels: Vec<EnumLabel>,
+    ) -> SqlResult<()> {
+        let changed = with_labels(info, of, labels);
+        self.db.catalog.alter_type(self.txn, info, changed).await
+    }
+}
+
+/// The type with these labels.
+pub(crate) fn with_labels(info: &TypeInfo, of: &EnumType, labels: Vec<EnumLabel>) -> TypeInfo {
+    TypeInfo { kind: TypeKind::Enum(Arc::new(of.with(of.name(), labels))), ..info.clone() }
+}
+
+pub(crate) fn enum_of(info: &TypeInfo) -> SqlResult<&Arc<EnumType>> {
+    match &info.kind {
+        TypeKind::Enum(of) => Ok(of),
+        TypeKind::Domain(_) | TypeKind::Composite(_) => {
+            let message = format!("{} is not an enum", TypeInfo::spelled(&info.schema, &info.name));
+            Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
+        }
+    }
+}
+
+pub(crate) fn no_label(label: &str) -> SqlError {
+    SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("\"{label}\" is not an existing enum label"))
+}
+
+pub(crate) fn refuse_label(label: &str) -> SqlResult<()> {
+    if label.len() <= LABEL_MAX {
+        return Ok(());
+    }
+    Err(SqlError::new(sqlstate::INVALID_NAME, format!("invalid enum label \"{label}\""))
+        .detail(format!("Labels must be {LABEL_MAX} bytes or less.")))
+}
+
+/// A type's labels with a new one at a place. What pg_enum shows of their order is numbered anew when floats have no room there;
+/// keys always have.
+fn with_label(of: &EnumType, at: usize, oid: u32, name: &str) -> Vec<EnumLabel> {
+    let mut labels: Vec<EnumLabel> = of.labels().iter().map(|label| (**label).clone()).collect();
+    let (low, high) = (at.checked_sub(1).map(|n| &labels[n]), labels.get(at));
+    let key = order_key::between(low.map(|label| &*label.key), high.map(|label| &*label.key)).into();
+    let sort_order = match (low.map(|label| label.sort_order), high.map(|label| label.sort_order)) {
+        (None, None) => Some(1.0),
+        (Some(low), None) => Some(low + 1.0).filter(|order| *order > low),
+        (None, Some(high)) => Some(high - 1.0).filter(|order| *order < high),
+        (Some(low), Some(high)) => Some((low + high) / 2.0).filter(|order| *order > low && *order < high),
+    };
+    let (name, of) = (name.into(), "".into());
+    let new = EnumLabel { oid, key, sort_order: sort_order.unwrap_or_default(), name, of, fresh: true };
+    labels.insert(at, new);
+    if sort_order.is_none() {
+        labels.iter_mut().enumerate().for_each(|(n, label)| label.sort_order = n as f32 + 1.0);
+    }
+    labels
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_given_anew_where_floats_have_no_room() {
+        let mut of = EnumType::new(20_000, "mood", Vec::new());
+        for n in 0..60 {
+            let at = of.labels().len().min(1);
+            of = of.with("mood", with_label(&of, at, n, &format!("label {n}")));
+            assert_eq!(of.labels()[at].oid, n);
+            assert!(of.labels().is_sorted_by(|a, b| a.sort_order < b.sort_order && a.key < b.key));
+        }
+        let numbers: Vec<f32> = of.labels()[..2].iter().map(|label| label.sort_order).collect();
+        assert_eq!(numbers[0], 1.0);
+    }
+}

@@ -1,0 +1,187 @@
+//! ALTER TYPE RENAME VALUE. Rows and keys do not have a label's name; expressions that the catalog keeps as text do, and there
+//! the new name is written into them.
+
+use std::sync::Arc;
+
+use sextant_catalog::stored_expr::{has_literal, names_type, query_has_literal, relabelled};
+use sextant_catalog::{
+    CatalogView, ColumnInfo, Formula, PolicyInfo, Relation, TableInfo, TriggerInfo, TypeInfo, stored_expr,
+};
+use sextant_query::bind::Binder;
+use sextant_query::expr::Expr;
+use sextant_query::expr::immutable::tree_of;
+use sextant_tables::txn::TableLock;
+use sextant_values::{EnumLabel, SqlError, SqlResult, sqlstate};
+
+use super::enums::{enum_of, no_label, refuse_label, with_labels};
+use crate::ddl::Ddl;
+
+/// A label's name, and the name that it is to have.
+type Names<'a> = (&'a str, &'a str);
+
+/// The catalog with the old name, and with the new one.
+type Views<'a> = (&'a Arc<CatalogView>, &'a Arc<CatalogView>);
+
+/// What a text means.
+type Bind<'a> = dyn Fn(&str, &mut Binder<'_>) -> SqlResult<Expr> + 'a;
+
+impl Ddl<'_> {
+    pub(crate) async fn rename_value(&mut self, info: &TypeInfo, from: &str, to: &str) -> SqlResult<()> {
+        let of = enum_of(info)?;
+        refuse_label(to)?;
+        if of.find(from).is_none() {
+            return Err(no_label(from));
+        }
+        if of.find(to).is_some() {
+            let message = format!("enum label \"{to}\" already exists");
+            return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
+        }
+        let renamed = |label: &Arc<EnumLabel>| {
+            let name = if *label.name == *from { to.into() } else { label.name.clone() };
+            EnumLabel { name, ..(**label).clone() }
+        };
+        let changed = with_labels(info, of, of.labels().iter().map(renamed).collect());
+        let before = self.view();
+        let after = Arc::new(before.with_type(changed.clone()));
+        self.refuse_elsewhere(&before, info, from)?;
+        let tables: Vec<Arc<TableInfo>> = tables_naming(&before, info.oid, from);
+        self.db.catalog.alter_type(self.txn, info, changed).await?;
+        for table in tables {
+            self.lock_oid(table.oid, TableLock::AccessExclusive).await?;
+            // As it is now that the lock is had.
+            let Some(table) = self.view().table(table.oid).cloned() else { continue };
+            let changed = self.with_label_in(&table, (&before, &after), (from, to))?;
+            self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        }
+        let names_it =
+            |one: &&Arc<TriggerInfo>| one.condition.as_ref().is_some_and(|text| has_literal(text, from));
+        let triggers: Vec<_> =
+            before.triggers().filter(names_it).map(|one| (one.relation, one.oid)).collect();
+        for (table, oid) in triggers {
+            self.lock_oid(table, TableLock::ShareRowExclusive).await?;
+            let view = self.view();
+            let old = view.triggers_on(table).iter().find(|one| one.oid == oid);
+            let (Some(old), Some(table)) = (old, before.table(table)) else { continue };
+            let bind = |text: &str, binder: &mut Binder<'_>| {
+                binder.trigger_condition(&table.columns, &stored_expr::expression(text)?)
+            };
+            let renamed = |text: &str| self.with_label(text, (&before, &after), (from, to), &bind);
+            let condition = old.condition.as_deref().map(renamed).transpose()?;
+            self.db
+                .catalog
+                .put_trigger(self.txn, TriggerInfo { condition, ..TriggerInfo::clone(old) }, Some(oid))
+                .await?;
+        }
+        Ok(())
+    }
+
+    fn refuse_elsewhere(&self, view: &CatalogView, info: &TypeInfo, label: &str) -> SqlResult<()> {
+        let mut domains = view.types().filter(|other| other.oid != info.oid && other.is_over(info.oid));
+        let named = |text: &str| has_literal(text, label);
+        if let Some(over) = domains.find(|over| over.domain().is_some_and(|of| of.texts().any(named))) {
+            let message = format!("another name for a label that domain \"{}\" has as a literal", over.name);
+            return Err(SqlError::unsupported(message));
+        }
+        let has_it = |policy: &&Arc<PolicyInfo>| {
+            let mut queries = policy.conditions().filter_map(|condition| condition.definition.query().ok());
+            policy.looks_at(info.oid, None) && queries.any(|query| query_has_literal(query, label))
+        };
+        if let Some(policy) = view.policies().find(has_it) {
+            let message =
+                format!("another name for a label that {} has as a literal", view.policy_shown(policy));
+            return Err(SqlError::unsupported(message));
+        }
+        let mut views = view.views_on(info.oid, None).into_iter();
+        let names_it = |view: &Relation| {
+            let query = view.definition().and_then(|definition| definition.query().ok());
+            query.is_some_and(|query| query_has_literal(query, label))
+        };
+        match views.find(names_it) {
+            Some(view) => {
+                let name = view.name().1;
+                let message = format!("another name for a label that view \"{name}\" has as a literal");
+                Err(SqlError::unsupported(message))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// An expression with the label's new name, which means what it meant.
+    fn with_label(
+        &self,
+        text: &str,
+        (before, after): Views<'_>,
+        (from, to): Names<'_>,
+        bind: &Bind<'_>,
+    ) -> SqlResult<String> {
+        if !has_literal(text, from) {
+            return Ok(text.to_owned());
+        }
+        let bound = |text: &str, view: &Arc<CatalogView>| {
+            bind(text, &mut Binder::new(self.db, self.ctx, view.clone(), &[])?)
+        };
+        let meant = bound(text, before)?;
+        relabelled(text, from, to, &|new| bound(new, after).is_ok_and(|bound| bound == meant))
+            .ok_or_else(|| SqlError::unsupported(format!("another name for a label inside {text}")))
+    }
+
+    /// The table with the label's new name in its expressions.
+    fn with_label_in(
+        &self,
+        table: &TableInfo,
+        (before, after): Views<'_>,
+        names: Names<'_>,
+    ) -> SqlResult<TableInfo> {
+        let rename = |text: &str, bind: &dyn Fn(&str, &mut Binder<'_>) -> SqlResult<Expr>| {
+            self.with_label(text, (before, after), names, bind)
+        };
+        let mut changed = table.clone();
+        for column in changed.columns.iter_mut().filter(|column| !column.dropped) {
+            let Some(text) = column.default.clone() else { continue };
+            let of = column.clone();
+            let bind = |text: &str, binder: &mut Binder<'_>| match of.generated {
+                true => binder.generation(table, &of, &stored_expr::expression(text)?, false),
+                false => binder.default_of(&ColumnInfo { default: Some(text.to_owned()), ..of.clone() }),
+            };
+            column.default = Some(rename(&text, &bind)?);
+        }
+        for check in &mut changed.checks {
+            let bind =
+                |text: &str, binder: &mut Binder<'_>| binder.check(table, &stored_expr::expression(text)?);
+            check.condition = rename(&check.condition, &bind)?;
+        }
+        for index in &mut changed.indexes {
+            let bind = |text: &str, binder: &mut Binder<'_>| {
+                Ok(tree_of(&Formula::of_text(text, &table.name, &table.columns, &binder.view)?).clone())
+            };
+            let text = |text: &str| rename(text, &bind);
+            *index = index.rebound(&table.name, &table.columns, after, &text)?;
+        }
+        if table.partition_key_texts().any(|text| has_literal(text, names.0)) {
+            return Err(SqlError::unsupported(format!(
+                "renaming an enum label used by the partition key of \"{}\"",
+                table.name
+            )));
+        }
+        Ok(changed)
+    }
+}
+
+/// The tables that have something to do with a type and a literal like one of its labels.
+fn tables_naming(view: &CatalogView, oid: u32, label: &str) -> Vec<Arc<TableInfo>> {
+    let of_type = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).oid == oid;
+    let concerns = |table: &TableInfo| {
+        let texts: Vec<&str> = table.texts().collect();
+        let uses = table.columns.iter().any(of_type) || texts.iter().any(|text| names_type(text, oid));
+        uses && texts.iter().any(|text| has_literal(text, label))
+    };
+    let mut tables: Vec<Arc<TableInfo>> = view
+        .relations()
+        .filter_map(|relation| match relation {
+            Relation::Table(table) if concerns(table) => Some(table.clone()),
+            _ => None,
+        })
+        .collect();
+    tables.sort_by_key(|table| table.oid);
+    tables
+}

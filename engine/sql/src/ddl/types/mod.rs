@@ -1,0 +1,7 @@
+//! DDL of composite types, domains and enum types.
+
+pub(crate) mod composite;
+pub(crate) mod domain;
+pub(crate) mod drop;
+pub(crate) mod enums;
+pub(crate) mod labels;

@@ -1,0 +1,119 @@
+//! Opens databases and connects sessions to them.
+
+use std::ops::Deref;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use sextant_executor::analyze;
+use sextant_pages::buffer::BufferPool;
+use sextant_query::{OpenDatabase, SessionSlot};
+use sextant_redo::Lsn;
+use sextant_tables::txn::TxnError;
+use sextant_values::SqlResult;
+use sextant_volume::{BoxFuture, LogStore};
+
+use crate::ddl::drop_leftovers;
+
+/// A handle of an open database. It dereferences to the database's state, so it can be passed to every function of this crate.
+pub struct Database(Arc<OpenDatabase>);
+
+impl Deref for Database {
+    type Target = Arc<OpenDatabase>;
+
+    fn deref(&self) -> &Arc<OpenDatabase> {
+        &self.0
+    }
+}
+
+/// Drops the temporary tables that sessions have left behind, and starts automatic ANALYZE.
+fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
+    Box::pin(async move {
+        drop_leftovers(database).await?;
+        analyze::watch(database);
+        Ok(())
+    })
+}
+
+impl Database {
+    /// Opens the database on a volume; formats a new one. `cache_bytes` bounds the page cache.
+    /// Temporary files are made where the system has them.
+    pub fn open(
+        store: Arc<dyn LogStore>,
+        cache_bytes: usize,
+    ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
+        Database::open_with(store, cache_bytes, std::env::temp_dir())
+    }
+
+    /// The same with temporary files in `temp_dir`.
+    pub fn open_with(
+        store: Arc<dyn LogStore>,
+        cache_bytes: usize,
+        temp_dir: PathBuf,
+    ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
+        Box::pin(async move {
+            let pool = BufferPool::new(store, cache_bytes).map_err(TxnError::from)?;
+            Database::open_over(pool, temp_dir).await
+        })
+    }
+
+    /// Opens the database over an existing page cache.
+    pub fn open_over(
+        pool: Arc<BufferPool>,
+        temp_dir: PathBuf,
+    ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
+        Box::pin(async move { Ok(Arc::new(Database(OpenDatabase::start(pool, temp_dir, on_open).await?))) })
+    }
+
+    /// Opens the database of a replica. `pool` has the writer's log up to `at`, and continues to receive it.
+    pub fn follow(
+        pool: Arc<BufferPool>,
+        temp_dir: PathBuf,
+        at: Lsn,
+    ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
+        Box::pin(
+            async move { Ok(Arc::new(Database(OpenDatabase::follow(pool, temp_dir, at, on_open).await?))) },
+        )
+    }
+
+    /// Opens the database that a client asks for and counts the client as one of its sessions. While a volume's only database has no
+    /// name, every name means that database.
+    ///
+    /// # Errors
+    /// 3D000 for an unknown name, 55000 if the database accepts no connections, 53300 at its connection limit.
+    pub fn connect<'a>(
+        self: &'a Arc<Database>,
+        name: &'a str,
+        is_superuser: bool,
+    ) -> BoxFuture<'a, SqlResult<Entered>> {
+        Box::pin(async move {
+            let slot = self.0.connect(name, is_superuser).await?;
+            let database = if Arc::ptr_eq(&slot, &self.0) {
+                self.clone()
+            } else {
+                Arc::new(Database(Arc::clone(&slot)))
+            };
+            Ok(Entered { database, slot })
+        })
+    }
+}
+
+/// A session's connection to a database. The session counts as connected until this is dropped.
+pub struct Entered {
+    database: Arc<Database>,
+    slot: SessionSlot,
+}
+
+impl Entered {
+    /// Resolves when the database is dropped. On a replica, the writer can drop a database that has sessions.
+    pub async fn dropped(&self) {
+        self.slot.dropped().await;
+    }
+}
+
+impl Deref for Entered {
+    type Target = Arc<Database>;
+
+    fn deref(&self) -> &Arc<Database> {
+        &self.database
+    }
+}

@@ -1,0 +1,189 @@
+//! The statements that a change becomes, ready to run one after the other.
+
+use std::sync::Arc;
+
+use sextant_catalog::CatalogView;
+use sextant_executor::{Returned, ReturnedRows};
+use sextant_parser::ast::Statement;
+use sextant_parser::plpgsql::Conflict;
+use sextant_query::bind::{Binder, Use};
+use sextant_query::parse::parse;
+use sextant_query::rewrite::{Fired, Rewritten, rewrite};
+use sextant_query::statement::{Column, ParsedStatement, StatementKind};
+use sextant_query::{OpenDatabase, SessionContext};
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+
+use crate::prepare::{Prepared, execute, prepare};
+use crate::routines::plain_cx;
+
+/// See the module.
+pub(crate) struct Steps {
+    steps: Vec<Step>,
+    counted: Option<usize>,
+    returned: Option<usize>,
+}
+
+struct Step {
+    prepared: Arc<Prepared>,
+    /// Its parameters among those of the change.
+    params: Vec<usize>,
+}
+
+/// The parameters of a change with rules.
+#[derive(Default)]
+pub(crate) struct Parameters {
+    pub(crate) types: Vec<SqlType>,
+    /// In a routine: the variables that they stand for.
+    pub(crate) used: Vec<Use>,
+}
+
+impl Parameters {
+    /// Where those of a step are.
+    fn take(&mut self, step: &Prepared) -> Vec<usize> {
+        if step.used.is_empty() {
+            let known = self.types.len().min(step.parameters.len());
+            self.types.extend_from_slice(&step.parameters[known..]);
+            return (0..step.parameters.len()).collect();
+        }
+        let place = |(used, ty): (&Use, &SqlType)| {
+            let found = self.used.iter().position(|known| known == used);
+            found.unwrap_or_else(|| {
+                self.used.push(*used);
+                self.types.push(*ty);
+                self.used.len() - 1
+            })
+        };
+        step.used.iter().zip(&step.parameters).map(place).collect()
+    }
+}
+
+/// A change of a relation that has rules, ready to run; `None` for other statements.
+pub(crate) async fn prepared(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: Option<&mut Transaction>,
+    view: &Arc<CatalogView>,
+    (statement, declared): (&ParsedStatement, &[u32]),
+) -> SqlResult<Option<Arc<Prepared>>> {
+    let Some((made, types)) = rewritten(db, ctx, view, statement, declared)? else { return Ok(None) };
+    if matches!(statement.kind, StatementKind::CopyTo(_)) {
+        let copied = copied(statement, made)?;
+        return Box::pin(prepare(db, ctx, txn, &copied, &types)).await.map(Some);
+    }
+    let (steps, parameters) = Steps::prepare(db, ctx, txn, statement, (made, types)).await?;
+    Ok(Some(Arc::new(Prepared::of_rules(ctx, view.clone(), statement, steps, parameters))))
+}
+
+/// What a statement becomes by rules, and the types of its parameters as far as they are known.
+fn rewritten(
+    db: &OpenDatabase,
+    ctx: &SessionContext,
+    view: &Arc<CatalogView>,
+    statement: &ParsedStatement,
+    declared: &[u32],
+) -> SqlResult<Option<(Rewritten, Vec<u32>)>> {
+    let Some(tree) = statement.tree.as_deref() else { return Ok(None) };
+    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.of_text(&statement.source);
+    binder.variables = statement.variables.clone();
+    if let Some(relation) = statement.fired.as_ref().and_then(|fired| fired.owned_by()) {
+        binder.with_rule_of(relation);
+    }
+    if let Statement::Explain(explain) = tree {
+        return match rewrite(&binder, &explain.statement, None)? {
+            Some(_) => Err(SqlError::unsupported("EXPLAIN of a change of a relation with rules")),
+            None => Ok(None),
+        };
+    }
+    let Some(made) = rewrite(&binder, tree, statement.fired.as_ref())? else { return Ok(None) };
+    binder.check_rights()?;
+    let mut types = declared.to_vec();
+    if let (true, Some(whole)) =
+        (statement.source.contains('$') && statement.variables.is_none(), &made.whole)
+    {
+        binder.query(whole).map_err(SqlError::unplaced)?;
+        types = binder.params.iter().map(|ty| ty.map_or(0, |ty| ty.oid)).collect();
+    }
+    Ok(Some((made, types)))
+}
+
+/// A step as a statement. It is written and read again because rules put expressions into each other: so the limits of the parser hold for
+/// what comes of that, too.
+fn parsed(tree: &Statement, fired: Arc<Fired>, of: &ParsedStatement) -> SqlResult<ParsedStatement> {
+    let text = tree.to_string();
+    let unread = || SqlError::internal(format!("a rule's statement cannot be read: {text}"));
+    let read = parse(&text).map_err(|error| match error.sqlstate {
+        sqlstate::STATEMENT_TOO_COMPLEX => error.unplaced(),
+        _ => unread(),
+    });
+    let mut step = read?.into_iter().next().ok_or_else(unread)?;
+    step.fired = Some(fired);
+    step.variables = of.variables.clone().map(|mut variables| {
+        Arc::make_mut(&mut variables).conflict = Conflict::Column;
+        variables
+    });
+    Ok(step)
+}
+
+impl Steps {
+    async fn prepare(
+        db: &Arc<OpenDatabase>,
+        ctx: &SessionContext,
+        mut txn: Option<&mut Transaction>,
+        statement: &ParsedStatement,
+        (made, types): (Rewritten, Vec<u32>),
+    ) -> SqlResult<(Steps, Parameters)> {
+        let (counted, returned) = (made.counted, made.returned);
+        let (mut steps, mut all) = (Vec::with_capacity(made.steps.len()), Parameters::default());
+        for (tree, fired) in made.steps {
+            let step = parsed(&tree, fired, statement)?;
+            let prepared = Box::pin(prepare(db, ctx, txn.as_deref_mut(), &step, &types)).await;
+            let prepared = prepared.map_err(SqlError::unplaced)?;
+            steps.push(Step { params: all.take(&prepared), prepared });
+        }
+        Ok((Steps { steps, counted, returned }, all))
+    }
+
+    /// The columns of RETURNING.
+    pub(crate) fn columns(&self) -> Vec<Column> {
+        self.returned.map_or_else(Vec::new, |n| self.steps[n].prepared.columns.clone())
+    }
+
+    /// Runs all of them: how many rows count, and what is returned.
+    pub(crate) async fn run(
+        &self,
+        db: &Arc<OpenDatabase>,
+        ctx: &SessionContext,
+        txn: &mut Transaction,
+        params: &[Datum],
+    ) -> SqlResult<(u64, ReturnedRows)> {
+        let (mut count, mut answer) = (0, ReturnedRows::none());
+        for (n, step) in self.steps.iter().enumerate() {
+            let own = step.params.iter().map(|n| params[*n].clone()).collect();
+            let mut execution = execute(db, ctx, txn, &step.prepared, own);
+            let mut rows = Returned::new(step.prepared.columns.len());
+            while let Some(batch) = execution.next_batch(txn).await.map_err(SqlError::unplaced)? {
+                if self.returned == Some(n) {
+                    let snapshot = txn.snapshot();
+                    rows.add(batch, &plain_cx(db, ctx, txn, &snapshot)).await?;
+                }
+            }
+            execution.hand_on_notices();
+            if self.counted == Some(n) {
+                count = execution.count();
+            }
+            if self.returned == Some(n) {
+                answer = rows.finish().await?;
+            }
+        }
+        Ok((count, answer))
+    }
+}
+
+/// The one statement that COPY of a change runs.
+fn copied(of: &ParsedStatement, made: Rewritten) -> SqlResult<ParsedStatement> {
+    let fired = made.steps.first().map(|(_, fired)| fired.clone());
+    let tree = made.alone("COPY")?;
+    let fired = fired.ok_or_else(|| SqlError::internal("a change without a statement"))?;
+    Ok(ParsedStatement { kind: of.kind.clone(), ..parsed(&tree, fired, of)? })
+}
