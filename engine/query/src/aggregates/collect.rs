@@ -30,7 +30,7 @@ impl State for Items {
     }
 }
 
-/// Arrays of one shape.
+/// The state of `array_agg` over arrays, which must all have the same dimensions.
 struct Arrays(Vec<Datum>);
 
 impl State for Arrays {
@@ -57,7 +57,7 @@ impl State for Arrays {
     }
 }
 
-/// Strings with what stands between them.
+/// The state of `string_agg`: the values so far, joined by their delimiters.
 struct Joined(Option<Vec<u8>>);
 
 fn bytes(value: &Datum) -> &[u8] {

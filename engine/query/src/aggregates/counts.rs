@@ -49,7 +49,7 @@ impl State for Count {
 }
 
 struct Booleans {
-    /// Whether all must be true, or one.
+    /// True for `bool_and`, false for `bool_or`.
     all: bool,
     yes: u64,
     no: u64,
@@ -84,7 +84,7 @@ impl State for Booleans {
     }
 }
 
-/// Values joined by an operator, one after the other.
+/// An aggregate state that folds its input values with a binary operator.
 pub(super) struct Fold {
     operator: &'static Binary,
     value: Datum,

@@ -1,5 +1,5 @@
-//! Variances and standard deviations. Of integers and numerics they are exact to the digits shown; of floats they are computed by
-//! the algorithm of Youngs and Cramer, as in PostgreSQL.
+//! Variance and standard deviation aggregates. For integers and numerics the result is exact to the digits shown. For floats it is
+//! computed with the Youngs-Cramer algorithm, as in PostgreSQL.
 
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, sqlstate};
 
@@ -19,7 +19,7 @@ macro_rules! deviations {
     };
 }
 
-// Whether it is that of a sample, and whether it is the root.
+// The two flags are: sample (rather than population), and standard deviation (rather than variance).
 pub(super) const ALL: &[Aggregate] = deviations! {
     "variance" true false;
     "var_samp" true false;
@@ -29,7 +29,7 @@ pub(super) const ALL: &[Aggregate] = deviations! {
     "stddev_pop" false true;
 };
 
-/// Of exact numbers: their sum, and that of their squares.
+/// The variance state for integers and numerics: the sum of the values and the sum of their squares.
 struct Exact {
     sample: bool,
     root: bool,
@@ -86,11 +86,11 @@ impl State for Exact {
     }
 }
 
-/// The root of a number above zero, with as many digits after the point, by Newton's method.
+/// Returns the square root of a positive number, at the same scale, using Newton's method.
 fn square_root(of: &Numeric) -> SqlResult<Numeric> {
-    /// Digits more than wanted, so that the last one is right.
+    /// Guard digits, so that the last digit of the result is correct.
     const MORE: u32 = 8;
-    /// As many as a quotient has at most.
+    /// The maximum scale of a numeric quotient.
     const DIGITS_MAX: u32 = 1000;
     let digits = (of.scale() + MORE).min(DIGITS_MAX);
     let close = of.to_f64().sqrt();
@@ -107,7 +107,7 @@ fn square_root(of: &Numeric) -> SqlResult<Numeric> {
     }
 }
 
-/// Of floats: how many, their sum, and the sum of the squares of their distances from the mean.
+/// The variance state for floats: the count, the sum, and the sum of squared deviations from the mean.
 #[derive(Clone)]
 pub(super) struct Floats {
     count: f64,
@@ -132,7 +132,7 @@ impl Floats {
     }
 }
 
-/// A float argument.
+/// Converts a float argument to `f64`. Returns NaN for any other value.
 pub(super) fn float(value: Option<&Datum>) -> f64 {
     match value {
         Some(Datum::Float8(f)) => *f,
@@ -160,13 +160,13 @@ impl State for Floats {
                 self.squares = f64::NAN;
             }
         } else if !value.is_finite() {
-            // Else one infinity would have the variance 0.
+            // Without this, a single infinite value would have a variance of 0.
             self.squares = f64::NAN;
         }
         Ok(0)
     }
 
-    /// Of rows whose mean alone is asked for.
+    /// Merges a partial sum and count. This is valid only for `avg`, because it does not update the squared deviations.
     fn join(&mut self, part: Part, _: &StateCx<'_>) -> SqlResult<()> {
         if let Part::Floats(sum, rows) = part {
             self.sum += sum;

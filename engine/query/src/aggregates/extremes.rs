@@ -1,4 +1,4 @@
-//! min and max.
+//! The `min` and `max` aggregates.
 
 use sextant_values::{Datum, SqlResult, compare, function};
 
@@ -18,7 +18,7 @@ pub(super) const ALL: &[Aggregate] = extremes! {
     INTERVAL TIME TIMETZ MONEY INET PG_LSN XID8
 };
 
-/// Whether an aggregate is max, or min; `None` for any other.
+/// Returns `Some(true)` for `max`, `Some(false)` for `min` and `None` for any other aggregate.
 pub(crate) fn is_greatest(aggregate: &Aggregate) -> Option<bool> {
     match aggregate.name {
         "max" => Some(true),
@@ -41,7 +41,7 @@ impl Best {
 impl State for Best {
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize> {
         let (Some(value), Some(ty)) = (args.first(), cx.types.first()) else { return Ok(0) };
-        // Of equal ones the last counts: 1.0 and 1.00 are shown as they came.
+        // Among equal values the last one wins. This is visible for numerics such as 1.0 and 1.00.
         let is_better = compare(value, &self.value, *ty)
             .is_none_or(|order| if self.greatest { order.is_ge() } else { order.is_le() });
         if !is_better {

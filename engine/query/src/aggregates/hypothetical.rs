@@ -1,4 +1,4 @@
-//! Where a row would stand among sorted ones: rank, dense_rank, percent_rank, cume_dist WITHIN GROUP.
+//! Hypothetical-set aggregates: `rank`, `dense_rank`, `percent_rank` and `cume_dist` with WITHIN GROUP.
 
 use std::cmp::Ordering;
 
@@ -31,9 +31,9 @@ pub(super) const ALL: &[Aggregate] = &[
     ),
 ];
 
-/// Where the row stands that might be there.
+/// The position of the hypothetical row among the sorted input rows.
 struct Place {
-    /// It, and the last one that came, as keys.
+    /// The encoded sort key of the hypothetical row. `last` is the key of the latest input row.
     row: Vec<u8>,
     last: Vec<u8>,
     before: i64,

@@ -1,4 +1,4 @@
-//! Values collected as JSON, and ranges joined.
+//! The aggregates that build JSON arrays and objects.
 
 use sextant_values::json::{append_json, json_key};
 use sextant_values::{Datum, Jsonb, SqlError, SqlResult, SqlType, function, sqlstate};
@@ -16,7 +16,7 @@ fn type_of(cx: &StateCx<'_>, n: usize) -> SqlType {
     cx.types.get(n).copied().unwrap_or(SqlType::TEXT)
 }
 
-/// An array as json, which is text, without its end.
+/// The state of `json_agg`: the array's text without the closing bracket.
 struct Text(String);
 
 impl State for Text {
@@ -35,7 +35,7 @@ impl State for Text {
     }
 }
 
-/// An array as jsonb.
+/// The state of `jsonb_agg`.
 struct Items(Vec<Jsonb>);
 
 impl State for Items {
@@ -59,7 +59,7 @@ fn key(args: &[Datum], cx: &StateCx<'_>) -> SqlResult<String> {
     }
 }
 
-/// An object as json, which is text, without its end.
+/// The state of `json_object_agg`: the object's text without the closing brace.
 struct ObjectText(String);
 
 impl State for ObjectText {
@@ -77,7 +77,7 @@ impl State for ObjectText {
     }
 }
 
-/// An object as jsonb: of equal keys the last one counts.
+/// The state of `jsonb_object_agg`. Among duplicate keys the last one wins.
 struct Members(Vec<(String, Jsonb)>);
 
 impl State for Members {

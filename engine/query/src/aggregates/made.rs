@@ -1,31 +1,31 @@
-//! Aggregates that users made. Their functions may be routines, which have to be waited for, so the executor calls what is here and not
-//! [`State::add`].
+//! The state of user-defined aggregates. Their support functions may be user-defined routines, which run asynchronously, so the
+//! executor updates this state directly instead of calling [`State::add`].
 
 use sextant_values::{Datum, SqlError, SqlResult, function};
 
 use super::{Aggregate, State, StateCx, in_order};
 
-/// What stands for any of them where only the system's are looked at.
+/// The placeholder for any user-defined aggregate in code that expects a built-in one.
 pub(crate) static MADE: Aggregate =
     function!(nullable "", [] -> ANY, in_order(|| Box::new(Folded::default())));
 
-/// What the rows of a group came to so far.
+/// The transition state of a user-defined aggregate for one group.
 #[derive(Default)]
 pub struct Folded {
-    /// `None` before the first row.
+    /// The transition value, or `None` before the first row.
     pub state: Option<Datum>,
-    /// Rows that it was made of.
+    /// The number of rows accumulated into `state`.
     pub rows: u64,
     pub result: Option<Datum>,
 }
 
 impl State for Folded {
     fn add(&mut self, _: &[Datum], _: &StateCx<'_>) -> SqlResult<usize> {
-        Err(SqlError::internal("a row was given to an aggregate that has to be waited for"))
+        Err(SqlError::internal("a user-defined aggregate was advanced synchronously"))
     }
 
     fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
-        self.result.clone().ok_or_else(|| SqlError::internal("an aggregate was not waited for"))
+        self.result.clone().ok_or_else(|| SqlError::internal("a user-defined aggregate was read before it was finalized"))
     }
 
     fn folded(&mut self) -> Option<&mut Folded> {

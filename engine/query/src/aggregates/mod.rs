@@ -1,23 +1,23 @@
-//! Aggregates, as data: each is a line in one of the tables of the files below, declared like a function, with the state that it
-//! keeps of a group's rows or of a window's frame. They are resolved by the rules for functions.
+//! Built-in aggregates. Each one is declared like a function, as a row in a table of one of the modules below, together with the
+//! state that it keeps for a group or a window frame. Calls are resolved by the same rules as function calls.
 //!
 //! | file | aggregates |
 //! | --- | --- |
-//! | `counts` | count, and those of booleans and bits |
+//! | `counts` | count, and the boolean and bitwise aggregates |
 //! | `sums` | sum, avg |
 //! | `extremes` | min, max |
 //! | `collect` | array_agg, string_agg |
-//! | `deviation` | variances and standard deviations |
-//! | `regression` | statistics of pairs of numbers |
-//! | `percentiles`, `hypothetical` | those over sorted rows (WITHIN GROUP) |
-//! | `operated` | those that put an operator between values |
-//! | `json` | json_agg and its kin |
+//! | `deviation` | variance and standard deviation |
+//! | `regression` | regression, covariance and correlation |
+//! | `percentiles`, `hypothetical` | ordered-set and hypothetical-set aggregates (WITHIN GROUP) |
+//! | `operated` | aggregates that fold their input with an operator |
+//! | `json` | json_agg and related aggregates |
 //! | `ranges` | range_agg, range_intersect_agg |
-//! | `made` | those that users made |
-//! | `window` | window functions that are no aggregates |
+//! | `made` | user-defined aggregates |
+//! | `window` | window functions that are not aggregates |
 //!
-//! What must hold: a strict aggregate's state never sees NULL; a state that can take rows out again gives the result that it would
-//! have without them, to the last digit.
+//! Invariants: the state of a strict aggregate never receives NULL. After a row is removed from a state, the result is exactly
+//! what it would have been without that row.
 
 mod collect;
 mod counts;
@@ -49,56 +49,57 @@ use crate::bind::SortKey;
 use crate::functions;
 use crate::functions::Run;
 
-/// What an aggregate has seen.
+/// The transition state of an aggregate.
 pub trait State: Send + Sync {
-    /// Takes the arguments of a row. Bytes that it keeps of them.
+    /// Adds one row's arguments. Returns the number of additional bytes that the state retains.
     fn add(&mut self, args: &[Datum], cx: &StateCx<'_>) -> SqlResult<usize>;
 
-    /// Takes the earliest row out again. False when that cannot be done exactly: the state is then of no more use.
+    /// Removes the oldest row (the inverse transition). Returns false if that cannot be done exactly, in which case the state must
+    /// be discarded.
     fn remove(&mut self, _args: &[Datum], _cx: &StateCx<'_>) -> SqlResult<bool> {
         Ok(false)
     }
 
-    /// Before the first of sorted rows: the arguments that are the same for all of them, and how many rows will come.
+    /// Prepares an ordered-set aggregate before its first row, with the direct arguments and the number of input rows.
     fn expect(&mut self, _direct: &[Datum], _rows: u64, _cx: &StateCx<'_>) -> SqlResult<()> {
         Ok(())
     }
 
-    /// Takes over what was kept of rows that were worked on together.
+    /// Merges the partial result of a batch of rows into this state.
     fn join(&mut self, part: Part, cx: &StateCx<'_>) -> SqlResult<()> {
         match part {
             Part::Value(value) => self.add(&[value], cx).map(drop),
-            _ => Err(SqlError::internal("an aggregate was given what belongs to another")),
+            _ => Err(SqlError::internal("an aggregate received a partial result of the wrong kind")),
         }
     }
 
-    /// The state of an aggregate that a user made, whose functions are waited for.
+    /// Returns the state of a user-defined aggregate, or `None` for a built-in one.
     fn folded(&mut self) -> Option<&mut Folded> {
         None
     }
 
-    /// What the rows so far come to.
+    /// Returns the aggregate's result for the rows added so far.
     fn result(&self, cx: &StateCx<'_>) -> SqlResult<Datum>;
 }
 
-/// What many rows come to, for the state that goes on with it.
+/// The partial result of an aggregate over a batch of rows, to be merged into a [`State`].
 #[derive(Debug, Clone)]
 pub enum Part {
-    /// So many rows.
+    /// A row count.
     Rows(i64),
-    /// Their sum, and how many they are.
+    /// The sum of the values and their count.
     Integers(i128, i64),
     Numerics(Numeric, i64),
     Floats(f64, i64),
-    /// As good as one row with this value.
+    /// A result that is equivalent to a single input row with this value.
     Value(Datum),
 }
 
-/// What a state may look at beside its rows: the types of the call, and how values are written.
+/// The context of an aggregate's state: the types of the call and the output format settings.
 #[derive(Clone, Copy)]
 pub struct StateCx<'a> {
     pub call: Call<'a>,
-    /// How its rows are sorted.
+    /// The sort order of the aggregate's input.
     pub order: &'a [SortKey],
 }
 
@@ -110,24 +111,24 @@ impl<'a> Deref for StateCx<'a> {
     }
 }
 
-/// What the order of rows means to an aggregate.
+/// How an aggregate depends on the order of its input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Takes {
-    /// Nothing: the result is the same in any.
+    /// The result does not depend on the input order.
     AnyOrder,
-    /// The result may change with it.
+    /// The result may depend on the input order.
     Order,
-    /// Rows sorted by WITHIN GROUP, behind so many arguments that are the same for all of them.
+    /// An ordered-set aggregate (WITHIN GROUP) with this many direct arguments.
     Sorted(usize),
-    /// The same, with as many such arguments as there are sort keys: a row that might be among the others.
+    /// A hypothetical-set aggregate, which has one direct argument for each WITHIN GROUP sort key.
     Hypothetical,
 }
 
-/// How an aggregate works.
+/// The implementation of a built-in aggregate.
 #[derive(Debug, Clone, Copy)]
 pub struct Machine {
     pub takes: Takes,
-    /// The state of no rows.
+    /// Creates the initial state.
     pub start: Start,
 }
 
@@ -145,7 +146,7 @@ const fn sorted(direct: usize, start: Start) -> Machine {
     Machine { takes: Takes::Sorted(direct), start }
 }
 
-/// An aggregate.
+/// A built-in aggregate: its signature and implementation.
 pub type Aggregate = Function<Machine>;
 
 static BY_NAME: LazyLock<HashMap<&'static str, Vec<Aggregate>>> = LazyLock::new(|| {
@@ -167,28 +168,28 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Aggregate>>> = LazyLock::new(
     by_name
 });
 
-/// All of them.
+/// Returns all built-in aggregates.
 pub(crate) fn all() -> impl Iterator<Item = &'static Aggregate> {
     BY_NAME.values().flatten()
 }
 
-/// All of one name.
+/// Returns all overloads of the built-in aggregate `name`.
 pub(crate) fn named(name: &str) -> &'static [Aggregate] {
     BY_NAME.get(name).map_or(&[], Vec::as_slice)
 }
 
-/// The aggregate that a call means.
+/// Resolves a call to a built-in aggregate by name and argument types.
 pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Machine>, Unresolved> {
     resolve(named(name), given)
 }
 
-/// `a symbol b`.
+/// Applies the built-in binary operator `symbol` to `args`.
 fn operate(symbol: &str, args: [Datum; 2], types: [SqlType; 2], cx: &StateCx<'_>) -> SqlResult<Datum> {
     match functions::find(symbol, &types) {
         Ok(Resolved { function, types, result }) => match function.run {
             Run::Values(body) => body(&Call { types: &types, result, ..cx.call }, &args),
-            Run::Session(_) => Err(SqlError::internal("an aggregate's operator looks at the session")),
+            Run::Session(_) => Err(SqlError::internal("an aggregate's operator depends on session state")),
         },
-        Err(_) => Err(SqlError::internal("an aggregate without its operator")),
+        Err(_) => Err(SqlError::internal("could not resolve an aggregate's operator")),
     }
 }

@@ -1,4 +1,5 @@
-//! Aggregates that are an operator put between values: sums of intervals and money, bits of bit strings.
+//! Aggregates that fold their input with an operator: sums of intervals and money, the average of intervals, and the bitwise
+//! aggregates of bit strings.
 
 use sextant_values::{Datum, SqlResult, SqlType, function};
 

@@ -1,5 +1,5 @@
-//! Aggregates that pick among sorted values: percentile_cont, percentile_disc, mode. Of the rows only those are kept that count, for
-//! it is known before how many will come.
+//! Ordered-set aggregates: `percentile_cont`, `percentile_disc` and `mode`. The row count is known in advance, so only the rows
+//! needed for the result are retained.
 
 use std::collections::BTreeMap;
 
@@ -32,11 +32,12 @@ pub(super) const ALL: &[Aggregate] = &[
 ];
 
 struct Percentile {
-    /// Between two values lies a third.
+    /// True for `percentile_cont`, which interpolates between adjacent values.
     continuous: bool,
-    /// What was asked for.
+    /// The requested fraction, or an array of fractions.
     fractions: Datum,
-    /// How many rows there are, how many came, and those that count by their number from 0.
+    /// The total number of input rows. `taken` counts the rows seen so far, and `picked` holds the needed values by zero-based row
+    /// number.
     rows: u64,
     taken: u64,
     picked: BTreeMap<u64, Datum>,
@@ -48,7 +49,7 @@ impl Percentile {
         Box::new(Percentile { continuous, fractions, rows: 0, taken: 0, picked })
     }
 
-    /// The rows around a fraction, and how far it lies from the first to the second.
+    /// Returns the two row numbers on either side of a fraction, and the interpolation weight of the second.
     fn place(&self, fraction: f64) -> (u64, u64, f64) {
         if self.continuous {
             let exact = fraction * (self.rows - 1) as f64;
@@ -119,7 +120,7 @@ impl State for Percentile {
     }
 }
 
-/// The value that comes most often, of several the first.
+/// The state of `mode`, which returns the most frequent value, or the first one in a tie.
 #[derive(Default)]
 struct Mode {
     value: Datum,

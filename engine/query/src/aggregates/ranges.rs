@@ -1,4 +1,4 @@
-//! Ranges joined: range_agg, range_intersect_agg.
+//! Range aggregates: `range_agg` and `range_intersect_agg`.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ pub(super) const ALL: &[Aggregate] = &[
     function!("range_intersect_agg", [ANYMULTIRANGE] -> ANYMULTIRANGE, any_order(|| Box::new(Common(Datum::Null)))),
 ];
 
-/// All that is in any of them.
+/// The state of `range_agg`: the ranges whose union is the result.
 struct Union(Option<Vec<Range>>);
 
 impl State for Union {
@@ -36,7 +36,7 @@ impl State for Union {
     }
 }
 
-/// What is in all of them.
+/// The state of `range_intersect_agg`: the intersection so far.
 struct Common(Datum);
 
 impl State for Common {

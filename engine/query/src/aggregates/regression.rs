@@ -1,4 +1,5 @@
-//! Statistics of pairs (y, x) of floats, by the algorithm of Youngs and Cramer, as in PostgreSQL.
+//! Regression, covariance and correlation aggregates over (y, x) pairs of floats. They use the Youngs-Cramer algorithm, as in
+//! PostgreSQL.
 
 use sextant_values::{Datum, SqlResult, function};
 
@@ -25,7 +26,7 @@ pub(super) const ALL: &[Aggregate] = regressions! {
     "regr_intercept" |p| (p.xx != 0.0).then(|| (p.y - p.x * p.xy / p.xx) / p.count);
 };
 
-/// How many pairs, sums, and sums of products of distances from the means.
+/// The regression state: the number of pairs, their sums, and the sums of products of deviations from the means.
 #[derive(Clone)]
 struct Pairs {
     count: f64,
@@ -34,7 +35,7 @@ struct Pairs {
     xx: f64,
     yy: f64,
     xy: f64,
-    /// Of at least one pair.
+    /// The final function. It is called only if there is at least one pair.
     result: fn(&Pairs) -> Option<f64>,
 }
 
@@ -43,7 +44,8 @@ impl Pairs {
         Box::new(Pairs { count: 0.0, x: 0.0, y: 0.0, xx: 0.0, yy: 0.0, xy: 0.0, result })
     }
 
-    /// Sums of finite numbers must be finite; others make NaN of what depends on them.
+    /// Raises an overflow error if finite inputs produced an infinite sum. If an input was infinite, the sums of products that it
+    /// affects become NaN.
     fn check(&mut self, before: &Pairs, x: f64, y: f64) -> SqlResult<()> {
         let (finite_x, finite_y) =
             (before.x.is_finite() && x.is_finite(), before.y.is_finite() && y.is_finite());

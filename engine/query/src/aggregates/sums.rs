@@ -1,4 +1,4 @@
-//! sum and avg. Integers and numerics are summed exactly; floats in the order in which they come, as PostgreSQL does.
+//! The `sum` and `avg` aggregates. Integers and numerics are summed exactly. Floats are summed in input order, as in PostgreSQL.
 
 use sextant_values::operators::ADD;
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, function, oids};
@@ -24,7 +24,7 @@ pub(super) const ALL: &[Aggregate] = &[
 
 struct Integers {
     average: bool,
-    /// 128 bits take 2^64 of the largest.
+    /// An `i128` can hold the sum of 2^64 maximal `bigint` values.
     sum: i128,
     count: i64,
 }
@@ -72,11 +72,11 @@ impl State for Integers {
     }
 }
 
-/// A sum of numerics that values can be taken out of again.
+/// A running sum of numerics that supports removing values.
 pub(super) struct Total {
     pub(super) sum: Numeric,
     pub(super) count: i64,
-    /// The most digits after the point that a value has, and how many have that many: a sum has as many.
+    /// The largest scale of any value, which is also the scale of the sum. `with_scale` counts the values that have this scale.
     scale: u32,
     with_scale: u64,
 }
@@ -95,7 +95,8 @@ impl Total {
         self.count += 1;
     }
 
-    /// False where the digits of the rest are not known, and for what is no number: then it is of no more use.
+    /// Removes a value from the sum. Returns false, and leaves the sum unusable, if the value is NaN or infinite or if the scale
+    /// of the remaining values is unknown.
     pub(super) fn remove(&mut self, value: &Numeric) -> bool {
         self.count -= 1;
         if self.count == 0 {

@@ -1,10 +1,10 @@
-//! Window functions that are no aggregates.
+//! Built-in window functions that are not aggregates.
 
 use sextant_values::functions::Function;
 use sextant_values::functions::resolve::{Resolved, Unresolved, resolve};
 use sextant_values::{SqlType, function};
 
-/// What one gives.
+/// A built-in window function.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WindowFunction {
     RowNumber,
@@ -41,22 +41,22 @@ static ALL: &[Function<WindowFunction>] = &[
 ];
 
 impl WindowFunction {
-    /// All of them.
+    /// Returns the signatures of all built-in window functions.
     pub fn all() -> impl Iterator<Item = &'static Function<WindowFunction>> {
         ALL.iter()
     }
 
-    /// Whether there is one of this name.
+    /// Whether a built-in window function has this name.
     pub fn exists(name: &str) -> bool {
         ALL.iter().any(|of| of.name == name)
     }
 
-    /// The one that a call means.
+    /// Resolves a call to a window function by name and argument types.
     pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, WindowFunction>, Unresolved> {
         resolve(ALL.iter().filter(|of| of.name == name), given)
     }
 
-    /// Whether it looks at the frame, and not at the partition.
+    /// Whether the function reads the window frame rather than the whole partition.
     pub fn is_of_frame(self) -> bool {
         matches!(self, W::FirstValue | W::LastValue | W::NthValue)
     }

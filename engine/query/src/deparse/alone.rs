@@ -1,4 +1,4 @@
-//! Expressions that stand alone: defaults, conditions of tables, domains and policies, keys of indexes.
+//! Deparses standalone expressions: defaults, table and domain constraints, policy conditions and index keys.
 
 use std::sync::Arc;
 
@@ -13,12 +13,12 @@ use super::{Deparser, Style};
 use crate::bind::{Binder, Notes, Scope};
 use crate::expr::EvalCx;
 
-/// What an expression is over.
+/// The names that a standalone expression can refer to.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Over<'a> {
-    /// The columns of a relation, which has this OID and name.
+    /// The columns of the relation with this OID and name.
     Columns(u32, &'a str, &'a [ColumnInfo]),
-    /// The value of a domain over this type.
+    /// `VALUE` in a constraint of a domain over this type.
     Value(SqlType),
 }
 
@@ -35,7 +35,7 @@ impl<'a> Over<'a> {
     }
 }
 
-/// A binder for what is written back. What looks at nothing but its row needs no database.
+/// Creates a binder for deparsing. An expression that refers only to its own row needs no database.
 fn binder<'a>(cx: &EvalCx<'a>, state: &Arc<CatalogView>) -> SqlResult<Binder<'a>> {
     match cx.db {
         Some(db) => Binder::new(db, cx.ctx, state.clone(), &[]),
@@ -43,7 +43,7 @@ fn binder<'a>(cx: &EvalCx<'a>, state: &Arc<CatalogView>) -> SqlResult<Binder<'a>
     }
 }
 
-/// An expression that the catalog keeps.
+/// Deparses an expression that is stored in the catalog.
 pub(crate) fn expression(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogView>,
@@ -54,7 +54,7 @@ pub(crate) fn expression(
     Ok(written(cx, state, over, text, pretty)?.0)
 }
 
-/// An expression among the columns of an index: in parentheses, unless it is written like a call.
+/// Deparses an index key expression. It is parenthesized unless it looks like a function call.
 pub(crate) fn key(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogView>,
@@ -66,7 +66,7 @@ pub(crate) fn key(
     Ok(if is_call { text } else { format!("({text})") })
 }
 
-/// The condition of a policy.
+/// Deparses the condition of a row security policy.
 pub(crate) fn policy(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogView>,
@@ -75,14 +75,14 @@ pub(crate) fn policy(
     pretty: bool,
 ) -> SqlResult<String> {
     let (expr, name) = condition.definition.condition()?;
-    // Read again for its places.
+    // Parse the expression again to obtain source positions.
     let expr = stored_expr::expression(&expr.to_string())?;
     let (notes, columns) = binder(cx, state)?.notes_of_policy(table, condition, &expr)?;
     let row = Entry::row(name, table.oid, columns);
     Ok(over_row(cx, state, notes, (row, &expr), pretty).0)
 }
 
-/// A value with its type, where that is not clear.
+/// Deparses a constant, with a cast if its type would otherwise be ambiguous.
 pub(crate) fn constant(cx: &EvalCx<'_>, state: &Arc<CatalogView>, value: &Datum, ty: SqlType) -> String {
     let mut deparser = Deparser::new(cx, state, Notes::default(), Style { pretty: false, wrap: 0 });
     deparser.constant_of(value, ty, Label::Needed);
@@ -122,7 +122,7 @@ fn over_row(
 }
 
 impl Deparser<'_> {
-    /// The text of an expression, and whether it is written like a call.
+    /// Returns the text of an expression, and whether it looks like a function call.
     fn alone(mut self, expr: &ast::Expr) -> (String, bool) {
         let term = self.term(expr);
         self.write(&term, false);

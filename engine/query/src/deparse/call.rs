@@ -1,4 +1,4 @@
-//! Calls of functions: which one is called, and what its arguments become for it.
+//! Deparses function calls: resolves the function and adds the implicit casts of its arguments.
 
 use sextant_catalog::quoted;
 use sextant_parser::ast::{FunctionCall, ObjectName};
@@ -34,7 +34,7 @@ impl Deparser<'_> {
         Term::new(Kind::Call(Box::new(Call { name, args, variadic: call.variadic, source: call })), ty)
     }
 
-    /// The types that a function of the system's takes.
+    /// Returns the parameter types of the built-in function that `call` resolves to.
     fn taken(&self, call: &FunctionCall, given: &[SqlType]) -> Vec<SqlType> {
         let name = call.name.name();
         let sorted: Vec<SqlType> =
@@ -46,7 +46,7 @@ impl Deparser<'_> {
         found.or_else(|_| functions::find_rows(name, given).map(|found| found.types)).unwrap_or_default()
     }
 
-    /// The name of a collation.
+    /// Returns the name of a collation as it is printed in SQL.
     pub(super) fn collation(&self, name: &ObjectName) -> String {
         let oid = sextant_catalog::stored_expr::collation_of_name(name);
         let shown = oid.and_then(|oid| self.cx.names.collation_shown(oid));

@@ -1,4 +1,4 @@
-//! Writing what changes rows: actions of rules, and queries of WITH.
+//! Deparses data-modifying statements, which occur in rule actions and CTEs.
 
 use sextant_catalog::quoted;
 use sextant_parser::ast::{
@@ -11,7 +11,7 @@ use super::layout::STEP;
 use super::relations::{Entry, Source, columns_now};
 
 impl Deparser<'_> {
-    /// What a rule does. `rows` can be named in it.
+    /// Writes the action of a rule. `rows` are the range table entries that the action can refer to.
     pub(super) fn action(&mut self, action: &Statement, rows: Vec<Entry>) {
         match action {
             Statement::Query(query) => {
@@ -28,7 +28,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// INSERT, UPDATE, DELETE.
+    /// Writes an INSERT, UPDATE or DELETE statement.
     pub(super) fn change(&mut self, change: &Statement, rows: Vec<Entry>) {
         let outer = (self.indent, std::mem::replace(&mut self.is_qualified, true));
         match change {
@@ -40,7 +40,7 @@ impl Deparser<'_> {
         (self.indent, self.is_qualified) = outer;
     }
 
-    /// Begins a statement that changes rows of a table; the table.
+    /// Opens the name scope of a data-modifying statement. Returns the OID of the target table.
     fn open_change(
         &mut self,
         (table, alias): (&ObjectName, Option<&Alias>),
@@ -65,7 +65,7 @@ impl Deparser<'_> {
         oid
     }
 
-    /// The table as a statement names it, with the alias that it needs.
+    /// Writes the name of the target table, and its alias if it has one.
     fn target(&mut self, alias: Option<&Alias>, word: &str) {
         let Some(level) = self.levels.last() else { return };
         let place = level.first - 1;
@@ -103,7 +103,7 @@ impl Deparser<'_> {
             }
             (Some(rows), _) => self.values(rows),
             (None, Some(query)) => {
-                // Its literals become what the columns are.
+                // The query's untyped literals take the types of the target columns.
                 (self.leaves_open, self.hides_names) = (true, true);
                 self.query(query, None, Vec::new());
             }
@@ -116,7 +116,7 @@ impl Deparser<'_> {
         self.levels.pop();
     }
 
-    /// The columns that are written: those that were named, or the first ones.
+    /// Writes the column list of an INSERT: the named columns, or else the table's first `count` columns.
     fn written_columns(&mut self, insert: &Insert, table: Option<u32>, count: Option<usize>) {
         if insert.source.is_none() {
             return;
@@ -157,7 +157,7 @@ impl Deparser<'_> {
         self.text.push_str(" ON CONFLICT");
         match &conflict.target {
             Some(ConflictTarget::Columns(columns, filter)) => {
-                // The table's columns are meant, which have no other name there.
+                // The conflict target can refer only to the table's own columns, so they are not qualified.
                 let outer = std::mem::replace(&mut self.is_qualified, false);
                 self.text.push('(');
                 for (n, column) in columns.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Conditions: IS, IN, BETWEEN, LIKE, ANY.
+//! Converts conditions (IS, IN, BETWEEN, LIKE, ANY) to the form in which PostgreSQL deparses them.
 
 use sextant_parser::ast::{Elements, Expr, ExprKind, Matching};
 use sextant_values::SqlType;
@@ -7,7 +7,7 @@ use super::Deparser;
 use super::term::{Asked, Kind, Term};
 
 impl Deparser<'_> {
-    /// See the module.
+    /// Converts a boolean expression to a [`Term`].
     pub(super) fn tested<'q>(&self, expr: &'q Expr, known: SqlType) -> Term<'q> {
         match &expr.kind {
             ExprKind::And(parts) => Term::condition(Kind::And(self.parts(parts, true))),
@@ -100,7 +100,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// What stands between AND or OR. The same word in parentheses at the beginning is one list with the others.
+    /// Converts the operands of AND or OR. A first operand that is a parenthesized list with the same operator is flattened.
     fn parts<'q>(&self, parts: &'q [Expr], is_and: bool) -> Vec<Term<'q>> {
         let mut terms = Vec::with_capacity(parts.len());
         for (n, part) in parts.iter().enumerate() {
@@ -116,7 +116,7 @@ impl Deparser<'_> {
         terms
     }
 
-    /// The left side of a comparison with the rows of a query.
+    /// Converts the left side of a comparison with a subquery, one term per row field.
     fn compared_with<'q>(&self, left: &'q Expr) -> Vec<Term<'q>> {
         match &left.kind {
             ExprKind::Row { fields, .. } => self.fields(fields),
@@ -124,7 +124,8 @@ impl Deparser<'_> {
         }
     }
 
-    /// `arg IN (list)`: what has no column in it is an array, everything else is compared by itself.
+    /// Converts `arg IN (list)`. Items without column references are gathered into `= ANY (array)`, and the others are compared
+    /// one by one.
     fn within<'q>(&self, arg: &'q Expr, list: &'q [Expr], negated: bool) -> Term<'q> {
         let symbol = if negated { "<>" } else { "=" };
         let left = self.term(arg);

@@ -1,22 +1,22 @@
-//! Literals, and the names of types.
+//! Deparses literals and type names.
 
 use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, text_of};
 
 use super::Deparser;
 use crate::bind::Declared;
 
-/// Whether a literal says its type.
+/// Whether a literal is written with a `::type` cast.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Label {
-    /// Something behind it does.
+    /// Never, because the caller appends its own cast.
     None,
-    /// Where it would be read as another one.
+    /// Only if the literal would otherwise be parsed as another type.
     Needed,
     Always,
 }
 
 impl Deparser<'_> {
-    /// A text as a value of a type; as it is where it cannot be read.
+    /// Parses `text` as a value of type `ty`. Returns it as a text value if parsing fails.
     pub(super) fn value_of_text(&self, text: &str, ty: SqlType) -> Datum {
         decode_text(text, ty, &self.cx.formatting()).unwrap_or_else(|_| Datum::text(text))
     }
@@ -29,7 +29,7 @@ impl Deparser<'_> {
         self.constant_of(value, ty.plain(), label);
     }
 
-    /// The same for a type with a length, which the literal says too.
+    /// Writes a literal, including the type modifier (such as a length) in its cast.
     pub(super) fn constant_of(&mut self, value: &Datum, ty: SqlType, label: Label) {
         let text = self.value_text(value, ty);
         let is_number = text.starts_with(|c: char| c.is_ascii_digit());
@@ -49,7 +49,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// A type as casts name it.
+    /// Returns the name of a type as it is written in a cast.
     pub(super) fn type_shown(&self, ty: SqlType) -> String {
         match ty.oid {
             oids::BPCHAR if ty.typmod < 0 => "bpchar".to_owned(),

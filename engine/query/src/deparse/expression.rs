@@ -1,4 +1,5 @@
-//! Writing expressions. Parentheses are around each operator, or only where a reader needs them.
+//! Writes expressions as SQL text. Every operator is parenthesized, except in pretty mode, which writes only the necessary
+//! parentheses.
 
 use sextant_catalog::quoted;
 use sextant_parser::ast::{
@@ -12,15 +13,15 @@ use super::layout::GOES_ON;
 use super::relations::{Named, Source};
 use super::term::{Asked, Call, Case, Kind, Term, To};
 
-/// What an expression stands in, as far as that decides about its parentheses.
+/// The kind of the parent expression, which determines whether a child needs parentheses.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Around<'t> {
-    /// An operator, and whether it is its left side.
+    /// An operator, and whether the child is its left operand.
     Operator(&'t str, bool),
     And,
     Or,
     Not,
-    /// A call, a list: it has separators of its own.
+    /// A function call or list, which has its own separators.
     List,
     Other,
 }
@@ -33,7 +34,7 @@ fn is_product(symbol: &str) -> bool {
     matches!(symbol, "*" | "/" | "%")
 }
 
-/// Whether something is read rightly without parentheses around it.
+/// Whether `term` parses correctly without parentheses inside the parent `around`.
 fn is_simple(term: &Term<'_>, around: Around<'_>) -> bool {
     match &term.kind {
         Kind::Named(_) | Kind::Constant(..) | Kind::Word(_) => true,
@@ -61,7 +62,7 @@ fn is_simple(term: &Term<'_>, around: Around<'_>) -> bool {
 }
 
 impl Deparser<'_> {
-    /// An expression. `implicit`: with a conversion around it that happens by itself.
+    /// Writes an expression. If `implicit` is set, a top-level implicit cast is written too.
     pub(super) fn write(&mut self, term: &Term<'_>, implicit: bool) {
         match &term.kind {
             Kind::Named(named) => self.named_text(named, false),
@@ -152,13 +153,13 @@ impl Deparser<'_> {
         }
     }
 
-    /// The same within something that may ask for parentheses.
+    /// Writes a subexpression, with parentheses if pretty mode needs them inside the parent `around`.
     fn write_in(&mut self, term: &Term<'_>, implicit: bool, around: Around<'_>) {
         let needs = self.style.pretty && !is_simple(term, around);
         self.in_parentheses(needs, |this| this.write(term, implicit));
     }
 
-    /// Where `t.*` would be read as all columns, a row says its type.
+    /// Writes a top-level expression. A whole-row reference gets a cast, because a bare `t.*` would expand to all columns.
     pub(super) fn write_top(&mut self, term: &Term<'_>, implicit: bool) {
         match &term.kind {
             Kind::Named(named) => self.named_text(named, true),
@@ -176,7 +177,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// In parentheses, unless only those are wanted that a reader needs.
+    /// Runs `f` inside parentheses, which are omitted in pretty mode.
     fn enclosed(&mut self, f: impl FnOnce(&mut Self)) {
         self.in_parentheses(!self.style.pretty, f);
     }
@@ -212,7 +213,7 @@ impl Deparser<'_> {
         self.text.push(')');
     }
 
-    /// The name that a column is written with, alone.
+    /// Returns the unqualified name to print for a column reference.
     pub(super) fn column_name(&self, named: &Named) -> Option<String> {
         match named {
             Named::Column(level, entry, column) => {
@@ -250,7 +251,7 @@ impl Deparser<'_> {
             (Some(column), _) => self.text.push_str(&quoted(&column)),
             (None, Some(ty)) if at_top => self.text.push_str(&format!("*::{ty}")),
             (None, Some(_)) => self.text.push('*'),
-            // Of a column that is gone nothing is left but that.
+            // The column was dropped, so only a placeholder can be printed.
             (None, None) => self.text.push_str("\"?dropped?column?\""),
         }
     }
@@ -343,7 +344,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// What is sorted by, where numbers and names mean nothing but themselves.
+    /// Writes an ORDER BY list whose numbers and names are plain expressions, not references to the select list.
     pub(super) fn sorted_by(&mut self, items: &[SortBy]) {
         for (n, item) in items.iter().enumerate() {
             if n > 0 {
@@ -355,7 +356,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// A key of a sort or group: what could be taken for a number of a column, or for a list, is written so that it is not.
+    /// Writes a sort or grouping key so that it cannot be mistaken for a column number or a grouping list.
     pub(super) fn sort_key(&mut self, key: &Term<'_>) {
         match &key.kind {
             Kind::Constant(value, _) => self.constant(value, key.ty, Label::Always),
@@ -455,7 +456,7 @@ impl Deparser<'_> {
         });
     }
 
-    /// Arguments with words between them.
+    /// Writes each argument that is present, preceded by its keywords.
     fn with_words(&mut self, parts: &[(&str, Option<&Term<'_>>)]) {
         for (words, arg) in parts {
             let Some(arg) = arg else { continue };

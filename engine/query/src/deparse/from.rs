@@ -1,4 +1,4 @@
-//! Writing FROM.
+//! Deparses FROM clauses.
 
 use sextant_catalog::quoted;
 use sextant_parser::ast::{
@@ -10,13 +10,13 @@ use super::Deparser;
 use super::relations::Source;
 use super::term::{Kind, Term};
 
-/// A join stands so much further in than FROM.
+/// The extra indentation of a JOIN relative to FROM.
 const JOIN: i32 = 4;
 
 impl Deparser<'_> {
-    /// FROM, or USING of a DELETE.
+    /// Writes a FROM clause, or the USING clause of a DELETE.
     pub(super) fn put_from(&mut self, word: &str, items: &[FromItem]) {
-        // Entries are made in the order in which they are written, each join behind its sides.
+        // Range table entries are numbered in the order in which they are written, with each join after its two inputs.
         let mut next = self.levels.last().map_or(0, |level| level.first);
         for (n, item) in items.iter().enumerate() {
             if n == 0 {
@@ -30,7 +30,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// Writes an item whose entries begin at `next`.
+    /// Writes a FROM item whose range table entries start at index `next`.
     fn put_item(&mut self, item: &FromItem, next: &mut usize) {
         let FromItem::Join { kind, left, right, condition, alias, .. } = item else {
             let entry = *next;
@@ -63,7 +63,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// Whether the natural join with an item whose entries begin there has no columns to join by.
+    /// Whether a natural join has no common columns. The entries of its right input start at index `from`.
     fn merges_nothing(&self, right: &FromItem, from: usize) -> bool {
         let join = self.levels.last().and_then(|level| level.entries.get(from + entries_of(right)));
         join.and_then(|entry| entry.join()).is_none_or(|join| join.using.is_empty())
@@ -81,7 +81,7 @@ impl Deparser<'_> {
         }
         match condition {
             JoinCondition::On(on) => {
-                // Only what is joined here can be named.
+                // An ON condition can refer only to the inputs of its own join.
                 let visible =
                     self.levels.last_mut().map(|level| std::mem::replace(&mut level.visible, vec![entry]));
                 self.text.push_str(" ON ");
@@ -130,7 +130,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// A relation as it is found along the search path, or a query of WITH.
+    /// Returns the name of a CTE, or of a relation with a schema only if the search path requires one.
     pub(super) fn source_name(&self, entry: usize) -> String {
         let source = self.levels.last().map(|level| &level.entries[entry].source);
         match source {
@@ -153,7 +153,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// The name behind an item, with those of its columns, as far as they are needed.
+    /// Writes the alias and column aliases of a FROM item, if they are needed.
     fn alias(&mut self, entry: usize) {
         let Some(of) = self.levels.last().map(|level| &level.entries[entry]) else { return };
         let own = match &of.source {
@@ -182,7 +182,7 @@ impl Deparser<'_> {
         for (function, declared) in functions {
             let declared = if functions.len() == 1 && declared.is_empty() { columns } else { declared };
             match &function.kind {
-                // Each argument of unnest() is a function of its own.
+                // Each argument of `unnest()` becomes a separate function.
                 ExprKind::Call(call) if call.name.name() == "unnest" && declared.is_empty() => {
                     parts.extend(call.args.iter().map(|arg| (Part::Unnest(&arg.value), declared)));
                 }
@@ -217,7 +217,7 @@ impl Deparser<'_> {
         self.text.push_str(if ordinality { " WITH ORDINALITY" } else { "" });
     }
 
-    /// What is no call has to look like one.
+    /// Writes a function in FROM. An expression that is not a call is wrapped in CAST so that it parses as one.
     fn part(&mut self, part: &Part<'_>) {
         let function = match part {
             Part::Unnest(arg) => {
@@ -267,12 +267,12 @@ impl Deparser<'_> {
 
 /// A function in FROM.
 enum Part<'q> {
-    /// unnest() of this.
+    /// A call of `unnest()` with this argument.
     Unnest(&'q Expr),
     Function(&'q Expr),
 }
 
-/// How many entries an item has.
+/// Returns the number of range table entries for a FROM item.
 fn entries_of(item: &FromItem) -> usize {
     match item {
         FromItem::Join { left, right, .. } => entries_of(left) + entries_of(right) + 1,

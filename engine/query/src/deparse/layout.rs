@@ -1,16 +1,17 @@
-//! Lines and blanks: each clause begins a line, which ends where its keyword does.
+//! Line breaks and indentation of deparsed queries. Each clause starts a new line, with its keyword right-aligned.
 
 use super::Deparser;
 
-/// How far a clause stands from the beginning of its query.
+/// The indentation of a clause relative to the start of its query.
 pub(super) const STEP: i32 = 8;
-/// The same of what goes on with a list.
+/// The extra indentation of a continuation line in a list.
 pub(super) const GOES_ON: i32 = 4;
-/// From here on lines move less.
+/// Beyond this indentation, each further level is indented less.
 const DEEP: i32 = 40;
 
 impl Deparser<'_> {
-    /// Begins a line with a word. The indentation changes by `before` for it, and by `after` behind it; it alone stands `plus` further.
+    /// Starts a new line with `word`. The indentation changes by `before` ahead of the line and by `after` following it. `plus`
+    /// indents this line only.
     pub(super) fn line(&mut self, word: &str, before: i32, after: i32, plus: i32) {
         self.indent += before;
         self.drop_blanks();
@@ -24,7 +25,7 @@ impl Deparser<'_> {
         self.indent = (self.indent + after).max(0);
     }
 
-    /// A clause of the query that is being written.
+    /// Starts a clause of the current query on a new line.
     pub(super) fn clause(&mut self, word: &str, plus: i32) {
         self.line(word, -STEP, STEP, plus);
     }
@@ -33,14 +34,14 @@ impl Deparser<'_> {
         self.text.truncate(self.text.trim_end_matches(' ').len());
     }
 
-    /// What `f` writes, apart from the text.
+    /// Runs `f` and returns the text that it writes, without appending that text to the output.
     pub(super) fn apart(&mut self, f: impl FnOnce(&mut Self)) -> String {
         let outer = std::mem::take(&mut self.text);
         f(self);
         std::mem::replace(&mut self.text, outer)
     }
 
-    /// An item of a list behind the first one: in a new line where the last one would be too long, or `breaks` says so.
+    /// Appends a list item other than the first. It goes on a new line if the current line would get too long or `breaks` is set.
     pub(super) fn next_item(&mut self, item: &str, breaks: bool) {
         if item.starts_with('\n') {
             self.drop_blanks();

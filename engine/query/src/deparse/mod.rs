@@ -1,21 +1,21 @@
-//! Definitions that the catalog keeps, as PostgreSQL writes them back: queries of views, actions of rules, conditions of policies.
+//! Deparses stored definitions (view queries, rule actions, policy conditions) into the SQL text that PostgreSQL would print.
 //!
-//! The kept text is bound once more, while the binder notes what its names and values are ([`Notes`]). What is written then has all
-//! columns spelled out, each with its table, conversions that happen by themselves, and the names that things have now.
+//! The stored text is bound again while the binder records what its names and values resolve to ([`Notes`]). The output expands
+//! `*`, qualifies each column with its table, shows implicit casts and uses the current names of objects.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `relations` | what a query reads, and what the names in it mean |
-//! | `names` | the names that tables and columns get, so that each means one thing |
-//! | `term`, `condition`, `call` | expressions as PostgreSQL understands them |
-//! | `expression` | writing these |
+//! | `relations` | the range table of a query, and name resolution in it |
+//! | `names` | unambiguous names for tables and columns |
+//! | `term`, `condition`, `call` | converting expressions to PostgreSQL's analyzed form |
+//! | `expression` | writing expressions |
 //! | `constant` | literals |
-//! | `alone` | expressions that stand alone |
-//! | `query`, `from`, `change` | writing queries, FROM, INSERT and its kin |
-//! | `routine` | bodies of functions |
-//! | `layout` | lines and blanks |
+//! | `alone` | standalone expressions |
+//! | `query`, `from`, `change` | writing queries, FROM clauses and data-modifying statements |
+//! | `routine` | function bodies |
+//! | `layout` | line breaks and indentation |
 //!
-//! What must hold: the text means the same wherever it is read again with the session's search path.
+//! Invariant: the output has the same meaning when it is parsed again with the session's search path.
 
 mod alone;
 mod call;
@@ -43,16 +43,16 @@ use sextant_values::{SqlResult, SqlType, TypeCatalog};
 use crate::bind::{Binder, Notes, rule_variables};
 use crate::expr::EvalCx;
 
-/// How a definition is laid out.
+/// Formatting options for a deparsed definition.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Style {
-    /// Without the parentheses that a reader does not need.
+    /// Whether to omit unnecessary parentheses.
     pub(crate) pretty: bool,
-    /// A list goes on in a new line once its line is longer.
+    /// The line length beyond which a list continues on a new line.
     pub(crate) wrap: usize,
 }
 
-/// Writes one definition.
+/// The state for deparsing one definition.
 pub(crate) struct Deparser<'a> {
     notes: Notes,
     view: &'a Arc<CatalogView>,
@@ -60,17 +60,17 @@ pub(crate) struct Deparser<'a> {
     style: Style,
     text: String,
     indent: i32,
-    /// The queries around what is written now, the innermost last.
+    /// The name scopes of the enclosing queries, innermost last.
     levels: Vec<Level>,
-    /// Whether columns are written with their tables.
+    /// Whether column references are qualified with their table names.
     is_qualified: bool,
-    /// The next SELECT has literals without a type of their own.
+    /// Whether untyped literals in the next select list keep the type `unknown`.
     leaves_open: bool,
-    /// The next SELECT's columns have names that nobody asks for.
+    /// Whether to omit the column aliases of the next select list, because nothing uses them.
     hides_names: bool,
-    /// Of a function's body.
+    /// The function's argument names, when deparsing a function body.
     arguments: Option<Arguments>,
-    /// It is a condition of a domain, over VALUE.
+    /// Whether the expression is a domain constraint, which refers to `VALUE`.
     is_of_domain: bool,
 }
 
@@ -93,7 +93,7 @@ impl<'a> Deparser<'a> {
     }
 }
 
-/// The query of a view, materialized or not, with its semicolon; `None` for other relations.
+/// Returns the query of a view or materialized view, with a trailing semicolon. Returns `None` for other relations.
 pub(crate) fn view_query(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogView>,
@@ -116,7 +116,7 @@ pub(crate) fn view_query(
         },
         _ => return Ok(None),
     };
-    // Read again for its places.
+    // Parse the query again to obtain source positions.
     let query = stored_expr::query(view.definition.text())?;
     let mut binder = Binder::new(cx.db()?, cx.ctx, state.clone(), &[])?;
     let notes = binder.notes_of_view(&view, &query)?;
@@ -127,7 +127,7 @@ pub(crate) fn view_query(
     Ok(Some(deparser.text + ";"))
 }
 
-/// CREATE RULE, with its semicolon.
+/// Returns the CREATE RULE statement of a rule, with a trailing semicolon.
 pub(crate) fn rule(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogView>,
@@ -180,9 +180,9 @@ pub(crate) fn rule(
     Ok(whole)
 }
 
-/// The rows that its actions may name.
+/// Returns the OLD and NEW rows that a rule's actions can refer to.
 fn rule_rows(rule: &RuleInfo, state: &CatalogView) -> Vec<Entry> {
-    // By number, without those that are gone.
+    // The columns are indexed by number. Dropped columns keep an empty name.
     let mut columns = vec![(String::new(), SqlType::TEXT); rule.known.len()];
     rule.columns(state).into_iter().for_each(|(name, n, ty)| columns[n] = (name, ty));
     ["old", "new"].map(|name| Entry::row(name, rule.relation, columns.clone())).into()

@@ -1,7 +1,7 @@
-//! The names that tables and columns are written with. They are those of now, changed where one would mean two things.
+//! Chooses the table and column names to print. They are the current names, made unique where they would be ambiguous.
 //!
-//! Columns that USING merges have one name on both sides of their join, so a side's column may get another name there than it has,
-//! and a table its columns' names behind its own.
+//! A column merged by USING must have the same name on both sides of its join. An input's column may therefore need an alias,
+//! which is printed in a column list after the table name.
 
 use std::collections::HashMap;
 
@@ -9,21 +9,21 @@ use super::Deparser;
 use super::relations::{Entry, Level, Source, columns_now};
 use crate::system;
 
-/// As long as a name may be.
+/// The maximum length of an identifier.
 const NAME_BYTES_MAX: usize = 63;
 
-/// The names of an entry's columns.
+/// The names to print for the columns of a range table entry.
 #[derive(Debug, Default)]
 pub(super) struct Shown {
-    /// By the places that they have in the definition; none for those that are gone.
+    /// The names by column position in the definition. Dropped columns are `None`.
     pub(super) columns: Vec<Option<String>>,
-    /// What it would have if it was read now, each with whether it came later than the definition.
+    /// The entry's current columns, each with a flag for whether it was added after the definition was created.
     pub(super) now: Vec<(String, bool)>,
-    /// Whether they are written behind its own name.
+    /// Whether a column alias list is printed after the entry's name.
     pub(super) listed: bool,
-    /// What its USING names.
+    /// The column names in this join's USING clause.
     pub(super) using: Vec<String>,
-    /// What USING names in the joins around it.
+    /// The column names in the USING clauses of the enclosing joins.
     around: Vec<String>,
 }
 
@@ -36,7 +36,7 @@ impl Shown {
     }
 }
 
-/// A name with a number behind it.
+/// Appends a numeric suffix to a name, truncating the name to fit the identifier limit.
 fn numbered(name: &str, number: usize) -> String {
     let suffix = format!("_{number}");
     let mut end = name.len().min(NAME_BYTES_MAX - suffix.len());
@@ -47,7 +47,7 @@ fn numbered(name: &str, number: usize) -> String {
 }
 
 impl Deparser<'_> {
-    /// Names all that a query reads, and its columns.
+    /// Assigns unique names to a query's range table entries and their columns.
     pub(super) fn give_names(&self, level: &mut Level) {
         let outer =
             self.levels.iter().flat_map(|level| &level.entries).filter_map(|entry| entry.name.clone());
@@ -63,7 +63,7 @@ impl Deparser<'_> {
             taken.insert(name.clone(), 0);
             entry.name = Some(name);
         }
-        // A merged column that is neither side's can only be named without a table.
+        // A merged column that belongs to neither input can only be referenced without a table name.
         let is_neither = |entry: &Entry| {
             let merged = entry.join().filter(|_| !entry.has_alias).map_or(0, |join| join.using.len());
             entry.columns.iter().take(merged).any(|column| column.of.is_none())
@@ -83,7 +83,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// The columns that a relation has by now; `None` for what has them from the definition.
+    /// Returns the current column names of a relation, or `None` for a source whose columns are fixed by the definition.
     fn now(&self, source: &Source) -> Option<Vec<Option<String>>> {
         let Source::Relation(oid) = source else { return None };
         let system = || {
@@ -94,7 +94,7 @@ impl Deparser<'_> {
     }
 }
 
-/// A name that no other column of the entry has.
+/// Returns a name based on `wanted` that no other column of the entry has.
 fn unique(level: &Level, n: usize, wanted: &str) -> String {
     let shown = &level.entries[n].shown;
     let is_taken = |name: &str| {
@@ -108,7 +108,7 @@ fn unique(level: &Level, n: usize, wanted: &str) -> String {
     (1..).map(|number| numbered(wanted, number)).find(|name| !is_taken(name)).unwrap_or_default()
 }
 
-/// Names the columns that USING merges, from the outermost join on; both sides take the names.
+/// Names the columns merged by USING, starting at the outermost join, and passes the names down to both inputs.
 fn name_merged(level: &mut Level, n: usize, around: &[String]) {
     let Some(join) = level.entries[n].join() else { return };
     let (sides, using) = (join.sides, join.using.clone());
@@ -121,7 +121,7 @@ fn name_merged(level: &mut Level, n: usize, around: &[String]) {
         }
     };
     if !level.entries[n].has_alias {
-        // It has no names of its own, so what is asked of it is asked of its sides.
+        // A join without an alias has no column names of its own, so the required names are passed down to its inputs.
         for (column, name) in level.entries[n].shown.columns.clone().iter().enumerate() {
             name.iter().for_each(|name| hand_down(level, column, name));
         }
@@ -151,7 +151,7 @@ fn name_merged(level: &mut Level, n: usize, around: &[String]) {
     sides.iter().for_each(|side| name_merged(level, *side, &around));
 }
 
-/// Names the columns of what is no join.
+/// Names the columns of an entry that is not a join.
 fn name_plain(level: &mut Level, n: usize, now: Option<Vec<Option<String>>>) {
     let entry = &level.entries[n];
     let known: Vec<Option<String>> = entry.columns.iter().map(|column| column.name.clone()).collect();
@@ -183,7 +183,7 @@ fn name_plain(level: &mut Level, n: usize, now: Option<Vec<Option<String>>>) {
     };
 }
 
-/// Names the columns of a join, once its sides have their names.
+/// Names the columns of a join whose inputs are already named.
 fn name_joined(level: &mut Level, n: usize) {
     let entry = &level.entries[n];
     let Some(join) = entry.join() else { return };
@@ -207,7 +207,7 @@ fn name_joined(level: &mut Level, n: usize) {
         changed |= name != real;
         *level.entries[n].shown.place(column) = Some(name);
     }
-    // What it would be read as now: merged columns, then those of the left side and of the right one, with what came later.
+    // Compute the join's current columns: the merged ones, then those of the left and right inputs, including columns added later.
     let names = level.entries[n].shown.columns.clone();
     let mut live: Vec<(String, bool)> =
         names.iter().take(merged).flatten().map(|name| (name.clone(), false)).collect();

@@ -1,4 +1,4 @@
-//! Writing queries.
+//! Deparses queries.
 
 use sextant_catalog::quoted;
 use sextant_parser::ast::{
@@ -14,7 +14,7 @@ use super::term::{Asked, Kind, Term};
 use crate::bind::figured_name;
 
 const UNNAMED: &str = "?column?";
-/// What PostgreSQL calls the rows of VALUES.
+/// PostgreSQL's alias for the rows of a VALUES list.
 pub(super) const VALUES: &str = "*VALUES*";
 
 /// An item of a select list.
@@ -24,7 +24,8 @@ pub(super) struct Output<'q> {
 }
 
 impl Deparser<'_> {
-    /// A query, with the names that its columns have where they are given; the names that it gives them itself. `rows` can be named in it.
+    /// Writes a query and returns its own output column names. `columns` overrides the printed names, and `rows` are extra range
+    /// table entries that the query can refer to.
     pub(super) fn query(
         &mut self,
         query: &Query,
@@ -65,7 +66,7 @@ impl Deparser<'_> {
         outputs.into_iter().map(|output| output.name).collect()
     }
 
-    /// A query begins with a blank, and what follows stands further in.
+    /// Starts a query: writes a leading space and increases the indentation.
     pub(super) fn begin(&mut self) {
         self.indent += STEP;
         self.text.push(' ');
@@ -174,7 +175,7 @@ impl Deparser<'_> {
         self.write(&condition, false);
     }
 
-    /// The columns of a select list, or of RETURNING.
+    /// Returns the output columns of a select list or RETURNING list, with `*` expanded.
     pub(super) fn outputs<'q>(&self, targets: &'q [Target]) -> Vec<Output<'q>> {
         let mut outputs = Vec::with_capacity(targets.len());
         for Target { value, alias } in targets {
@@ -201,7 +202,7 @@ impl Deparser<'_> {
         outputs
     }
 
-    /// Each with the name that it gets, where that is not clear without saying.
+    /// Writes a select list, adding `AS name` where a column would not get that name by default.
     pub(super) fn targets(&mut self, outputs: &[Output<'_>], columns: Option<&[String]>) {
         let (mut breaks, hides_names) = (false, std::mem::take(&mut self.hides_names));
         for (n, output) in outputs.iter().enumerate() {
@@ -229,7 +230,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// An item of ORDER BY or DISTINCT ON: a number or name may mean one of the select list.
+    /// Resolves an ORDER BY or DISTINCT ON item, where a number or name may refer to the select list.
     fn sorted<'q>(&self, expr: &'q Expr, outputs: &[Output<'q>]) -> Term<'q> {
         match &expr.kind {
             ExprKind::Column(names) if names.len() == 1 => {
@@ -240,7 +241,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// The same for GROUP BY, where columns come first.
+    /// Resolves a GROUP BY item. Unlike in ORDER BY, input columns take precedence over select list names.
     fn grouped<'q>(&self, expr: &'q Expr, outputs: &[Output<'q>]) -> Term<'q> {
         match &expr.kind {
             ExprKind::Column(names) if names.len() == 1 => match self.named(names) {
@@ -266,7 +267,8 @@ impl Deparser<'_> {
         }
     }
 
-    /// `is_flat`: several at once are like each by itself. `is_bare`: one needs no parentheses.
+    /// Writes a GROUP BY item. With `is_flat`, a parenthesized list is written as separate keys. With `is_bare`, a single key
+    /// needs no parentheses.
     fn grouping<'q>(&mut self, item: &'q GroupingItem, outputs: &[Output<'q>], is_flat: bool, is_bare: bool) {
         let several = |this: &mut Self, keys: &'q [Expr]| {
             for (n, key) in keys.iter().enumerate() {
@@ -312,7 +314,7 @@ impl Deparser<'_> {
         });
     }
 
-    /// ORDER BY, LIMIT and what else ends a query.
+    /// Writes the trailing clauses of a query: ORDER BY, OFFSET, LIMIT and row locking.
     fn tail<'q>(&mut self, query: &'q Query, outputs: &[Output<'q>]) {
         let is_set = matches!(query.body, QueryBody::SetOperations { .. });
         for (n, item) in query.order_by.iter().enumerate() {
@@ -383,7 +385,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// Makes the rows of VALUES what the query reads.
+    /// Adds a VALUES list to the range table as the query's only input.
     fn read_values(&mut self, rows: &[Vec<Expr>]) {
         let Some(level) = self.levels.last_mut() else { return };
         let count = rows.first().map_or(0, Vec::len);
@@ -394,7 +396,7 @@ impl Deparser<'_> {
         level.visible = vec![level.entries.len() - 1];
     }
 
-    /// VALUES as a query: alone, unless its columns have other names.
+    /// Writes a VALUES query. It is wrapped in a SELECT if its columns are renamed.
     fn values_query<'q>(&mut self, rows: &'q [Vec<Expr>], columns: Option<&[String]>) -> Vec<Output<'q>> {
         let all = self.spelled_out(&[]).into_iter();
         let outputs: Vec<Output<'q>> = all.map(|(term, name)| Output { term, name }).collect();
@@ -424,7 +426,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// UNION and its kin, from left to right: parentheses are around those on the left where the word changes.
+    /// Writes UNION, INTERSECT and EXCEPT from left to right. The left operand is parenthesized where the operator changes.
     fn set_operations(
         &mut self,
         first: &Query,
@@ -478,7 +480,7 @@ impl Deparser<'_> {
         names
     }
 
-    /// A sub-query in an expression.
+    /// Writes a subquery that appears in an expression.
     pub(super) fn asked(&mut self, asked: &Asked<'_>, query: &Query) {
         self.text.push_str(if matches!(asked, Asked::Array) { "ARRAY(" } else { "(" });
         let mut closes = "))";
@@ -502,7 +504,7 @@ impl Deparser<'_> {
     }
 }
 
-/// A set operation without clauses of its own.
+/// Returns the operands if `query` is a set operation without its own WITH, ORDER BY, LIMIT, OFFSET or locking clause.
 fn plain_set(query: &Query) -> Option<(&Query, &[SetOperation])> {
     match &query.body {
         QueryBody::SetOperations { first, rest }

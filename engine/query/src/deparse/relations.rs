@@ -1,5 +1,5 @@
-//! What a query reads: the items of its FROM, and the joins of these. Names are looked up here as the definition knows them, whatever
-//! things are called by now.
+//! The range table of a deparsed query: its FROM items and joins. Names are resolved here as they appear in the stored definition,
+//! even if the objects were renamed later.
 
 use sextant_catalog::{ColumnInfo, Relation};
 use sextant_parser::ast::{Alias, FromItem, JoinCondition, JoinKind};
@@ -11,30 +11,30 @@ use crate::bind::{figured_name, is_system_column, place_of};
 use crate::functions::common_type;
 use crate::system;
 
-/// The names of one query.
+/// The name scope of one query level.
 #[derive(Debug, Default)]
 pub(super) struct Level {
     pub(super) entries: Vec<Entry>,
-    /// Where those of FROM begin: rows that can be named without it come first.
+    /// The index of the first FROM entry. The entries before it can be referenced without being in FROM.
     pub(super) first: usize,
-    /// The items of FROM that can be named where something is written now.
+    /// The FROM entries that are visible to the clause being written.
     pub(super) visible: Vec<usize>,
-    /// Merged columns whose names nothing else in the query may have, where it takes that.
+    /// The names of merged join columns, if they must be unique across the whole query.
     pub(super) merged: Option<Vec<String>>,
-    /// The queries of WITH.
+    /// The names of the query's CTEs.
     pub(super) common: Vec<String>,
 }
 
-/// Something that a query reads.
+/// A range table entry.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) source: Source,
-    /// What the definition calls it; nothing for a join without an alias.
+    /// The entry's name in the stored definition, or `None` for a join without an alias.
     pub(super) known: Option<String>,
-    /// What it is written as.
+    /// The name to print for the entry.
     pub(super) name: Option<String>,
     pub(super) has_alias: bool,
-    /// How many columns its alias names.
+    /// The number of column aliases in the entry's alias.
     pub(super) renamed: usize,
     pub(super) columns: Vec<Column>,
     pub(super) shown: Shown,
@@ -43,38 +43,38 @@ pub(super) struct Entry {
 #[derive(Debug)]
 pub(super) enum Source {
     Relation(u32),
-    /// A query of WITH.
+    /// A CTE.
     Common(String),
     Query,
     Function,
     Join(Join),
 }
 
-/// Two entries side by side.
+/// A join of two range table entries.
 #[derive(Debug)]
 pub(super) struct Join {
     pub(super) sides: [usize; 2],
-    /// The columns that USING merges: they come first.
+    /// The columns merged by USING. They come first in the join's output.
     pub(super) using: Vec<String>,
-    /// The alias of USING.
+    /// The alias in `USING (...) AS alias`.
     using_alias: Option<String>,
 }
 
-/// A column as the definition knows it.
+/// A column as the stored definition sees it.
 #[derive(Debug, Clone)]
 pub(super) struct Column {
-    /// None if it is gone.
+    /// The column name, or `None` if the column was dropped.
     pub(super) name: Option<String>,
     pub(super) ty: SqlType,
-    /// Its type is a domain over that one.
+    /// Whether the column's type is a domain over `ty`.
     pub(super) is_domain: bool,
-    /// Of a join: its places among the columns of the sides.
+    /// For a join column, its position in the left and right inputs.
     pub(super) sides: [Option<usize>; 2],
-    /// Of a join: the side whose column it is; none if it is made of both.
+    /// For a join column, the input that supplies it, or `None` if it is computed from both.
     pub(super) of: Option<usize>,
 }
 
-/// What a name stands for, with the query and the entry.
+/// A resolved column or whole-row reference. The first two fields are the query level and the entry index.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Named {
     Column(usize, usize, usize),
@@ -96,13 +96,13 @@ impl Entry {
         }
     }
 
-    /// A row that can be named without being in FROM.
+    /// Creates an entry for a row that can be referenced without being in FROM, such as OLD or NEW.
     pub(super) fn row(name: &str, relation: u32, columns: Vec<(String, SqlType)>) -> Entry {
         let columns = columns.into_iter().map(Column::plain).collect();
         Entry { columns, ..Entry::new(Source::Relation(relation), name.to_owned(), None) }
     }
 
-    /// The same for the row of a table.
+    /// Creates an entry for a table's row that can be referenced without being in FROM.
     pub(super) fn table_row(name: &str, relation: u32, columns: &[ColumnInfo]) -> Entry {
         let mut row = Entry::row(name, relation, columns_of(columns));
         for (column, info) in row.columns.iter_mut().zip(columns) {
@@ -130,14 +130,14 @@ impl Column {
     }
 }
 
-/// The columns of a table with their types.
+/// Returns the names and types of a table's columns. Dropped columns get an empty name.
 pub(super) fn columns_of(columns: &[ColumnInfo]) -> Vec<(String, SqlType)> {
     let name = |dropped: bool, name: &String| if dropped { String::new() } else { name.clone() };
     columns.iter().map(|column| (name(column.dropped, &column.name), column.ty)).collect()
 }
 
 impl Level {
-    /// What names mean here.
+    /// Resolves a possibly qualified name at this query level.
     fn find(&self, n: usize, names: &[String]) -> Option<Named> {
         let [before @ .., name] = names else { return None };
         let Some(table) = before.last() else {
@@ -161,7 +161,7 @@ impl Level {
                 None => None,
             };
         }
-        // The merged columns of a join have a name together.
+        // The qualifier may be the USING alias of a join, which covers its merged columns.
         let merges =
             |entry: &Entry| entry.join().is_some_and(|join| join.using_alias.as_ref() == Some(table));
         let entry = self.entries.iter().position(merges)?;
@@ -169,10 +169,10 @@ impl Level {
         Some(Named::Column(n, entry, column))
     }
 
-    /// An entry by the name that the definition gives it.
+    /// Finds an entry by its name in the stored definition.
     fn entry(&self, name: &str) -> Option<usize> {
         let found = self.visible.iter().find_map(|entry| self.below(*entry, name));
-        // The old and the new row of a rule are not in FROM.
+        // The OLD and NEW rows of a rule are not in FROM.
         found.or_else(|| {
             let is_apart = |entry: &Entry| entry.known.as_deref() == Some(name) && !entry.columns.is_empty();
             let apart = self.entries.iter().take(2).position(is_apart)?;
@@ -189,7 +189,7 @@ impl Level {
         join.sides.iter().find_map(|side| self.below(*side, name))
     }
 
-    /// The column of a join without an alias that is one of its side's: that of the side.
+    /// Follows a column of an unaliased join down to the input column that supplies it.
     pub(super) fn own(&self, mut entry: usize, mut column: usize) -> (usize, usize) {
         while let Some(join) = self.entries[entry].join().filter(|_| !self.entries[entry].has_alias) {
             let of = &self.entries[entry].columns[column];
@@ -201,7 +201,7 @@ impl Level {
         (entry, column)
     }
 
-    /// The columns that `*` stands for, or those of one entry.
+    /// Returns the columns that `*` or `table.*` expands to.
     pub(super) fn all_columns(&self, table: Option<&str>) -> Option<Vec<(usize, usize, String)>> {
         let entries = match table {
             Some(table) => vec![self.entry(table)?],
@@ -219,7 +219,7 @@ impl Level {
 }
 
 impl Deparser<'_> {
-    /// Begins a query that reads these. `rows` can be named, too.
+    /// Opens a query level for these FROM items. `rows` are extra entries that the query can refer to.
     pub(super) fn open(&mut self, from: &[FromItem], rows: Vec<Entry>) {
         let mut level = Level { first: rows.len(), entries: rows, ..Level::default() };
         let items = from.iter().map(|item| self.enter(item, &mut level)).collect();
@@ -228,12 +228,12 @@ impl Deparser<'_> {
         self.levels.push(level);
     }
 
-    /// What names in the definition mean.
+    /// Resolves a name from the stored definition, searching from the innermost query level outward.
     pub(super) fn named(&self, names: &[String]) -> Option<Named> {
         self.levels.iter().enumerate().rev().find_map(|(n, level)| level.find(n, names))
     }
 
-    /// The name of a relation by itself.
+    /// Returns the unqualified name of a relation.
     pub(super) fn bare_name(&self, oid: u32) -> String {
         let system = || system::all().find(|system| system.oid == oid).map(|system| system.name.to_owned());
         let known = self.view.relation(oid).map(|relation| relation.name().1.to_owned());
@@ -338,7 +338,7 @@ fn joined(
     }
 }
 
-/// The columns of a relation that a definition changes.
+/// Returns the columns of the target relation of a data-modifying statement.
 pub(super) fn columns_of_relation(relation: &Relation) -> Vec<Column> {
     let columns = match relation {
         Relation::Table(table) => &table.columns[..],
@@ -349,7 +349,7 @@ pub(super) fn columns_of_relation(relation: &Relation) -> Vec<Column> {
     columns.iter().map(|column| Column::plain((name(column.dropped, &column.name), column.ty))).collect()
 }
 
-/// The columns that a relation has now.
+/// Returns the current column names of a relation, with `None` for dropped columns.
 pub(super) fn columns_now(relation: &Relation) -> Option<Vec<Option<String>>> {
     let columns = match relation {
         Relation::Table(table) => &table.columns,

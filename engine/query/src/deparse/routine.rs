@@ -1,4 +1,4 @@
-//! Bodies of functions that were read when these were made.
+//! Deparses SQL-standard function bodies, which are parsed when the function is created.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::{Deparser, Style};
 use crate::bind::{Binder, VariableNames, VariableType, Variables};
 use crate::expr::EvalCx;
 
-/// What the arguments of the function around a text are called.
+/// The names of a function and its arguments, for deparsing its body.
 pub(super) struct Arguments {
     routine: String,
     names: Vec<Option<String>>,
@@ -23,7 +23,8 @@ impl Arguments {
         Arguments { routine: routine.name.clone(), names }
     }
 
-    /// They can be named, first with the routine's name and then by place.
+    /// Returns the arguments as binder variables, which can be referenced by name (optionally qualified with the routine's name)
+    /// or by position.
     fn variables(&self, routine: &RoutineInfo) -> Arc<Variables> {
         let named = self.names.iter().enumerate().filter_map(|(n, name)| Some((name.clone()?, n)));
         let scope = VariableNames { label: Some(self.routine.clone()), all: named.collect() };
@@ -36,7 +37,8 @@ impl Arguments {
 }
 
 impl Deparser<'_> {
-    /// An argument of the function around, by its name or its place; with the function's name where tables are near.
+    /// Returns the printed name of a function argument, looked up by name or position. It is qualified with the function's name if
+    /// any table is in scope.
     pub(super) fn argument(&self, names: &[String], place: Option<usize>) -> Option<String> {
         let of = self.arguments.as_ref()?;
         let name = match (names, place) {
@@ -49,7 +51,7 @@ impl Deparser<'_> {
     }
 }
 
-/// RETURN or BEGIN ATOMIC; `None` for a body that is kept as it was written.
+/// Returns a function's `RETURN` or `BEGIN ATOMIC` body, or `None` if the body is stored as a string.
 pub(crate) fn body(
     cx: &EvalCx<'_>,
     state: &Arc<CatalogView>,

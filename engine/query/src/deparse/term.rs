@@ -1,5 +1,5 @@
-//! Expressions as PostgreSQL understands them: BETWEEN is two comparisons, IN is `= ANY`, and conversions that happen by themselves are
-//! there. What is written then is read as the same thing again.
+//! Converts expressions to PostgreSQL's analyzed form: BETWEEN becomes two comparisons, IN becomes `= ANY`, and implicit casts
+//! become visible. The printed form then parses back to the same expression.
 
 use sextant_catalog::operators;
 use sextant_parser::ast::{
@@ -13,7 +13,7 @@ use super::relations::Named;
 use crate::bind::Declared;
 use crate::functions::common_type;
 
-/// An expression with its type.
+/// An analyzed expression and its type.
 #[derive(Debug, Clone)]
 pub(super) struct Term<'q> {
     pub(super) kind: Kind<'q>,
@@ -22,24 +22,24 @@ pub(super) struct Term<'q> {
 
 #[derive(Debug, Clone)]
 pub(super) enum Kind<'q> {
-    /// A column, or a whole row.
+    /// A column or whole-row reference.
     Named(Named),
-    /// True while it can still be read as another type.
+    /// A constant. The flag is true while it is an untyped literal that can still take another type.
     Constant(Datum, bool),
-    /// What stands for itself: `CURRENT_DATE`, `$1`, DEFAULT.
+    /// Text that is printed verbatim, such as `CURRENT_DATE`, `$1` or `DEFAULT`.
     Word(String),
     Call(Box<Call<'q>>),
-    /// A call with a syntax of its own.
+    /// A function call with special SQL syntax, such as `EXTRACT(... FROM ...)`.
     Spelled(Spelling, Vec<Term<'q>>),
-    /// COALESCE and its kin.
+    /// A keyword with an argument list, such as COALESCE or GREATEST.
     List(&'static str, Vec<Term<'q>>),
     Operator(String, Vec<Term<'q>>),
-    /// `left operator ANY (array)`; true for ALL.
+    /// `left operator ANY (array)`. The flag is true for ALL.
     Any(String, bool, Box<(Term<'q>, Term<'q>)>),
     And(Vec<Term<'q>>),
     Or(Vec<Term<'q>>),
     Not(Box<Term<'q>>),
-    /// Something that IS: the words behind that.
+    /// An `IS` test, with the keywords that follow `IS`.
     Is(Box<Term<'q>>, &'static str),
     Distinct(Box<(Term<'q>, Term<'q>)>),
     Cast(Box<Term<'q>>, To),
@@ -47,20 +47,20 @@ pub(super) enum Kind<'q> {
     Case(Box<Case<'q>>),
     Array(Vec<Term<'q>>),
     Row(Vec<Term<'q>>),
-    /// `ROW(a, b) < ROW(c, d)`
+    /// A row comparison, such as `ROW(a, b) < ROW(c, d)`.
     Rows(String, Vec<Term<'q>>, Vec<Term<'q>>),
     Subscript(Box<Term<'q>>, &'q [Subscript]),
     Field(Box<Term<'q>>, String),
     Query(Asked<'q>, &'q Query),
 }
 
-/// What a value is converted to.
+/// The target of a cast.
 #[derive(Debug, Clone)]
 pub(super) struct To {
     pub(super) ty: String,
-    /// It happens by itself.
+    /// Whether the cast is implicit.
     pub(super) implicit: bool,
-    /// There is a function that does it.
+    /// Whether a cast function performs the conversion.
     pub(super) by_function: bool,
 }
 
@@ -76,21 +76,22 @@ pub(super) struct Call<'q> {
     pub(super) name: String,
     pub(super) args: Vec<(Option<&'q str>, Term<'q>)>,
     pub(super) variadic: bool,
-    /// With the clauses of aggregates and window functions.
+    /// The original call, which holds the aggregate and window clauses.
     pub(super) source: &'q FunctionCall,
 }
 
-/// What is wanted of a sub-query.
+/// How an expression uses a subquery.
 #[derive(Debug, Clone)]
 pub(super) enum Asked<'q> {
     Value,
     Array,
     Exists,
-    /// These, the operator, and the quantifier: none where one row is compared.
+    /// A comparison with the subquery: the left operands, the operator and the quantifier, which is `None` for a single-row
+    /// comparison.
     Compared(Vec<Term<'q>>, String, Option<&'static str>),
 }
 
-/// An operator of the system's, whose literals take the type of the other side.
+/// A built-in operator as a candidate for resolution, in which an untyped literal takes the type of the other operand.
 struct Sided(&'static operators::Operator);
 
 impl Callable for Sided {
@@ -120,7 +121,7 @@ impl<'q> Term<'q> {
         Term { kind, ty: SqlType::BOOL }
     }
 
-    /// The type as an operator or function is chosen by it.
+    /// Returns the type used for operator and function resolution, which is `unknown` for an untyped literal.
     pub(super) fn given(&self) -> SqlType {
         if matches!(self.kind, Kind::Constant(_, true)) { SqlType::UNKNOWN } else { self.ty }
     }
@@ -134,7 +135,7 @@ impl<'q> Term<'q> {
     }
 }
 
-/// Whether a conversion is done by a function, not by text or not at all.
+/// Whether a cast uses a function, rather than text I/O or no conversion at all.
 fn has_function(from: SqlType, to: SqlType) -> bool {
     let is_text = |ty: SqlType| ty.is_string();
     let is_same = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
@@ -185,7 +186,7 @@ impl Deparser<'_> {
             ExprKind::Row { fields, .. } => Term::new(Kind::Row(self.fields(fields)), known),
             ExprKind::Array(items) => {
                 let items: Vec<Term<'q>> = items.iter().map(|item| self.term(item)).collect();
-                // What ANY looks at is known by its elements.
+                // The array operand of ANY has no recorded type, so derive it from the elements.
                 let by_items = || self.together(&items).and_then(SqlType::array).unwrap_or(known);
                 let known = if known.is_array() { known } else { by_items() };
                 let of = known.element();
@@ -248,20 +249,20 @@ impl Deparser<'_> {
                 };
                 let noted = self.notes.literals.get(&at).cloned();
                 let (value, ty) = noted.unwrap_or_else(|| (written(), SqlType::TEXT));
-                // The column's length pads it only when it is computed.
+                // A `char(n)` literal is padded only at evaluation, so print it as it was written.
                 let value = if ty.oid == oids::BPCHAR { written() } else { value };
                 Term::new(Kind::Constant(value, true), ty)
             }
         }
     }
 
-    /// A list whose items become one type.
+    /// Converts a construct such as COALESCE, whose arguments are all coerced to `ty`.
     fn list<'q>(&self, name: &'static str, args: &'q [Expr], ty: SqlType) -> Term<'q> {
         let args = args.iter().map(|arg| self.converted(self.term(arg), ty)).collect();
         Term::new(Kind::List(name, args), ty)
     }
 
-    /// The fields of ROW and VALUES, where `t.*` is all columns.
+    /// Converts the fields of ROW or VALUES, expanding `t.*` to all columns.
     pub(super) fn fields<'q>(&self, fields: &'q [Expr]) -> Vec<Term<'q>> {
         let mut terms = Vec::with_capacity(fields.len());
         for field in fields {
@@ -274,7 +275,7 @@ impl Deparser<'_> {
         terms
     }
 
-    /// The columns that a star stands for, with the names that the definition knows them by.
+    /// Expands `*` or `t.*` into column references, each with its name in the stored definition.
     pub(super) fn spelled_out<'q>(&self, names: &[String]) -> Vec<(Term<'q>, String)> {
         let table = names.last().map(String::as_str);
         let found = self.levels.iter().enumerate().rev();
@@ -288,7 +289,8 @@ impl Deparser<'_> {
         columns.into_iter().map(column).collect()
     }
 
-    /// `arg::type`. What has the type already is left as it is, and literals are read as it.
+    /// Converts `arg::type`. The cast is omitted if `arg` already has the type, and an untyped literal is parsed directly as that
+    /// type.
     fn cast<'q>(&self, arg: &'q Expr, name: &TypeName, known: SqlType) -> Term<'q> {
         let declared = self.notes.declared.get(&name.name.at.0).cloned();
         let declared = declared.unwrap_or(Declared { ty: known, user: None });
@@ -317,7 +319,7 @@ impl Deparser<'_> {
         Term::new(Kind::Cast(Box::new(term), To { ty: to_text, implicit: false, by_function }), to)
     }
 
-    /// Whether it is a column whose type is a domain.
+    /// Whether `term` is a column whose type is a domain.
     fn is_of_domain_type(&self, term: &Term<'_>) -> bool {
         match term.kind {
             Kind::Named(Named::Column(level, entry, column)) => {
@@ -327,9 +329,9 @@ impl Deparser<'_> {
         }
     }
 
-    /// A value as another type takes it.
+    /// Coerces `term` to the type `to`, adding an implicit cast if needed.
     pub(super) fn converted<'q>(&self, term: Term<'q>, to: SqlType) -> Term<'q> {
-        // A value of a domain becomes one of the type that this is over.
+        // A domain value needs a cast even to its own base type.
         let is_own = term.ty.oid == to.oid;
         if is_own && !self.is_of_domain_type(&term)
             || to.class() == sextant_values::TypeClass::Pseudo
@@ -368,7 +370,7 @@ impl Deparser<'_> {
         left
     }
 
-    /// Rows are equal when all of their fields are.
+    /// Converts a row comparison. `=` and `<>` are expanded into comparisons of the fields.
     fn rows<'q>(&self, symbol: &str, left: Vec<Term<'q>>, right: Vec<Term<'q>>) -> Term<'q> {
         let pair = |(left, right)| self.compared(symbol, left, right);
         match symbol {
@@ -378,7 +380,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// `left symbol right`, of an operator that says yes or no.
+    /// Builds the comparison `left symbol right`.
     pub(super) fn compared<'q>(&self, symbol: &str, left: Term<'q>, right: Term<'q>) -> Term<'q> {
         Term::condition(Kind::Operator(symbol.to_owned(), self.sides(symbol, vec![left, right])))
     }
@@ -397,7 +399,7 @@ impl Deparser<'_> {
         Term::new(Kind::Operator(symbol, sides), ty)
     }
 
-    /// The sides of an operator of the system's as it takes them.
+    /// Coerces the operands to the parameter types of the built-in operator that they resolve to.
     pub(super) fn sides<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> Vec<Term<'q>> {
         let known = operators::all().iter().filter(|operator| operator.symbol == symbol);
         let known: Vec<Sided> = known.map(Sided).collect();
@@ -410,7 +412,7 @@ impl Deparser<'_> {
         }
     }
 
-    /// What several values become together.
+    /// Returns the common type of several terms.
     pub(super) fn together(&self, terms: &[Term<'_>]) -> Option<SqlType> {
         common_type(&types(terms)).map(SqlType::plain)
     }

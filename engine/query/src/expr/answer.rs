@@ -1,38 +1,38 @@
-//! What the sub-queries of a statement came to. They do not depend on its rows, and are run before it.
+//! The results of uncorrelated subqueries, which run once before their statement.
 
 use sextant_tables::spill::{Budget, Inserted, KeySet, SetBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, key};
 
-/// So many values at most are kept as they are, to be looked up in an index.
+/// The maximum number of distinct values that are also retained as datums, for index lookups.
 const FEW: usize = 10_000;
-/// They hold at most this part of what the list may hold.
+/// The retained datums may use at most 1/N of the list's memory budget.
 const FEW_PART: usize = 8;
-/// Bytes of such a value beside its own.
+/// The memory overhead of one retained datum, in bytes.
 const OVERHEAD: usize = size_of::<Datum>();
 
-/// What one of them came to.
+/// The result of an uncorrelated subquery.
 #[derive(Debug)]
 pub enum Answer {
     Value(Datum),
     List(Box<ValueList>),
-    /// For who asks for it: a CASE may guard against just this.
+    /// The subquery failed. The error is raised only if the result is used, because a CASE may guard against it.
     Failed(Box<SqlError>),
 }
 
-/// The values of `IN (SELECT ...)` as they come.
+/// A builder that collects the values of `IN (SELECT ...)`.
 pub struct ListBuilder {
     keys: SetBuilder,
     has_null: bool,
     few: Few,
 }
 
-/// The values themselves, each once, while they are few.
+/// The distinct values as datums, retained only while there are few of them.
 struct Few {
     values: Option<Vec<Datum>>,
     budget: Budget,
 }
 
-/// The values of `IN (SELECT ...)`.
+/// The set of values returned by the subquery of `IN (SELECT ...)`.
 #[derive(Debug)]
 pub struct ValueList {
     keys: KeySet,
@@ -63,7 +63,7 @@ impl ListBuilder {
         ListBuilder { keys: SetBuilder::new(budget), has_null: false, few }
     }
 
-    /// Adds a value of the sub-query's type.
+    /// Adds a value, which must have the subquery's result type.
     pub async fn add(&mut self, value: &Datum, ty: SqlType) -> SqlResult<()> {
         match value {
             Datum::Null => self.has_null = true,
@@ -80,7 +80,7 @@ impl ListBuilder {
         Ok(())
     }
 
-    /// All are there.
+    /// Finishes the set after the last value was added.
     pub async fn finish(self) -> SqlResult<ValueList> {
         let Few { values, budget } = self.few;
         Ok(ValueList {
@@ -93,12 +93,12 @@ impl ListBuilder {
 }
 
 impl ValueList {
-    /// All of its values but NULL, each once, if they are few.
+    /// Returns the distinct non-NULL values, or `None` if there were too many to retain.
     pub fn few(&self) -> Option<&[Datum]> {
         self.few.as_deref()
     }
 
-    /// Whether a value is among them; `None` where NULL leaves that open.
+    /// Whether the set contains `value`. Returns `None` if a NULL makes the result unknown.
     pub(super) fn contains(&self, value: &Datum, ty: SqlType) -> SqlResult<Option<bool>> {
         if self.keys.is_empty() && !self.has_null {
             return Ok(Some(false));

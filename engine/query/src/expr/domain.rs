@@ -1,31 +1,32 @@
-//! Values of domains.
+//! Checks values against domain constraints.
 
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::{EvalCx, Expr};
 
-/// What a value must meet to be one of a domain.
+/// The constraints of a domain.
 #[derive(Debug, Clone)]
 pub struct DomainRules {
     pub oid: u32,
     pub schema: String,
     pub name: String,
-    /// Its name as messages spell it.
+    /// The domain's name as printed in error messages.
     pub shown: String,
     pub not_null: bool,
-    /// The value is an array, and its elements are of the domain.
+    /// Whether the value is an array of the domain, so that each element is checked.
     pub(crate) of_elements: bool,
-    /// By name, conditions over the value as the only column.
+    /// The CHECK constraints by name. Each is evaluated with the value as its only input column.
     pub checks: Vec<(String, Expr)>,
 }
 
 impl DomainRules {
-    /// True when every value meets them.
+    /// Whether the domain has no constraints.
     pub fn is_empty(&self) -> bool {
         !self.not_null && self.checks.is_empty()
     }
 
-    /// 23502 or 23514 for a value that does not meet them; what is neither true nor false forbids nothing.
+    /// Checks a value against the constraints, failing with 23502 (NOT NULL) or 23514 (CHECK). A CHECK that evaluates to NULL
+    /// passes.
     pub fn ask(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
         match value {
             Datum::Array(array) if self.of_elements => {

@@ -1,5 +1,6 @@
-//! Values of sequences, chance, the time, and what routines gave, while a row is evaluated. An evaluation that had to wait is repeated, and then it gets
-//! the values again that it was given before: nothing is drawn or called twice for one row.
+//! Memoizes the results of volatile calls (sequences, random values, the clock, user-defined routines) while a row is evaluated.
+//! An evaluation that has to wait for an asynchronous call is restarted and then receives the same results again, so no call runs
+//! twice for one row.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::{EvalCx, Wanted};
 use crate::expr::Wish;
 
-/// What the row at hand has drawn from sequences and by chance, and what routines gave for it. Most rows have none of it.
+/// The memoized results of the current row's volatile calls. It is allocated on first use, because most rows make no such call.
 #[derive(Debug, Default)]
 pub struct Drawn(Option<Box<All>>);
 
@@ -19,23 +20,23 @@ pub struct Drawn(Option<Box<All>>);
 struct All {
     sequences: Given<Call, i64>,
     routines: Given<Called, Datum>,
-    /// By the function's name.
+    /// The results of volatile built-in functions, by function name.
     changing: Given<&'static str, Datum>,
 }
 
-/// A routine's OID, and the bytes of its arguments.
+/// The memo key of a routine call: the routine's OID and its encoded arguments.
 pub(crate) type Called = (u32, Vec<u8>);
 
-/// What calls gave, in order.
+/// The results of calls, in call order.
 #[derive(Debug)]
 struct Given<Call, Value> {
-    /// In this evaluation.
+    /// The results used by the current evaluation attempt.
     taken: Vec<(Call, Value)>,
-    /// In the one before, and not yet asked for again.
+    /// The results from earlier attempts that the current attempt has not yet used.
     before: Vec<(Call, Value)>,
 }
 
-/// What was called, of a sequence.
+/// The memo key of a sequence operation or another call with an integer result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Call {
     Next(u32),
@@ -45,7 +46,7 @@ enum Call {
     DatabaseSize(u32),
     Id,
     WriteId,
-    /// Of a row of a table.
+    /// The lookup of the transaction that wrote a row, by table OID and row ID.
     Writer(u32, i64),
 }
 
@@ -66,7 +67,7 @@ impl<Call: PartialEq, Value: Clone> Given<Call, Value> {
         std::mem::swap(&mut self.taken, &mut self.before);
     }
 
-    /// What the same call gave before.
+    /// Returns the result of the same call from an earlier attempt, and marks it as used.
     fn again(&mut self, call: &Call) -> Option<Value> {
         let at = self.before.iter().position(|(other, _)| other == call)?;
         let one = self.before.remove(at);
@@ -81,7 +82,7 @@ impl Drawn {
         self.0.get_or_insert_default()
     }
 
-    /// The row is done.
+    /// Forgets all results when the row is finished.
     pub fn clear(&mut self) {
         if let Some(all) = &mut self.0 {
             all.sequences.clear();
@@ -90,7 +91,7 @@ impl Drawn {
         }
     }
 
-    /// The row is evaluated again.
+    /// Prepares to evaluate the row again, making the memoized results available for replay.
     pub fn repeat(&mut self) {
         if let Some(all) = &mut self.0 {
             all.sequences.repeat();
@@ -99,54 +100,54 @@ impl Drawn {
         }
     }
 
-    /// `setval` was seen to between two evaluations.
+    /// Records that the executor completed a pending `setval`.
     pub fn was_set(&mut self, sequence: u32, value: i64) {
         self.all().sequences.before.push((Call::Set(sequence), value));
     }
 
-    /// So was `pg_sleep`.
+    /// Records that the executor completed a pending `pg_sleep`.
     pub fn slept(&mut self) {
         self.all().sequences.before.push((Call::Sleep, 0));
     }
 
-    /// So was the size of something.
+    /// Records the result of a pending relation size lookup.
     pub fn was_measured(&mut self, what: u32, bytes: u64) {
         self.all().sequences.before.push((Call::Size(what), bytes as i64));
     }
 
-    /// The same of a database.
+    /// Records the result of a pending database size lookup.
     pub fn was_measured_whole(&mut self, database: u32, bytes: u64) {
         self.all().sequences.before.push((Call::DatabaseSize(database), bytes as i64));
     }
 
-    /// So was the transaction's id.
+    /// Records the transaction ID that the executor assigned.
     pub fn got_id(&mut self, id: u64) {
         self.all().sequences.before.push((Call::Id, id as i64));
     }
 
-    /// So was the id that rows are written under.
+    /// Records the transaction ID under which rows are currently written.
     pub fn got_write_id(&mut self, id: u64) {
         self.all().sequences.before.push((Call::WriteId, id as i64));
     }
 
-    /// So was who wrote a row, and in which command.
+    /// Records the transaction and command that wrote a row.
     pub fn got_writer(&mut self, (table, row): (u32, i64), (id, command): (u64, u32)) {
         let packed = i64::from(id as u32) << 32 | i64::from(command);
         self.all().sequences.before.push((Call::Writer(table, row), packed));
     }
 
-    /// So was a routine.
+    /// Records the result of a pending routine call.
     pub fn was_called(&mut self, call: Called, value: Datum) {
         self.all().routines.before.push((call, value));
     }
 
-    /// What a routine gave for the row before it had to be evaluated again.
+    /// Returns the memoized result of a routine call, if an earlier attempt for this row made it.
     pub(crate) fn called_before(&mut self, call: &Called) -> Option<Datum> {
         self.0.as_mut()?.routines.again(call)
     }
 }
 
-/// A read-only transaction may move the session's temporary sequences alone.
+/// Checks that the sequence may be changed. A read-only transaction may change only temporary sequences.
 fn may_move(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResult<()> {
     match cx.ctx.session().read_only && !sextant_catalog::is_temporary(&*cx.view()?, sequence.oid) {
         true => cx.ctx.refuse_if_read_only(function),
@@ -154,7 +155,7 @@ fn may_move(cx: &EvalCx<'_>, sequence: &SequenceInfo, function: &str) -> SqlResu
     }
 }
 
-/// `nextval`.
+/// Implements `nextval`.
 pub(crate) fn next_value(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<i64> {
     may_move(cx, sequence, "nextval()")?;
     let mut drawn = cx.drawn.borrow_mut();
@@ -172,8 +173,8 @@ pub(crate) fn next_value(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlRe
     }
 }
 
-/// What is another value each time, as chance and the clock give it. Were it so when a row is evaluated again, a routine that is
-/// called with it would never have been called with the same before.
+/// Evaluates a volatile function such as `random()` once per call and row, and replays the value on retries. Otherwise a routine
+/// that takes the value as an argument would never find its memoized result.
 pub(crate) fn once(
     cx: &EvalCx<'_>,
     function: &'static str,
@@ -188,7 +189,7 @@ pub(crate) fn once(
     Ok(value)
 }
 
-/// `setval`.
+/// Implements `setval`.
 pub(crate) fn set_value(
     cx: &EvalCx<'_>,
     sequence: &Arc<SequenceInfo>,
@@ -205,7 +206,7 @@ pub(crate) fn set_value(
     wait(cx, Wanted::Set(sequence.clone(), value, is_called))
 }
 
-/// Where a sequence stands: the value that it gave last, or else the one that it gives first.
+/// Returns a sequence's `last_value` and `is_called`. The value is the last one returned, or else the first one to be returned.
 pub fn position(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<(i64, bool)> {
     match cx.db()?.catalog.sequences.position(sequence) {
         Some(position) => Ok(position),
@@ -213,7 +214,7 @@ pub fn position(cx: &EvalCx<'_>, sequence: &Arc<SequenceInfo>) -> SqlResult<(i64
     }
 }
 
-/// `pg_sleep`.
+/// Implements `pg_sleep`.
 pub(crate) fn sleep(cx: &EvalCx<'_>, time: Duration) -> SqlResult<()> {
     match cx.drawn.borrow_mut().all().sequences.again(&Call::Sleep) {
         Some(_) => Ok(()),
@@ -221,7 +222,7 @@ pub(crate) fn sleep(cx: &EvalCx<'_>, time: Duration) -> SqlResult<()> {
     }
 }
 
-/// Bytes of a database.
+/// Returns the size of a database in bytes.
 pub(crate) fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<i64> {
     match cx.drawn.borrow_mut().all().sequences.again(&Call::DatabaseSize(database)) {
         Some(bytes) => Ok(bytes),
@@ -229,7 +230,7 @@ pub(crate) fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<i64> {
     }
 }
 
-/// Bytes of the trees that make up `what`, a relation.
+/// Returns the total size in bytes of the B+trees of the relation `what`.
 pub(crate) fn size(cx: &EvalCx<'_>, what: u32, trees: Vec<Tree>) -> SqlResult<i64> {
     match cx.drawn.borrow_mut().all().sequences.again(&Call::Size(what)) {
         Some(bytes) => Ok(bytes),
@@ -237,7 +238,7 @@ pub(crate) fn size(cx: &EvalCx<'_>, what: u32, trees: Vec<Tree>) -> SqlResult<i6
     }
 }
 
-/// The transaction's id.
+/// Returns the transaction's ID, assigning one if necessary.
 pub(crate) fn transaction_id(cx: &EvalCx<'_>) -> SqlResult<i64> {
     match cx.drawn.borrow_mut().all().sequences.again(&Call::Id) {
         Some(id) => Ok(id),
@@ -245,43 +246,43 @@ pub(crate) fn transaction_id(cx: &EvalCx<'_>) -> SqlResult<i64> {
     }
 }
 
-/// The transaction's id, or NULL.
+/// Returns the transaction's ID, or NULL if none is assigned.
 pub(crate) fn known_id(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let known = cx.drawn.borrow_mut().called_before(&CALL_OF_ID);
     known.map_or_else(|| wait(cx, Wanted::KnownId), Ok)
 }
 
-/// `pg_current_snapshot`.
+/// Implements `pg_current_snapshot`.
 pub(crate) fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let known = cx.drawn.borrow_mut().called_before(&CALL_OF_RUNNING);
     known.map_or_else(|| wait(cx, Wanted::Running), Ok)
 }
 
-/// What a function of large objects gives.
+/// Returns the result of a large-object function.
 pub(crate) fn large_object(cx: &EvalCx<'_>, wish: Wish) -> SqlResult<Datum> {
     let known = cx.drawn.borrow_mut().called_before(&call_of_object(&wish));
     known.map_or_else(|| wait(cx, Wanted::LargeObject(wish)), Ok)
 }
 
-/// No routine has this OID.
+/// Returns the memo key of a large-object call. It uses an OID that no routine has.
 pub fn call_of_object(wish: &Wish) -> Called {
     (4, wish.told_apart())
 }
 
-/// No routines have these OIDs.
+/// The memo key of the lookup of an already assigned transaction ID. This key and the next use OIDs that no routine has.
 pub const CALL_OF_ID: Called = (2, Vec::new());
 pub const CALL_OF_RUNNING: Called = (3, Vec::new());
 
-/// `pg_export_snapshot`.
+/// Implements `pg_export_snapshot`.
 pub(crate) fn export_snapshot(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let known = cx.drawn.borrow_mut().called_before(&CALL_OF_EXPORT);
     known.map_or_else(|| wait(cx, Wanted::Snapshot), Ok)
 }
 
-/// No routine has this OID.
+/// The memo key of `pg_export_snapshot`. It uses an OID that no routine has.
 pub const CALL_OF_EXPORT: Called = (1, Vec::new());
 
-/// `crypt`.
+/// Implements `crypt`.
 pub(crate) fn crypt(cx: &EvalCx<'_>, password: &str, salt: &str) -> SqlResult<Datum> {
     let known = cx.drawn.borrow_mut().called_before(&call_of_crypt(password, salt));
     match known {
@@ -290,12 +291,12 @@ pub(crate) fn crypt(cx: &EvalCx<'_>, password: &str, salt: &str) -> SqlResult<Da
     }
 }
 
-/// No routine has this OID.
+/// Returns the memo key of a `crypt` call. It uses an OID that no routine has.
 pub fn call_of_crypt(password: &str, salt: &str) -> Called {
     (0, [password, "\0", salt].concat().into_bytes())
 }
 
-/// The id that rows are written under now.
+/// Returns the transaction ID under which rows are currently written.
 pub(crate) fn write_id(cx: &EvalCx<'_>) -> SqlResult<u32> {
     match cx.drawn.borrow_mut().all().sequences.again(&Call::WriteId) {
         Some(id) => Ok(id as u32),
@@ -303,7 +304,8 @@ pub(crate) fn write_id(cx: &EvalCx<'_>) -> SqlResult<u32> {
     }
 }
 
-/// The lower half of the id of the transaction that wrote a row, and its command; zeros for a row that is gone.
+/// Returns the low 32 bits of the ID of the transaction that wrote a row, and its command ID. Returns zeros if the row no longer
+/// exists.
 pub(crate) fn writer(cx: &EvalCx<'_>, table: &Arc<TableInfo>, row: i64) -> SqlResult<(u32, u32)> {
     match cx.drawn.borrow_mut().all().sequences.again(&Call::Writer(table.oid, row)) {
         Some(packed) => Ok(((packed >> 32) as u32, packed as u32)),
@@ -313,7 +315,7 @@ pub(crate) fn writer(cx: &EvalCx<'_>, table: &Arc<TableInfo>, row: i64) -> SqlRe
 
 fn wait<T>(cx: &EvalCx<'_>, wanted: Wanted) -> SqlResult<T> {
     *cx.wanted.borrow_mut() = Some(wanted);
-    Err(SqlError::unsupported("a function that has to wait in this place"))
+    Err(SqlError::unsupported("calling a blocking function in this context"))
 }
 
 #[cfg(test)]
@@ -328,7 +330,7 @@ mod tests {
         drawn.repeat();
         assert_eq!((drawn.again(&a), drawn.again(&b)), (Some(10), None));
         drawn.taken.push((b, 5));
-        // It had to wait once more before it came to the second one.
+        // The evaluation was restarted again before it reached the second call.
         drawn.repeat();
         assert_eq!((drawn.again(&a), drawn.again(&b), drawn.again(&a)), (Some(10), Some(5), Some(11)));
         assert_eq!(drawn.again(&a), None);

@@ -10,10 +10,10 @@ use sextant_values::{Datum, SqlResult};
 use crate::SessionContext;
 use crate::expr::{EvalCx, Expr};
 
-/// The session of expressions that look at none.
+/// A placeholder session for evaluating expressions that do not depend on session state.
 pub(crate) static NOBODY: LazyLock<SessionContext> = LazyLock::new(|| SessionContext::new("", ""));
 
-/// The value of an expression that has the same one whoever asks, and when.
+/// Folds an expression to a constant. Returns `None` if it is not immutable or its evaluation fails.
 pub(crate) fn constant(expr: &Expr) -> Option<Datum> {
     match expr {
         Expr::Const(value) => Some(value.clone()),
@@ -22,12 +22,12 @@ pub(crate) fn constant(expr: &Expr) -> Option<Datum> {
     }
 }
 
-/// The value of an immutable expression over a row; `None` where that fails.
+/// Evaluates an immutable expression over a row. Returns `None` if evaluation fails.
 pub fn value(expr: &Expr, row: &[Datum]) -> Option<Datum> {
     expr.eval(row, &EvalCx::detached(&NOBODY)).ok().map(std::borrow::Cow::into_owned)
 }
 
-/// Whether a row passes an immutable condition; `None` where that fails.
+/// Whether a row satisfies an immutable condition. Returns `None` if evaluation fails.
 pub(crate) fn holds(condition: &Expr, row: &[Datum]) -> Option<bool> {
     condition.is_true(row, &EvalCx::detached(&NOBODY)).ok()
 }

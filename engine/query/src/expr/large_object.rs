@@ -3,10 +3,10 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-/// What a call wants.
+/// A large-object operation for the executor to perform.
 #[derive(Debug, Clone, Hash)]
 pub enum Wish {
-    /// A new object; 0 for any number.
+    /// Creates an object with this OID, or with any free OID if it is 0.
     Create(u32),
     CreateOf(u32, Arc<[u8]>),
     Unlink(u32),
@@ -14,17 +14,17 @@ pub enum Wish {
     Close(i32),
     Read(i32, i32),
     Write(i32, Arc<[u8]>),
-    /// From the start, from where it is, or from the end.
+    /// `lo_lseek`: the descriptor, the offset, and whether the offset counts from the start, the current position or the end.
     Seek(i32, i64, i32),
     Tell(i32),
     Truncate(i32, i64),
-    /// From a place on, so many bytes; -1 for all.
+    /// `lo_get`: the OID, the offset and the length, where -1 reads to the end.
     Get(u32, i64, i64),
     Put(u32, i64, Arc<[u8]>),
 }
 
 impl Wish {
-    /// What tells it from others while a row is evaluated again.
+    /// Returns a hash that identifies this call when a row is evaluated again.
     pub(crate) fn told_apart(&self) -> Vec<u8> {
         let mut hasher = DefaultHasher::new();
         self.hash(&mut hasher);

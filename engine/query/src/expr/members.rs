@@ -1,5 +1,5 @@
-//! Lists that a row's value is looked up in: `IN (1, 2 ...)`, `= ANY ($1)`. A long one that is the same for all rows becomes a set,
-//! once an execution.
+//! Membership tests against lists: `IN (1, 2, ...)` and `= ANY ($1)`. A long list that is the same for all rows is hashed once per
+//! execution.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::{Deref, DerefMut};
@@ -12,10 +12,10 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::{EvalCx, Expr};
 
-/// Shorter lists are compared one after the other.
+/// Lists up to this length are searched linearly.
 const SHORT: usize = 16;
 
-/// Tells lists apart. What is cloned has the same values.
+/// The identity of a list in the cache of hashed lists. A clone shares the ID because it has the same values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ListId(u64);
 
@@ -61,7 +61,7 @@ impl PartialEq for Members {
 }
 
 impl Members {
-    /// Its values as a set, if it is long and the same for all rows.
+    /// Returns the list as a hash set, if it is long and the same for all rows.
     pub(super) fn set(&self, ty: SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Arc<ValueSet>>> {
         if self.items.len() <= SHORT {
             return Ok(None);
@@ -79,7 +79,7 @@ impl Members {
     }
 }
 
-/// The elements of an array as a set, under the same conditions.
+/// Returns an array's elements as a hash set, if the array is long and the same for all rows.
 pub(super) fn set_of_array(
     id: ListId,
     (array, items): (&Expr, &[Datum]),
@@ -97,7 +97,7 @@ pub(super) fn set_of_array(
     })
 }
 
-/// Values to be looked up.
+/// A hash set of the values of a list.
 #[derive(Debug, Default)]
 pub(crate) struct ValueSet {
     keys: HashSet<Vec<u8>>,
@@ -115,7 +115,7 @@ impl ValueSet {
         self.keys.insert(bytes);
     }
 
-    /// Whether a value is among them; `None` where NULL leaves that open.
+    /// Whether the set contains `value`. Returns `None` if a NULL makes the result unknown.
     pub(super) fn contains(&self, value: &Datum, ty: SqlType) -> Option<bool> {
         if value.is_null() {
             return None;
@@ -129,7 +129,7 @@ impl ValueSet {
     }
 }
 
-/// The sets of an execution, by their lists; `None` for a list that changes from row to row.
+/// The hashed lists of one execution, by list ID. A list that varies from row to row maps to `None`.
 #[derive(Debug, Default)]
 pub struct ValueSets(Mutex<HashMap<ListId, Option<Arc<ValueSet>>>>);
 
@@ -150,7 +150,7 @@ impl EvalCx<'_> {
 }
 
 impl Expr {
-    /// True when it is made of constants, parameters and answers of sub-queries alone, which run once, before all else.
+    /// Whether the expression is the same for all rows: it depends only on constants, parameters and uncorrelated subqueries.
     fn is_given(&self) -> bool {
         match self {
             Expr::Const(_) | Expr::Param(_) | Expr::Subquery(_) => true,

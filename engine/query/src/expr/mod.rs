@@ -1,5 +1,5 @@
-//! Expressions, bound and typed: every operator and function is resolved to a Rust function, so evaluation looks
-//! nothing up. Evaluation is synchronous and borrows where it can.
+//! Bound, typed expressions and their evaluation. Every operator and function is already resolved to a Rust function, so
+//! evaluation needs no lookups. Evaluation is synchronous and borrows values where it can.
 
 mod answer;
 mod domain;
@@ -52,60 +52,61 @@ pub enum Expr {
     Const(Datum),
     /// A column of the input row.
     Column(usize),
-    /// A parameter, from 0.
+    /// A statement parameter (0-based).
     Param(usize),
-    /// An aggregate of the query, from 0; replaced by a column before a plan is made.
+    /// An aggregate of the query (0-based). It is replaced by a column reference before planning.
     Aggregate(usize),
-    /// What a function of the select list gives that has rows, from 0; replaced by a column before a plan is made.
+    /// A set-returning function in the select list (0-based). It is replaced by a column reference before planning.
     Set(usize),
-    /// A window function of the query, from 0; replaced like an aggregate.
+    /// A window function of the query (0-based). It is replaced by a column reference before planning.
     Window(usize),
-    /// GROUPING of expressions that are grouped by; replaced like an aggregate.
+    /// `GROUPING(...)` over grouping expressions. It is replaced by a column reference before planning.
     Grouping(Vec<Expr>),
-    /// An argument of the sub-query that this is in, from 0: something of the row around it.
+    /// An outer reference: an argument (0-based) of the enclosing correlated subquery.
     Outer(usize),
-    /// The value of a sub-query that looks at the row.
+    /// The value of a correlated subquery.
     SubPlan(Box<SubPlan>),
-    /// The value of a subquery that was run before (0-based).
+    /// The value of an uncorrelated subquery (0-based), which runs before the statement.
     Subquery(usize),
     Unary(&'static Unary, Box<Expr>),
     Binary(&'static Binary, Box<(Expr, Expr)>),
     Compare(Comparison, SqlType, Box<(Expr, Expr)>),
-    /// IS [NOT] DISTINCT FROM; true for NOT.
+    /// `IS [NOT] DISTINCT FROM`. The flag is true for NOT.
     Distinct(bool, SqlType, Box<(Expr, Expr)>),
     And(Vec<Expr>),
     Or(Vec<Expr>),
     Not(Box<Expr>),
-    /// IS [NOT] NULL; true for NOT.
+    /// `IS [NOT] NULL`. The flag is true for NOT.
     IsNull(bool, Box<Expr>),
-    /// IS [NOT] TRUE, FALSE: the value looked for, and NOT.
+    /// `IS [NOT] TRUE` or `IS [NOT] FALSE`: the value to test for, and whether the test is negated.
     IsBool(bool, bool, Box<Expr>),
-    /// Needle, list, type to compare as; true for NOT.
+    /// `[NOT] IN (list)`: the operand, the list, the comparison type, and whether the test is negated.
     In(Box<Expr>, Members, SqlType, bool),
-    /// Needle IN the rows of a subquery that was run before.
+    /// `[NOT] IN` over an uncorrelated subquery: the operand, the subquery's index, the comparison type, and whether the test is
+    /// negated.
     InSubquery(Box<Expr>, usize, SqlType, bool),
     Case(Vec<(Expr, Expr)>, Box<Expr>),
-    /// CASE with an operand that may be computed only once.
+    /// A CASE whose operand must be evaluated only once.
     Switch(Box<Switch>),
     Coalesce(Vec<Expr>),
-    /// GREATEST (true) and LEAST.
+    /// GREATEST if the flag is true, otherwise LEAST.
     Extreme(bool, SqlType, Vec<Expr>),
     Cast(Box<Cast>),
     Call(Box<Call>),
-    /// What a user made a routine for.
+    /// A call of a user-defined routine.
     Routine(Box<RoutineCall>),
-    /// ANY and ALL of an array.
+    /// An ANY or ALL comparison with an array.
     Quantified(Box<Quantified>),
-    /// ROW(...).
+    /// A `ROW(...)` constructor.
     Row(Arc<RowShape>, Vec<Expr>),
-    /// A field of a row, from 0.
+    /// A field (0-based) of a composite value.
     Field(Box<Expr>, usize),
     NextVal(Arc<SequenceInfo>),
-    /// A value that becomes one of a domain.
+    /// A coercion to a domain, which checks the domain's constraints.
     Domain(Box<Expr>, Arc<DomainRules>),
 }
 
-/// A call of a function or operator.
+/// A call of a built-in function or operator.
 #[derive(Debug, Clone)]
 pub struct Call {
     pub function: &'static Function,
@@ -113,7 +114,7 @@ pub struct Call {
     /// The types of the arguments.
     pub types: Vec<SqlType>,
     pub result: SqlType,
-    /// The last argument is an array whose elements are the arguments (VARIADIC).
+    /// Whether the last argument is a VARIADIC array that is expanded into separate arguments.
     pub spread: bool,
 }
 
@@ -124,37 +125,37 @@ pub struct Quantified {
     pub all: bool,
     pub left: Expr,
     pub array: Expr,
-    /// The comparison, over the left side and an element.
+    /// The comparison, evaluated over a two-column row of the left operand and one element.
     pub test: Expr,
 }
 
-/// A conversion.
+/// A type cast.
 #[derive(Debug, Clone)]
 pub struct Cast {
     pub expr: Expr,
     pub from: SqlType,
     pub to: SqlType,
     pub(crate) explicit: bool,
-    /// The enum type whose values it makes.
+    /// The target enum type, if this is a cast to an enum.
     pub of: Option<Arc<EnumType>>,
 }
 
-/// What evaluation may look at besides the row.
+/// The context of expression evaluation: everything an expression can read besides its input row.
 pub struct EvalCx<'a> {
     pub db: Option<&'a OpenDatabase>,
     pub ctx: &'a SessionContext,
     pub params: &'a [Datum],
-    /// What the subqueries came to.
+    /// The results of the statement's uncorrelated subqueries.
     pub subqueries: &'a [Answer],
-    /// The arguments of the sub-query that is run.
+    /// The outer references of the correlated subquery being run.
     pub outer: &'a [Datum],
-    /// What sub-queries that look at the row came to.
+    /// The cached results of correlated subqueries.
     pub remembered: Option<&'a dyn SubplanResults>,
-    /// What the catalog calls things.
+    /// The lookup of catalog object names.
     pub names: Names<'a>,
-    /// What evaluation could not wait for: see to it and evaluate again.
+    /// The asynchronous call that interrupted evaluation. The caller must perform it and evaluate again.
     pub wanted: RefCell<Option<Wanted>>,
-    /// What the row that is evaluated has drawn from sequences.
+    /// The memoized results of the current row's volatile calls.
     pub drawn: RefCell<Drawn>,
 }
 
@@ -170,42 +171,42 @@ pub trait SubplanResults: Sync {
     fn value_sets(&self) -> &ValueSets;
 }
 
-/// What an evaluation has to wait for.
+/// An asynchronous call that the executor must perform before evaluation can be retried.
 #[derive(Debug)]
 pub enum Wanted {
-    /// Values of a sequence: those reserved ran out.
+    /// Reserve more values of a sequence, because the reserved ones ran out.
     Values(Arc<SequenceInfo>),
-    /// Where a sequence stands, which is not in memory.
+    /// Load the position of a sequence, which is not cached.
     Position(Arc<SequenceInfo>),
-    /// `setval`: the value, and whether it counts as given.
+    /// Run `setval` with this value and `is_called` flag.
     Set(Arc<SequenceInfo>, i64, bool),
-    /// An advisory lock that somebody else holds.
+    /// Wait for an advisory lock that another session holds.
     Lock(Advisory),
-    /// `pg_sleep`.
+    /// Sleep for `pg_sleep`.
     Sleep(Duration),
-    /// The bytes of a relation's trees, or of the database; see [`drawn::size`].
+    /// Measure the size of a relation's B+trees. See [`drawn::size`].
     Size(u32, Vec<Tree>),
-    /// How much a database takes.
+    /// Measure the size of a database.
     DatabaseSize(u32),
-    /// An id for the transaction.
+    /// Get the transaction's ID, assigning one if necessary.
     Id,
-    /// The same, if it has one.
+    /// Get the transaction's ID, if one is assigned.
     KnownId,
-    /// Which transactions the statement sees.
+    /// Get the statement's snapshot, for `pg_current_snapshot`.
     Running,
-    /// The name under which others find the transaction's snapshot.
+    /// Export the transaction's snapshot and get the name under which other sessions can import it.
     Snapshot,
-    /// `crypt` of a password with a salt, which may take seconds.
+    /// Run `crypt` on a password and a salt, which may take seconds.
     Crypt(String, String),
-    /// The id that it writes rows under now.
+    /// Get the transaction ID under which rows are currently written.
     WriteId,
-    /// Something of a large object.
+    /// Perform a large-object operation.
     LargeObject(Wish),
-    /// Who wrote a row of a table.
+    /// Look up the transaction that wrote a row of a table.
     Writer(Arc<TableInfo>, i64),
-    /// What a sub-query comes to for the values of its arguments.
+    /// Run a correlated subquery with these outer values.
     Subquery(Arc<OuterSubquery>, Vec<Datum>),
-    /// What a routine gives for its arguments.
+    /// Call a user-defined routine with these arguments.
     Routine(Arc<Callee>, Vec<Datum>),
 }
 
@@ -214,7 +215,7 @@ impl<'a> EvalCx<'a> {
         EvalCx { db: Some(db), params, ..EvalCx::detached(ctx) }
     }
 
-    /// For expressions that look at nothing but their row.
+    /// Creates a context without a database, for expressions that read only their input row.
     pub(crate) fn detached(ctx: &'a SessionContext) -> EvalCx<'a> {
         EvalCx {
             db: None,
@@ -229,12 +230,12 @@ impl<'a> EvalCx<'a> {
         }
     }
 
-    /// The same with another state of the catalog.
+    /// Returns this context with names resolved in the catalog snapshot `view`.
     pub(crate) fn with_view(self, view: &'a CatalogView) -> EvalCx<'a> {
         EvalCx { names: Names::new(Some(view), &self.ctx.session().search_path), ..self }
     }
 
-    /// A row was evaluated to its end: what it drew is its own.
+    /// Ends the evaluation of a row and discards its memoized volatile results.
     pub fn row_done(&self) {
         self.drawn.borrow_mut().clear();
         self.ctx.row_done();
@@ -243,12 +244,12 @@ impl<'a> EvalCx<'a> {
         }
     }
 
-    /// How values are written and read.
+    /// Returns the settings for converting values to and from text.
     pub fn formatting(&self) -> Formatting<'_> {
         self.ctx.formatting(&self.names)
     }
 
-    /// The catalog as the statement sees it.
+    /// Returns the statement's catalog snapshot.
     pub fn view(&self) -> SqlResult<Arc<CatalogView>> {
         match self.ctx.view() {
             Some(view) => Ok(view.clone()),
@@ -257,10 +258,10 @@ impl<'a> EvalCx<'a> {
     }
 
     pub fn db(&self) -> SqlResult<&'a OpenDatabase> {
-        self.db.ok_or_else(|| SqlError::internal("an expression of a row looks at the database"))
+        self.db.ok_or_else(|| SqlError::internal("an expression needs the database but was evaluated without one"))
     }
 
-    /// The values of a sub-query.
+    /// Returns the value set of the uncorrelated IN subquery number `n`.
     pub fn list(&self, n: usize) -> SqlResult<&'a ValueList> {
         match self.subqueries.get(n) {
             Some(Answer::List(list)) => Ok(list),
@@ -271,7 +272,7 @@ impl<'a> EvalCx<'a> {
 }
 
 pub(crate) fn not_run() -> SqlError {
-    SqlError::internal("a subquery that was not run")
+    SqlError::internal("the result of a subquery or routine call is not available")
 }
 
 fn borrowed(datum: &Datum) -> SqlResult<Cow<'_, Datum>> {
@@ -287,7 +288,7 @@ fn boolean<'a>(value: Option<bool>) -> SqlResult<Cow<'a, Datum>> {
 }
 
 impl Expr {
-    /// The value for a row.
+    /// Evaluates the expression for a row.
     pub fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
         match self {
             Expr::Const(datum) => borrowed(datum),
@@ -401,7 +402,7 @@ impl Expr {
         }
     }
 
-    /// True only if the value is TRUE. As in PostgreSQL, what stands behind a part that is not is not asked, NULL included.
+    /// Whether the expression evaluates to TRUE. As in PostgreSQL, an AND stops at the first operand that is FALSE or NULL.
     pub fn is_true(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<bool> {
         if let Expr::And(parts) = self {
             for part in parts {
@@ -415,7 +416,7 @@ impl Expr {
     }
 }
 
-/// AND: FALSE wins over NULL.
+/// Evaluates AND in three-valued logic, where FALSE takes precedence over NULL.
 fn all(parts: &[Expr], row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
     let mut result = Some(true);
     for part in parts {
@@ -428,7 +429,7 @@ fn all(parts: &[Expr], row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>
     Ok(result)
 }
 
-/// OR: TRUE wins over NULL.
+/// Evaluates OR in three-valued logic, where TRUE takes precedence over NULL.
 fn any(parts: &[Expr], row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
     let mut result = Some(false);
     for part in parts {
@@ -496,7 +497,7 @@ impl Call {
                     values.extend_from_slice(&last.items);
                     types.to_mut().resize(values.len(), last.element);
                 }
-                // To this one alone no array is an empty one.
+                // Only `format` treats a NULL VARIADIC array as an empty one.
                 _ if self.function.name == "format" => {}
                 _ => return Ok(Datum::Null),
             }
@@ -521,7 +522,7 @@ impl SubPlan {
 }
 
 impl Quantified {
-    /// What its sides are compared as, if it says whether the left one is an element: `= ANY`, or is none: `<> ALL`.
+    /// Returns the comparison type if this is a membership test, that is `= ANY` or `<> ALL`.
     pub fn membership(&self) -> Option<SqlType> {
         let Expr::Compare(op, ty, pair) = &self.test else { return None };
         let wanted = if self.all { Comparison::Ne } else { Comparison::Eq };

@@ -1,7 +1,7 @@
-//! Calls of routines that users made.
+//! Calls of user-defined routines.
 //!
-//! A function that is one expression is evaluated where it is called. Any other has to be waited for, as a sub-query has: the
-//! expression asks for it, and is evaluated again when it has run ([`Wanted::Routine`]).
+//! A function whose body is a single expression is evaluated inline. Any other routine runs asynchronously, like a correlated
+//! subquery: evaluation requests the call ([`Wanted::Routine`]) and is retried when the result is available.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -12,26 +12,26 @@ use sextant_values::{Datum, RowShape, SqlResult, SqlType};
 
 use super::{EvalCx, Expr, Wanted, bytes_of, not_run};
 
-/// What is called, with the types of one call.
+/// A user-defined routine with its types resolved for one call site.
 #[derive(Debug)]
 pub struct Callee {
     pub routine: Arc<RoutineInfo>,
-    /// Of each parameter that takes a value.
+    /// The type of each input parameter.
     pub types: Vec<SqlType>,
     pub result: SqlType,
-    /// The columns of a result that has several.
+    /// The row type of the result, if it has several columns.
     pub shape: Option<Arc<RowShape>>,
-    /// What it comes to over its arguments, where that is one expression.
+    /// The inlined body, if it is a single expression over the arguments.
     pub direct: Option<Expr>,
-    /// It is run while an expression is evaluated.
+    /// Whether the routine runs asynchronously in the middle of expression evaluation.
     pub waits: bool,
 }
 
-/// A call.
+/// A call of a user-defined routine.
 #[derive(Debug, Clone)]
 pub struct RoutineCall {
     pub callee: Arc<Callee>,
-    /// One for each parameter that takes a value.
+    /// One argument for each input parameter.
     pub args: Vec<Expr>,
 }
 

@@ -11,7 +11,7 @@ use sextant_values::{
     SqlResult, SqlType, TimeTz, UserTypes, decode_binary, encode_binary,
 };
 
-/// Values as bytes that are equal for equal values only.
+/// Encodes values as bytes. Two encodings are equal only if the values are equal.
 pub fn bytes_of(values: &[Datum]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(16 * values.len());
     put_row(values, &mut bytes);
@@ -19,10 +19,10 @@ pub fn bytes_of(values: &[Datum]) -> Vec<u8> {
 }
 
 fn damaged() -> SqlError {
-    SqlError::corrupt("a temporary file is not as it was written")
+    SqlError::corrupt("a temporary file contains a corrupt row")
 }
 
-/// Appends a row's bytes: a byte of kind and the value's bytes for each column, those of strings behind their length.
+/// Appends an encoded row. Each column is a tag byte followed by the value, and strings are prefixed with their length.
 pub fn put_row(row: &[Datum], out: &mut Vec<u8>) {
     for datum in row {
         put(datum, out);
@@ -128,7 +128,8 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
     }
 }
 
-/// Elements and fields are compared by the type that their value carries, so its collation must come back too.
+/// Appends a type. The collation is included because array elements and record fields are compared by the type that their value
+/// carries.
 fn put_type(ty: SqlType, out: &mut Vec<u8>) {
     out.extend_from_slice(&ty.oid.to_le_bytes());
     out.extend_from_slice(&ty.typmod.to_le_bytes());
@@ -146,7 +147,7 @@ fn put_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-/// What is still to be read of a row.
+/// The unread remainder of an encoded row.
 struct Rest<'b>(&'b [u8]);
 
 impl<'b> Rest<'b> {
@@ -198,7 +199,7 @@ impl<'b> Rest<'b> {
                 key: self.string()?.into(),
                 name: self.text()?.into(),
                 of: self.text()?.into(),
-                // It is a value already.
+                // The label is already in use as a value.
                 fresh: false,
             })),
             16 => Datum::Uuid(self.fixed()?),

@@ -1,4 +1,4 @@
-//! Functions that give rows, in FROM and in select lists.
+//! Set-returning function calls in FROM and in select lists.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, functions};
 
 use super::{EvalCx, Expr, RoutineCall};
 
-/// A call of a function that gives rows.
+/// A call of a built-in set-returning function.
 #[derive(Debug, Clone)]
 pub struct RowsCall {
     pub function: &'static RowsFunction,
@@ -15,34 +15,34 @@ pub struct RowsCall {
     /// The types of the arguments.
     pub types: Vec<SqlType>,
     pub result: SqlType,
-    /// The columns that the statement declares.
+    /// The column definition list that the statement supplies, if any.
     pub declared: Option<Arc<RowShape>>,
 }
 
-/// Where rows come from.
+/// The source of the rows of a function scan or set-returning select list item.
 #[derive(Debug, Clone)]
 pub enum RowsSource {
     Call(RowsCall),
-    /// A routine that a user made, with the columns that the statement declares.
+    /// A user-defined routine, with the statement's column definition list, if any.
     Routine(RoutineCall, Option<Arc<RowShape>>),
-    /// One row of this value.
+    /// A scalar expression, which produces a single row.
     Value(Expr),
 }
 
-/// How many columns are made of what a source gives.
+/// How the values that a source returns are mapped to output columns.
 #[derive(Debug, Clone)]
 pub(crate) enum RowsForm {
-    /// As many values as it gives.
+    /// Each of this many values becomes a column.
     Values(usize),
-    /// The fields of the one row that it gives as a value.
+    /// The source returns one composite value, which is expanded into this many columns.
     Fields(usize),
-    /// The same where nothing but the statement says what they are.
+    /// The source returns one `record` value, which is expanded according to the statement's column definition list.
     Declared(Arc<RowShape>),
-    /// One row as a value of the several that it gives.
+    /// The source's values are packed into a single composite column.
     Record(Arc<RowShape>),
 }
 
-/// Rows in their form.
+/// A row source together with the mapping of its values to columns.
 #[derive(Debug, Clone)]
 pub struct RowsItem {
     pub source: RowsSource,
@@ -50,7 +50,7 @@ pub struct RowsItem {
 }
 
 impl RowsCall {
-    /// Its rows for one row of the input.
+    /// Starts the function for one input row and returns its rows.
     fn begin(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
         let mut values = Vec::with_capacity(self.args.len());
         for arg in &self.args {
@@ -90,7 +90,7 @@ impl PartialEq for RowsSource {
 }
 
 impl RowsSource {
-    /// The expressions in it.
+    /// Returns the argument expressions of the source.
     pub fn exprs(&self) -> &[Expr] {
         match self {
             RowsSource::Call(call) => &call.args,
@@ -99,7 +99,7 @@ impl RowsSource {
         }
     }
 
-    /// The same, to change them.
+    /// Returns the argument expressions of the source, mutably.
     pub(crate) fn exprs_mut(&mut self) -> &mut [Expr] {
         match self {
             RowsSource::Call(call) => &mut call.args,
@@ -108,7 +108,7 @@ impl RowsSource {
         }
     }
 
-    /// As EXPLAIN calls it.
+    /// Returns the name that EXPLAIN shows for the source.
     pub fn name(&self) -> &str {
         match self {
             RowsSource::Call(call) => call.function.function.name,
@@ -118,7 +118,7 @@ impl RowsSource {
         }
     }
 
-    /// True when each run may give other rows.
+    /// Whether the source may return different rows on each run.
     pub fn is_volatile(&self) -> bool {
         let is_volatile = match self {
             RowsSource::Call(call) => call.function.function.volatility == Volatility::Volatile,
@@ -130,7 +130,7 @@ impl RowsSource {
 }
 
 impl RowsItem {
-    /// The number of columns.
+    /// Returns the number of output columns.
     pub fn width(&self) -> usize {
         match &self.form {
             RowsForm::Values(count) | RowsForm::Fields(count) => *count,
@@ -139,11 +139,11 @@ impl RowsItem {
         }
     }
 
-    /// Its rows for one row of the input.
+    /// Starts the source for one input row and returns its rows.
     pub fn begin(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
         match &self.source {
             RowsSource::Call(call) => call.begin(row, cx),
-            RowsSource::Routine(..) => Err(SqlError::internal("a routine that nothing waits for")),
+            RowsSource::Routine(..) => Err(SqlError::internal("a set-returning routine was called synchronously")),
             RowsSource::Value(value) => {
                 let value = value.eval(row, cx)?.into_owned();
                 Ok(Box::new(std::iter::once(Ok(vec![value]))))
@@ -151,7 +151,7 @@ impl RowsItem {
         }
     }
 
-    /// Appends the columns of a row.
+    /// Maps one row of the source to output columns and appends them to `out`.
     pub fn put(&self, values: Vec<Datum>, out: &mut Vec<Datum>) -> SqlResult<()> {
         match &self.form {
             RowsForm::Values(_) => out.extend(values),

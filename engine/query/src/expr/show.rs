@@ -1,4 +1,4 @@
-//! Expressions as EXPLAIN shows them.
+//! Formats expressions for EXPLAIN.
 
 use std::fmt::Write;
 
@@ -7,7 +7,7 @@ use sextant_values::{Datum, Formatting, SqlType, text_of};
 use super::Expr;
 
 impl Expr {
-    /// As text, with names for the columns.
+    /// Formats the expression as text, using `names` to name its columns.
     pub fn show(&self, names: &dyn Fn(usize) -> String) -> String {
         let list =
             |parts: &[Expr], by: &str| parts.iter().map(|p| p.show(names)).collect::<Vec<_>>().join(by);

@@ -1,5 +1,5 @@
-//! `CASE x WHEN ...` and NULLIF where `x` may be another each time that it is computed. Of any other `x` they are conditions, which the
-//! planner understands.
+//! `CASE x WHEN ...` and NULLIF for a volatile `x`, which must be evaluated only once. With any other `x` they are bound as plain
+//! conditions, which the planner can analyze.
 
 use std::borrow::Cow;
 
@@ -7,19 +7,19 @@ use sextant_values::{Datum, SqlResult, SqlType, compare};
 
 use super::{EvalCx, Expr};
 
-/// See the module.
+/// A CASE or NULLIF expression that evaluates its operand exactly once.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Switch {
     pub operand: Expr,
     pub(crate) arms: Vec<Arm>,
-    /// `None` for the operand itself.
+    /// The ELSE result. `None` returns the operand itself, as NULLIF does.
     pub otherwise: Option<Expr>,
 }
 
-/// WHEN ... THEN.
+/// One `WHEN ... THEN ...` branch.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Arm {
-    /// The operand as it is compared here, over a row that has nothing but its value.
+    /// The operand coerced to this branch's comparison type. It is evaluated over a row that holds only the operand's value.
     pub(crate) converted: Expr,
     pub(crate) ty: SqlType,
     pub(crate) when: Expr,
@@ -38,13 +38,13 @@ impl Switch {
         self.otherwise.as_ref().map_or(Ok(operand), |otherwise| otherwise.eval(row, cx))
     }
 
-    /// Those that look at the row.
+    /// Returns the subexpressions that are evaluated over the input row.
     pub(super) fn parts(&self) -> impl Iterator<Item = &Expr> {
         let arms = self.arms.iter().flat_map(|arm| [&arm.when, &arm.then]);
         std::iter::once(&self.operand).chain(arms).chain(&self.otherwise)
     }
 
-    /// The same, to change them.
+    /// Returns the subexpressions that are evaluated over the input row, mutably.
     pub(super) fn parts_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
         let arms = self.arms.iter_mut().flat_map(|arm| [&mut arm.when, &mut arm.then]);
         std::iter::once(&mut self.operand).chain(arms).chain(&mut self.otherwise)

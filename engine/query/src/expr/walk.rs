@@ -1,4 +1,4 @@
-//! Looking at an expression's parts, changing them, and comparing expressions.
+//! Traversal, rewriting, volatility analysis and comparison of expressions.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlType, TypeClass, oids};
 
 use super::Expr;
 
-/// Functions that wait whenever they are called.
+/// Built-in functions that suspend evaluation on every call.
 const WAITING: &[&str] = &[
     "crypt",
     "pg_sleep",
@@ -27,18 +27,18 @@ const WAITING: &[&str] = &[
     "lo_put",
     "lo_unlink",
 ];
-/// Volatile functions of conditions that leave nothing behind.
+/// Volatile functions that have no side effects.
 const LOOKING: &[&str] = &["random", "clock_timestamp"];
 
 impl Expr {
-    /// How many levels it has.
+    /// Returns the height of the expression tree.
     pub fn depth(&self) -> usize {
         let mut deepest = 0;
         self.each_part(&mut |part| deepest = deepest.max(part.depth()));
         deepest + 1
     }
 
-    /// Calls `f` with each direct part.
+    /// Calls `f` on each direct child expression.
     pub(crate) fn each_part<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
         match self {
             Expr::Const(_)
@@ -62,7 +62,7 @@ impl Expr {
             Expr::Call(call) => call.args.iter().for_each(f),
             Expr::Routine(call) => call.args.iter().for_each(f),
             Expr::SubPlan(plan) => plan.args.iter().for_each(f),
-            // The test looks at nothing of the row.
+            // `test` is not visited, because it does not read the input row.
             Expr::Quantified(of) => {
                 f(&of.left);
                 f(&of.array);
@@ -83,7 +83,7 @@ impl Expr {
         }
     }
 
-    /// Calls `f` with each direct part, to change it.
+    /// Calls `f` on each direct child expression, mutably.
     pub fn each_part_mut(&mut self, f: &mut dyn FnMut(&mut Expr)) {
         match self {
             Expr::Const(_)
@@ -127,7 +127,7 @@ impl Expr {
         }
     }
 
-    /// True if it, or a part of it, passes the test.
+    /// Whether this expression or any subexpression satisfies `test`.
     pub fn any(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
         if test(self) {
             return true;
@@ -137,7 +137,7 @@ impl Expr {
         found
     }
 
-    /// The columns that it reads.
+    /// Appends the input columns that the expression reads to `out`.
     pub fn columns(&self, out: &mut Vec<usize>) {
         if let Expr::Column(n) = self {
             out.push(*n);
@@ -145,7 +145,7 @@ impl Expr {
         self.each_part(&mut |part| part.columns(out));
     }
 
-    /// Moves its columns: what was column n is column `to(n)`.
+    /// Renumbers the column references: column `n` becomes column `to(n)`.
     pub(crate) fn shift_columns(&mut self, to: &dyn Fn(usize) -> usize) {
         if let Expr::Column(n) = self {
             *n = to(*n);
@@ -153,7 +153,7 @@ impl Expr {
         self.each_part_mut(&mut |part| part.shift_columns(to));
     }
 
-    /// Puts expressions in the place of its columns.
+    /// Replaces each reference to column `n` with `by[n]`.
     pub fn substitute(&mut self, by: &[Expr]) {
         if let Expr::Column(n) = self {
             *self = by[*n].clone();
@@ -162,7 +162,7 @@ impl Expr {
         self.each_part_mut(&mut |part| part.substitute(by));
     }
 
-    /// Puts what a sub-query is given in the place of its arguments.
+    /// Replaces each outer reference with the subquery's corresponding argument in `args`.
     pub(crate) fn enter_around(&mut self, args: &[Expr]) {
         if let Expr::Outer(n) = self {
             *self = args[*n].clone();
@@ -171,8 +171,8 @@ impl Expr {
         self.each_part_mut(&mut |part| part.enter_around(args));
     }
 
-    /// True when it has something in it that is run while it is evaluated, a sub-query or a routine: only where that can be waited
-    /// for.
+    /// Whether evaluation may suspend to run a correlated subquery, a routine or a blocking function. Such an expression can only
+    /// be placed in an operator that can wait.
     pub fn has_subplan(&self) -> bool {
         self.any(&mut |part| match part {
             Expr::SubPlan(_) => true,
@@ -182,12 +182,13 @@ impl Expr {
         })
     }
 
-    /// True when it has a sub-query in it that looks at the row.
+    /// Whether the expression contains a correlated subquery.
     pub fn has_subquery(&self) -> bool {
         self.any(&mut |part| matches!(part, Expr::SubPlan(_)))
     }
 
-    /// True when it is the same for every row of an execution, and known before: no columns, and nothing that changes by call.
+    /// Whether the value is the same for every row of an execution and can be computed in advance: the expression reads no columns
+    /// and calls nothing volatile.
     pub fn is_stable(&self) -> bool {
         !self.any(&mut |part| match part {
             Expr::SubPlan(_) => true,
@@ -200,13 +201,13 @@ impl Expr {
         })
     }
 
-    /// True when it may be another each time that it is computed from the same row.
+    /// Whether repeated evaluation over the same row may return different values.
     pub fn is_volatile(&self) -> bool {
         self.is_volatile_beside(&[])
     }
 
-    /// True when it may call a volatile routine that runs statements. Such a routine sees what the statement has done to earlier rows,
-    /// so each row has to be finished before this is evaluated for the next.
+    /// Whether the expression may call a volatile routine that runs statements. Such a routine sees the statement's changes to
+    /// earlier rows, so each row must be finished before the expression is evaluated for the next.
     pub fn sees_earlier_rows(&self) -> bool {
         self.any(&mut |part| match part {
             Expr::Routine(call) => call.callee.waits && call.volatility() == Volatility::Volatile,
@@ -216,12 +217,13 @@ impl Expr {
         })
     }
 
-    /// True when it matters for how many rows it is computed: it takes a lock, draws from a sequence, or may write.
+    /// Whether the expression may have side effects, such as taking a lock, advancing a sequence or writing. If so, the number of
+    /// rows it is evaluated for matters.
     pub fn has_effect(&self) -> bool {
         self.is_volatile_beside(LOOKING)
     }
 
-    /// Whether it is volatile by anything but these functions.
+    /// Whether the expression is volatile, ignoring calls of the listed functions.
     fn is_volatile_beside(&self, functions: &[&str]) -> bool {
         self.any(&mut |part| match part {
             Expr::NextVal(_) => true,
@@ -235,13 +237,13 @@ impl Expr {
         })
     }
 
-    /// True when it is the same whenever it is computed from the same row.
+    /// Whether the value depends only on the input row.
     pub(crate) fn is_immutable(&self) -> bool {
         !self.any(&mut |part| match part {
             Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::Set(_) => true,
             Expr::NextVal(_) | Expr::Subquery(_) | Expr::Param(_) => true,
             Expr::Outer(_) | Expr::SubPlan(_) => true,
-            // Its conditions may be changed.
+            // A domain's constraints can be altered.
             Expr::Domain(..) => true,
             Expr::Call(call) => call.function.volatility != Volatility::Immutable,
             Expr::Routine(call) => call.volatility() != Volatility::Immutable,
@@ -251,7 +253,7 @@ impl Expr {
         })
     }
 
-    /// True when no function within it changes more often than that.
+    /// Whether no function in the expression is more volatile than `most`.
     fn is_pure(&self, most: Volatility) -> bool {
         !self.any(&mut |part| match part {
             Expr::Call(call) => match most {
@@ -266,7 +268,7 @@ impl Expr {
         })
     }
 
-    /// AND of parts; TRUE of none.
+    /// Combines conditions with AND. Returns `None`, meaning TRUE, if there are none.
     pub fn and(mut parts: Vec<Expr>) -> Option<Expr> {
         match parts.len() {
             0 => None,
@@ -275,7 +277,7 @@ impl Expr {
         }
     }
 
-    /// Splits a condition at its ANDs.
+    /// Splits a condition into its conjuncts and appends them to `out`.
     pub fn conjuncts(self, out: &mut Vec<Expr>) {
         match self {
             Expr::And(parts) => parts.into_iter().for_each(|p| p.conjuncts(out)),
@@ -286,7 +288,7 @@ impl Expr {
 }
 
 impl PartialEq for Expr {
-    /// Same shape, same meaning: for matching GROUP BY and ORDER BY expressions with the select list.
+    /// Structural equality, used to match GROUP BY and ORDER BY expressions with the select list.
     fn eq(&self, other: &Expr) -> bool {
         use Expr as E;
         match (self, other) {
@@ -336,7 +338,7 @@ impl PartialEq for Expr {
     }
 }
 
-/// Whether a conversion looks at the time zone, at how values are written, or at names.
+/// Whether a cast depends on the time zone, on output format settings or on catalog names.
 fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     if let (Some(from), Some(to)) = (from.element(), to.element()) {
         return depends_on_session(from, to);
@@ -351,7 +353,7 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     let written = |a: SqlType, b: SqlType| is_styled(a) && b.class() == TypeClass::String;
     let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
     let gets_zone = zoned(from) != zoned(to) || to.oid == oids::TIMETZ && from.oid != to.oid;
-    // A label may get another name.
+    // An enum label can be renamed.
     let named = from.is_enum() != to.is_enum();
     named || gets_zone || written(from, to) || written(to, from)
 }

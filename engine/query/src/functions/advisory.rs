@@ -1,7 +1,7 @@
-//! pg_advisory_lock and its kin.
+//! Advisory lock functions, such as `pg_advisory_lock`.
 //!
-//! A function cannot wait. One that would says what for and fails; whoever evaluates it waits and evaluates the row again
-//! (`sextant_executor`).
+//! Evaluation is synchronous, so a function cannot block. If the lock is held, the function records a pending call and fails. The
+//! executor (`sextant_executor`) then waits for the lock and evaluates the row again.
 
 use sextant_tables::txn::{Advisory, Scope, SessionLocks};
 use sextant_values::{Datum, SqlError, SqlResult, function};
@@ -13,7 +13,7 @@ fn locks<'a>(cx: &'a EvalCx<'_>) -> SqlResult<&'a SessionLocks> {
     cx.ctx.locks().ok_or_else(|| SqlError::internal("advisory locks outside of a session"))
 }
 
-/// What the arguments mean: one bigint, or two integers.
+/// Builds a lock request from the arguments: either one `bigint` or two `integer`s.
 fn wish(args: &[Datum], shared: bool, scope: Scope) -> Advisory {
     let n = |at: usize| args.get(at).and_then(Datum::as_i64).unwrap_or_default() as u64;
     let is_pair = args.len() > 1;
@@ -26,7 +26,7 @@ fn lock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
         return Ok(Datum::text(""));
     }
     *cx.wanted.borrow_mut() = Some(Wanted::Lock(wish));
-    Err(SqlError::unsupported("waiting for an advisory lock in this place"))
+    Err(SqlError::unsupported("waiting for an advisory lock in this context"))
 }
 
 fn try_lock(cx: &EvalCx<'_>, wish: Advisory) -> SqlResult<Datum> {
@@ -42,7 +42,7 @@ fn unlock_all(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     Ok(Datum::text(""))
 }
 
-/// A function on one bigint and the same on two integers.
+/// Declares both overloads of a function: one for a `bigint` key and one for two `integer` keys.
 macro_rules! both {
     ($name:literal -> $result:ident, $run:ident, $shared:literal, $scope:ident) => {
         [

@@ -1,19 +1,20 @@
-//! Putting values into arrays and jsonb: what `SET a[1] = x`, `SET a[1:2] = x` and `SET j['x'] = y` make of them.
+//! Subscripted assignment to arrays and jsonb: `SET a[1] = x`, `SET a[1:2] = x` and `SET j['x'] = y`.
 
 use sextant_values::functions::Call;
 use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, SqlType, function, json, sqlstate};
 
 use super::{Function, Run};
 
-/// The array, the element, then its subscripts.
+/// Assigns an array element. The arguments are the array, the new element and the subscripts.
 pub(crate) static ASSIGN_ELEMENT: Function =
     function!("array_set_element", variadic [ANYARRAY, ANY] -> ANYARRAY, Run::Values(set_element));
 
-/// The array, the values, then two bounds a dimension; an open one is of type `void`.
+/// Assigns an array slice. The arguments are the array, the new values and two bounds per dimension. An omitted bound has the type
+/// `void`.
 pub(crate) static ASSIGN_SLICE: Function =
     function!("array_set_slice", variadic [ANYARRAY, ANY] -> ANYARRAY, Run::Values(set_slice));
 
-/// A jsonb, the new value, then its subscripts, as text but for numbers.
+/// Assigns into a jsonb value. The arguments are the value, the new member and the subscripts, each either an integer or text.
 pub(crate) static ASSIGN_MEMBER: Function =
     function!("jsonb_set_element", variadic [JSONB, ANY] -> JSONB, Run::Values(set_member));
 
@@ -35,13 +36,13 @@ fn number(datum: &Datum) -> SqlResult<i32> {
     datum.as_i64().and_then(|n| i32::try_from(n).ok()).ok_or_else(null)
 }
 
-/// The array that is there; one without elements for NULL.
+/// Returns the array being assigned to, treating NULL as an empty array.
 fn array(cx: &Call<'_>, datum: &Datum) -> Array {
     let element = cx.result.element().unwrap_or(SqlType::TEXT);
     datum.as_array().cloned().unwrap_or_else(|| Array::of(element, Vec::new()))
 }
 
-/// An array of one dimension that reaches from `low` to `high`, too; new elements are NULL.
+/// Extends a one-dimensional array with NULLs so that it covers `low..=high`.
 fn grown(array: Array, low: i32, high: i32) -> SqlResult<Array> {
     let [dim] = array.dims[..] else { return Ok(array) };
     let (first, last) = (dim.lower.min(low), dim.upper().max(high));
@@ -79,7 +80,7 @@ fn set_element(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::array(array))
 }
 
-/// Where an element is among all.
+/// Returns the flat index of the element with these subscripts.
 fn place(array: &Array, at: &[i32]) -> Option<usize> {
     array.dims.iter().zip(at).try_fold(0, |place, (dim, at)| {
         let offset = at.checked_sub(dim.lower).filter(|offset| (0..dim.len).contains(offset))?;
@@ -135,7 +136,7 @@ fn set_slice(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
         if let Some(place) = place(&array, &at) {
             array.items[place] = item;
         }
-        // The innermost subscript moves first.
+        // The innermost subscript varies fastest.
         for (at, (low, high)) in at.iter_mut().zip(&ranges).rev() {
             if *at < *high {
                 *at += 1;

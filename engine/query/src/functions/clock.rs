@@ -1,4 +1,4 @@
-//! What changes by itself: time, and chance.
+//! Functions that depend on the clock or on random numbers.
 
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, TimeTz, TimeZone, USECS_PER_DAY, age, crypt, function, now_micros,
@@ -12,7 +12,7 @@ fn zone<'a>(cx: &'a EvalCx<'_>) -> &'a TimeZone {
     &cx.ctx.session().styles.timezone
 }
 
-/// From a point in time to this day's midnight.
+/// Implements the one-argument `age`: the interval from `since` to today's midnight.
 fn until_today(cx: &EvalCx<'_>, since: &Datum) -> Datum {
     let midnight = zone(cx).to_local(cx.ctx.transaction_start).div_euclid(USECS_PER_DAY) * USECS_PER_DAY;
     match since {
@@ -22,14 +22,14 @@ fn until_today(cx: &EvalCx<'_>, since: &Datum) -> Datum {
     }
 }
 
-/// Fills bytes by the system's source of chance.
+/// Fills `bytes` from the operating system's random number generator.
 fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
     getrandom::fill(bytes)
         .map_err(|error| SqlError::internal(format!("could not generate random values: {error}")))?;
     Ok(bytes)
 }
 
-/// The arguments are a text or bytes, a password, and perhaps options.
+/// Implements `pgp_sym_encrypt`. The arguments are the text or bytes, a password and optional options.
 fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     drawn::once(cx, "pgp_sym_encrypt", || {
         let mut chance = [0; pgp::CHANCE_BYTES];
@@ -39,16 +39,16 @@ fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     })
 }
 
-/// What a password is salted with.
+/// Implements `gen_salt`.
 fn salt(kind: &Datum, rounds: Option<i64>) -> SqlResult<Datum> {
     let mut bytes = [0; 16];
     random(&mut bytes)?;
     crypt::salt(kind.as_str().unwrap_or_default(), rounds, &bytes).map(Datum::text)
 }
 
-/// A uuid of version 1: the time, and chance in place of a network card's address.
+/// Generates a version 1 UUID from the current time, with random bytes in place of a MAC address.
 fn time_uuid() -> SqlResult<Datum> {
-    /// Microseconds from the Gregorian calendar's first day to 2000-01-01.
+    /// Microseconds from the start of the Gregorian calendar to 2000-01-01.
     const GREGORIAN: i64 = 13_165_977_600_000_000;
     let mut id = [0; 16];
     random(&mut id)?;
@@ -61,7 +61,7 @@ fn time_uuid() -> SqlResult<Datum> {
     Ok(Datum::Uuid(id))
 }
 
-/// A uuid of version 4.
+/// Generates a version 4 (random) UUID.
 fn random_uuid() -> SqlResult<Datum> {
     let mut id = [0; 16];
     random(&mut id)?;
@@ -70,7 +70,7 @@ fn random_uuid() -> SqlResult<Datum> {
     Ok(Datum::Uuid(id))
 }
 
-/// The time of now as text.
+/// Implements `timeofday`, which returns the current time as text.
 fn time_of_day(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let types = [SqlType::TIMESTAMPTZ, SqlType::TEXT];
     let shown = super::find("to_char", &types).map_err(|_| SqlError::internal("there is no to_char"))?;
@@ -104,7 +104,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "age", [TIMESTAMP] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
     function!(stable "age", [TIMESTAMPTZ] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
     function!(volatile "gen_random_uuid", [] -> UUID, |cx, _| drawn::once(cx, "gen_random_uuid", random_uuid)),
-    // Of the extensions uuid-ossp and pgcrypto, which frameworks take for granted.
+    // These functions belong to the uuid-ossp and pgcrypto extensions, which frameworks expect to be available.
     function!(volatile "uuid_generate_v4", [] -> UUID, |cx, _| drawn::once(cx, "uuid_generate_v4", random_uuid)),
     function!(volatile "uuid_generate_v1", [] -> UUID, |cx, _| drawn::once(cx, "uuid_generate_v1", time_uuid)),
     function!(volatile "uuid_generate_v1mc", [] -> UUID, |cx, _| drawn::once(cx, "uuid_generate_v1mc", time_uuid)),

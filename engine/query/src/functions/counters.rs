@@ -1,5 +1,5 @@
-//! The functions behind PostgreSQL's statistics of tables, which tools for administration call. What is not counted is NULL, as in the
-//! views (`system::statistics`).
+//! PostgreSQL's table statistics functions (`pg_stat_get_*`), which administration tools call. Counters that Sextant does not
+//! track are NULL, as in the views of `system::statistics`.
 
 use sextant_values::{Datum, SqlResult, function};
 
@@ -10,7 +10,7 @@ fn uncounted(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Null)
 }
 
-/// Nothing is kept that could be reset or flushed.
+/// Does nothing, because there are no counters to reset or flush.
 fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(""))
 }

@@ -1,4 +1,4 @@
-//! What relations are defined as: pg_get_indexdef() and its kin, in PostgreSQL's words.
+//! Functions that print the definitions of relations and constraints as PostgreSQL does, such as `pg_get_indexdef()`.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ fn names(table: &TableInfo, columns: &[usize]) -> String {
     names.join(", ")
 }
 
-/// A table's name, with its schema's unless the name alone finds it.
+/// Returns a table's name, qualified with its schema unless the search path finds it.
 fn shown_table(cx: &EvalCx<'_>, table: &TableInfo) -> String {
     cx.names.object_name(SqlType::REGCLASS, table.oid).unwrap_or_else(|| quoted(&table.name))
 }
@@ -42,12 +42,12 @@ fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult
         true => shown_table(cx, table),
         false => format!("{}.{}", quoted(&table.schema), quoted(&table.name)),
     };
-    // Partitions have theirs, which are said apart.
+    // Each partition has its own index, which is printed separately.
     let only = if table.partitioning.is_some() { "ONLY " } else { "" };
     definition(cx, &view, index, (table, &format!("{only}{on}")), pretty).map(Datum::text)
 }
 
-/// A column of an index, or what a table is divided by: a column's name, a function call, or an expression in parentheses.
+/// Formats an index or partition key column as a column name, a function call or a parenthesized expression.
 pub(super) fn key(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogView>,
@@ -61,7 +61,7 @@ pub(super) fn key(
     }
 }
 
-/// The rows that an index has.
+/// Formats the WHERE condition of a partial index.
 fn predicate(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogView>,
@@ -72,7 +72,7 @@ fn predicate(
     index.predicate.as_ref().map(shown).transpose()
 }
 
-/// `CREATE INDEX ...`.
+/// Formats the CREATE INDEX statement of an index.
 fn definition(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogView>,
@@ -110,7 +110,7 @@ fn definition(
     ))
 }
 
-/// ` INCLUDE (a, b)`.
+/// Formats an index's ` INCLUDE (a, b)` clause, if it has one.
 fn included(index: &IndexInfo, table: &TableInfo) -> String {
     match &index.include[..] {
         [] => String::new(),
@@ -118,7 +118,7 @@ fn included(index: &IndexInfo, table: &TableInfo) -> String {
     }
 }
 
-/// The constraint with an OID: of an index it has the index's.
+/// Implements `pg_get_constraintdef`. A constraint backed by an index has the index's OID.
 fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
     let view = cx.view()?;
     if let Some(Relation::Index(index)) = view.relation(constraint)
@@ -154,7 +154,7 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
     Ok(Datum::Null)
 }
 
-/// `EXCLUDE USING gist (a WITH =, b WITH &&)`.
+/// Formats an exclusion constraint, such as `EXCLUDE USING gist (a WITH =, b WITH &&)`.
 fn exclusion_definition(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogView>,
@@ -243,10 +243,10 @@ fn shown_timing(timing: ConstraintTiming) -> &'static str {
     }
 }
 
-/// pg_get_expr() of what pg_attrdef and pg_constraint keep, and of a partition's bound in pg_class.
+/// Implements `pg_get_expr` for the expressions in `pg_attrdef` and `pg_constraint`, and for partition bounds in `pg_class`.
 fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> SqlResult<Datum> {
     let view = cx.view()?;
-    // A default of a view's column looks at nothing.
+    // The default of a view column cannot refer to any column.
     if let (Some(text), Some(Relation::View(of))) = (text.as_str(), view.relation(table)) {
         let over = Over::Columns(of.oid, &of.name, &[]);
         return deparse::expression(cx, &view, over, &stored_expr::from_stored(text), pretty)
@@ -263,14 +263,14 @@ fn of_expression(cx: &EvalCx<'_>, text: &Datum, table: u32, pretty: bool) -> Sql
     deparse::expression(cx, &view, Over::table(table), &text, pretty).map(Datum::text)
 }
 
-/// Whether policies choose the rows of a table for the session's role.
+/// Whether row security applies to a table for the current role.
 fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
     let view = cx.view()?;
     let table = view.table(table);
     Ok(table.map_or(Datum::Null, |table| Datum::Bool(view.is_secured(table, cx.ctx.role()).is_some())))
 }
 
-/// A view's query. One that cannot be bound any more is shown as it is kept.
+/// Implements `pg_get_viewdef`. A query that can no longer be bound is returned as it is stored.
 fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
     let state = cx.view()?;
     let Some(relation) = state.relation(view) else { return Ok(Datum::Null) };
@@ -282,7 +282,7 @@ fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
     Ok(shown.map_or(Datum::Null, Datum::text))
 }
 
-/// Lists go on in one line: as `pg_get_viewdef(view)` and `pg_get_viewdef(view, true)`.
+/// The style of `pg_get_viewdef(view)`. `PRETTY` is the style of `pg_get_viewdef(view, true)`.
 const PLAIN: Style = Style { pretty: false, wrap: 0 };
 const PRETTY: Style = Style { pretty: true, wrap: 0 };
 
@@ -294,7 +294,8 @@ fn wrapped(at: &Datum) -> Style {
     Style { wrap: at.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(0), ..PRETTY }
 }
 
-/// What CREATE STATISTICS named: all of it, or just what they are on.
+/// Formats an extended statistics object: the full CREATE STATISTICS statement if `whole`, otherwise only its columns and
+/// expressions.
 fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
     let view = cx.view()?;
     let Some(of) = view.statistics().into_iter().find(|one| one.oid == oid) else { return Ok(Datum::Null) };
@@ -325,7 +326,7 @@ fn relation_named(cx: &EvalCx<'_>, name: &Datum) -> SqlResult<u32> {
     cx.formatting().catalog.object_named(SqlType::REGCLASS, name.as_str().unwrap_or_default())
 }
 
-/// What rows can be changed by: 4 for UPDATE, 8 for INSERT, 16 for DELETE.
+/// Implements `pg_relation_is_updatable`. Returns a bit mask: 4 for UPDATE, 8 for INSERT and 16 for DELETE.
 fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> {
     let bit = |event: Events| match event {
         Events::UPDATE => 4,
@@ -355,12 +356,12 @@ fn changes_of(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> 
     Ok(changes)
 }
 
-/// Which columns of a view can be changed through it.
+/// Returns whether each column of a view is automatically updatable.
 fn columns_changed(cx: &EvalCx<'_>, of: &Arc<ViewInfo>) -> SqlResult<Vec<bool>> {
     Ok(Binder::new(cx.db()?, cx.ctx, cx.view()?.clone(), &[])?.changeable(of))
 }
 
-/// Whether a column can be changed: one of a table, or of a view where rules or the view itself let it.
+/// Implements `pg_column_is_updatable`. A view's column is updatable if the view is automatically updatable or rules make it so.
 fn column_changes(cx: &EvalCx<'_>, relation: u32, column: i64, triggers: bool) -> SqlResult<Datum> {
     const NEEDED: i32 = 4 | 16;
     if column <= 0 {

@@ -1,4 +1,4 @@
-//! The keywords of the language, for tools that complete and quote.
+//! `pg_get_keywords`, which client tools use for completion and quoting.
 
 use sextant_parser::{KeywordCategory, keywords};
 use sextant_values::functions::RowsFunction;

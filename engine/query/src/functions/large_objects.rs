@@ -1,4 +1,4 @@
-//! The functions of large objects; what they do is in `sextant_executor::large_objects`.
+//! The SQL functions for large objects. The operations themselves are in `sextant_executor::large_objects`.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ fn ask(cx: &EvalCx<'_>, wish: Wish) -> SqlResult<Datum> {
     drawn::large_object(cx, wish)
 }
 
-/// A place that fits the functions that are older than objects of more than 2 GiB.
+/// Narrows an offset to `integer` for the 32-bit functions. Fails if the offset is 2 GiB or more.
 fn short(place: &Datum) -> SqlResult<Datum> {
     i32::try_from(int(place)).map(Datum::Int4).map_err(|_| {
         let message = format!("lo_lseek result out of range for large-object descriptor: {}", int(place));
@@ -37,11 +37,11 @@ fn short(place: &Datum) -> SqlResult<Datum> {
 }
 
 fn refuse_file<T>() -> SqlResult<T> {
-    Err(SqlError::unsupported("a file on the server")
-        .hint("psql has \\lo_import and \\lo_export for files of its own."))
+    Err(SqlError::unsupported("access to files on the server")
+        .hint("Use psql's \\lo_import and \\lo_export commands, which work with files on the client."))
 }
 
-/// What was given on one, by the names of roles.
+/// Formats a large object's stored ACL with role names.
 fn shown(cx: &EvalCx<'_>, acl: &Datum) -> SqlResult<Datum> {
     let acl = acl.as_str().and_then(Acl::of_stored);
     Ok(acl.map_or(Datum::Null, |acl| cx.view().map_or(Datum::Null, |view| shown_acl(cx, &view, &acl))))

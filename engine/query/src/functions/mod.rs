@@ -1,5 +1,5 @@
-//! The functions that SQL can call: those of values (`sextant_values::functions`), and here those that look at the clock, the
-//! session or the catalog.
+//! The registry of built-in SQL functions. It combines the pure functions of `sextant_values::functions` with those defined here,
+//! which read the clock, the session or the catalog.
 
 mod advisory;
 mod assign;
@@ -40,11 +40,11 @@ pub(crate) use transactions::{FIRST_MULTI_ID, frozen_id};
 
 use crate::expr::EvalCx;
 
-/// The body of a function that looks around.
+/// The implementation of a function that needs the evaluation context.
 type SessionBody = fn(&EvalCx<'_>, &[Datum]) -> SqlResult<Datum>;
 type SessionFunction = functions::Function<SessionBody>;
 
-/// What a function does.
+/// The implementation of a built-in function: either pure or dependent on the session.
 #[derive(Debug, Clone, Copy)]
 pub enum Run {
     Values(Body),
@@ -68,10 +68,10 @@ impl Run {
     }
 }
 
-/// A function that an expression calls.
+/// A built-in scalar function or operator.
 pub type Function = functions::Function<Run>;
 
-/// All of one name, in the order of their tables.
+/// The overloads of each function name, in declaration order.
 static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|| {
     let values = functions::all().map(|f| f.with_body(Run::Values(f.run)));
     let session = system::ALL
@@ -99,11 +99,11 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|
     by_name
 });
 
-/// The function, or operator, that a call means.
+/// Resolves a call to a built-in function or operator by name and argument types.
 pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Run>, Unresolved> {
     let named = || BY_NAME.get(name).into_iter().flatten();
     match resolve(named(), given) {
-        // A literal does not say that an extension is meant, or a transaction.
+        // An untyped literal is never resolved to `hstore` or `xid` if that makes the call ambiguous.
         Err(Unresolved::Ambiguous) => resolve(
             named().filter(|f| f.args.iter().all(|ty| !matches!(ty.oid, oids::HSTORE | oids::XID))),
             given,
@@ -112,7 +112,7 @@ pub fn find(name: &str, given: &[SqlType]) -> Result<Resolved<'static, Run>, Unr
     }
 }
 
-/// Those that give rows, by name.
+/// The overloads of each built-in set-returning function, by name.
 static ROWS_BY_NAME: LazyLock<HashMap<&'static str, Vec<functions::Function<&'static RowsFunction>>>> =
     LazyLock::new(|| {
         let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
@@ -122,7 +122,7 @@ static ROWS_BY_NAME: LazyLock<HashMap<&'static str, Vec<functions::Function<&'st
         by_name
     });
 
-/// The function that gives rows which a call means.
+/// Resolves a call to a built-in set-returning function.
 pub(crate) fn find_rows(
     name: &str,
     given: &[SqlType],
@@ -130,39 +130,39 @@ pub(crate) fn find_rows(
     resolve(ROWS_BY_NAME.get(name).into_iter().flatten(), given)
 }
 
-/// True if a function of this name gives rows.
+/// Whether a built-in set-returning function has this name.
 pub(crate) fn gives_rows(name: &str) -> bool {
     ROWS_BY_NAME.contains_key(name)
 }
 
-/// Every function and operator.
+/// Returns all built-in scalar functions and operators.
 pub(crate) fn all() -> impl Iterator<Item = &'static Function> {
     BY_NAME.values().flatten()
 }
 
-/// Whether a function, or operator, is declared for two values of just this type.
+/// Whether a function or operator has an overload that takes exactly two arguments of type `ty`.
 pub(crate) fn pairs(name: &str, ty: SqlType) -> bool {
     let is_it = |f: &Function| f.args.len() == 2 && f.args.iter().all(|arg| arg.oid == ty.oid);
     BY_NAME.get(name).into_iter().flatten().any(is_it)
 }
 
-/// True if there is any function of this name.
+/// Whether a built-in scalar function has this name.
 pub fn exists(name: &str) -> bool {
     BY_NAME.contains_key(name)
 }
 
-/// What values are made of by the grammar.
+/// The `ARRAY[...]` constructor.
 pub(crate) static ARRAY: LazyLock<Function> = LazyLock::new(|| of_values(&functions::ARRAY));
-/// `a[1]`.
+/// Array subscripting, as in `a[1]`.
 pub(crate) static SUBSCRIPT: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SUBSCRIPT));
-/// `a[1:2]`.
+/// Array slicing, as in `a[1:2]`.
 pub(crate) static SLICE: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SLICE));
 
 fn of_values(function: &functions::Function<Body>) -> Function {
     function.with_body(Run::Values(function.run))
 }
 
-/// `42883`, with the types of the arguments as they are shown.
+/// Returns the undefined-function error (42883). `given` is the formatted list of argument types.
 pub(crate) fn undefined(name: &str, given: &str) -> SqlError {
     let message = format!("function {name}({given}) does not exist");
     SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(

@@ -1,4 +1,4 @@
-//! Which rows a partition may have, as PostgreSQL writes it: what `\d+` shows.
+//! Formats partition constraints as PostgreSQL does, for psql's `\d+`.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use super::definitions::key;
 use crate::deparse::constant;
 use crate::expr::EvalCx;
 
-/// The condition of a partition; `None` for other tables, and where a range has several keys.
+/// Formats the constraint of a partition. Returns `None` for other tables and for multi-column range keys.
 pub(super) fn of_partition(
     cx: &EvalCx<'_>,
     view: &Arc<CatalogView>,
@@ -18,7 +18,7 @@ pub(super) fn of_partition(
     Ok(conditions(cx, view, table)?.map(|conditions| joined(&conditions)))
 }
 
-/// What must be true, each in parentheses: of the tables above first.
+/// Returns the parenthesized conjuncts of a partition's constraint, starting with those of its ancestors.
 fn conditions(cx: &EvalCx<'_>, view: &Arc<CatalogView>, table: &TableInfo) -> SqlResult<Option<Vec<String>>> {
     let Some(of) = &table.partition_of else { return Ok(None) };
     let Some(parent) = view.table(of.parent) else { return Ok(None) };
@@ -53,7 +53,7 @@ fn joined(conditions: &[String]) -> String {
     }
 }
 
-/// What a table is divided by, where that is one thing.
+/// A single-column partition key.
 struct Key<'a> {
     cx: &'a EvalCx<'a>,
     view: &'a Arc<CatalogView>,
@@ -88,7 +88,7 @@ impl Key<'_> {
         }
     }
 
-    /// The ends of a range that are values.
+    /// Formats the bounds of a range partition as comparisons, omitting MINVALUE and MAXVALUE.
     fn between(&self, bound: &PartitionBound, by: &Partitioning) -> Option<Vec<String>> {
         let PartitionBound::Range(from, to) = bound else { return None };
         let ([from], [to], 1) = (&from[..], &to[..], by.keys.len()) else { return None };
@@ -99,7 +99,7 @@ impl Key<'_> {
         Some(end(from, ">=").into_iter().chain(end(to, "<")).collect())
     }
 
-    /// The rows of the default partition: those of no other.
+    /// Formats the constraint of the default partition, which holds the rows that fit no other partition.
     fn of_no_other(&self, by: &Partitioning, parts: &[Arc<TableInfo>]) -> Option<String> {
         let bounds = parts.iter().filter_map(|part| Some(&part.partition_of.as_ref()?.bound));
         let mut bounds: Vec<&PartitionBound> = bounds.filter(|b| **b != PartitionBound::Default).collect();

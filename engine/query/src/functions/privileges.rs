@@ -1,4 +1,4 @@
-//! `has_table_privilege` and its kin, and the functions of `aclitem`, which is text here.
+//! Privilege inquiry functions, such as `has_table_privilege`, and the functions of `aclitem`, which Sextant represents as text.
 
 use sextant_catalog::{
     Acl, CatalogView, Commented, EVERYBODY, Given, Kind, Language, Relation, Rights, SUPERUSER,
@@ -25,7 +25,7 @@ fn undefined(what: &str, name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("{what} \"{name}\" does not exist"))
 }
 
-/// The role that is asked about: by its name or OID, else the session's.
+/// Resolves the role argument, given by name or OID. Defaults to the current role.
 fn role(cx: &EvalCx<'_>, view: &CatalogView, given: Option<&Datum>) -> SqlResult<u32> {
     match given {
         None => Ok(cx.ctx.role()),
@@ -35,7 +35,7 @@ fn role(cx: &EvalCx<'_>, view: &CatalogView, given: Option<&Datum>) -> SqlResult
     }
 }
 
-/// The rights that a list names, those on their own and those WITH GRANT OPTION.
+/// Parses a comma-separated privilege list into the plain privileges and those WITH GRANT OPTION.
 fn wanted(list: &str, all: Rights) -> SqlResult<(Rights, Rights)> {
     let (mut plain, mut options) = (Rights::NONE, Rights::NONE);
     for word in list.split(',').map(str::trim) {
@@ -56,12 +56,12 @@ fn wanted(list: &str, all: Rights) -> SqlResult<(Rights, Rights)> {
     Ok((plain, options))
 }
 
-/// Whether a role has any of the rights on an object.
+/// Whether a role has any of these privileges or grant options on an object.
 fn has(view: &CatalogView, role: u32, on: Commented, (plain, options): (Rights, Rights)) -> bool {
     !(view.rights(role, on) & plain).is_empty() || !(view.rights_to_give(role, on) & options).is_empty()
 }
 
-/// An object by its name, an error where there is none; or by its OID, `None` where there is none.
+/// Looks up an object by name or OID. An unknown name is an error, and an unknown OID returns `None`.
 type Find = fn(&EvalCx<'_>, &CatalogView, &Datum) -> SqlResult<Option<Commented>>;
 
 fn has_privilege(
@@ -148,7 +148,7 @@ fn database(cx: &EvalCx<'_>, view: &CatalogView, object: &Datum) -> SqlResult<Op
     }
 }
 
-/// Nothing can be granted on the two tablespaces that there are.
+/// Implements `has_tablespace_privilege`. Only the two built-in tablespaces exist, and nothing can be granted on them.
 fn has_on_tablespace(
     cx: &EvalCx<'_>,
     of: Option<&Datum>,
@@ -168,7 +168,7 @@ fn has_on_tablespace(
     Ok(if is_there { Datum::Bool(view.inherits(role, SUPERUSER)) } else { Datum::Null })
 }
 
-/// There is no object of these kinds.
+/// The lookup for object kinds that Sextant does not have, which never finds anything.
 fn none(what: &'static str, object: &Datum) -> SqlResult<Option<Commented>> {
     match object {
         Datum::Text(name) => Err(undefined(what, name)),
@@ -176,7 +176,7 @@ fn none(what: &'static str, object: &Datum) -> SqlResult<Option<Commented>> {
     }
 }
 
-/// Whether a role has a right on a column, or on the whole table.
+/// Whether a role has a privilege on a column or on its whole table.
 fn has_on_column(
     cx: &EvalCx<'_>,
     of: Option<&Datum>,
@@ -206,7 +206,7 @@ fn has_on_column(
     Ok(Datum::Bool(has(&view, role, on, wanted) || has(&view, role, own, wanted)))
 }
 
-/// The same of any column.
+/// Whether a role has a privilege on a table or on any of its columns.
 fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum) -> SqlResult<Datum> {
     let view = cx.view()?;
     let role = role(cx, &view, of)?;
@@ -218,7 +218,7 @@ fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, rights: &Datum
     Ok(Datum::Bool(has(&view, role, on, wanted) || columns.any(|on| has(&view, role, on, wanted))))
 }
 
-/// Settings are for superusers to give rights on.
+/// Implements `has_parameter_privilege`, which is true only for superusers.
 fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, rights: &Datum) -> SqlResult<Datum> {
     let view = cx.view()?;
     let role = role(cx, &view, of)?;
@@ -232,7 +232,8 @@ fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, rights: &Datum) -> SqlRes
     Ok(Datum::Bool(view.is_superuser(role)))
 }
 
-/// `pg_has_role`: MEMBER may become the role, USAGE has its rights without that.
+/// Implements `pg_has_role`. MEMBER means that the role may SET ROLE to the other, and USAGE that it inherits the other's
+/// privileges.
 fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> SqlResult<Datum> {
     let view = cx.view()?;
     let (role, other) = (role(cx, &view, of)?, role_of(cx, &view, other)?);
@@ -261,7 +262,8 @@ fn role_of(cx: &EvalCx<'_>, view: &CatalogView, given: &Datum) -> SqlResult<u32>
     }
 }
 
-/// 42501 where the role may not stop what a session does: that takes the rights of its role, or those of `pg_signal_backend`.
+/// Checks that the current role may cancel or terminate the backend `pid`. Fails with 42501 unless it has the privileges of that
+/// session's role or of `pg_signal_backend`.
 pub(super) fn may_signal(cx: &EvalCx<'_>, pid: i32, verb: &str) -> SqlResult<()> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     match sessions.iter().find(|session| session.pid == pid) {
@@ -270,7 +272,7 @@ pub(super) fn may_signal(cx: &EvalCx<'_>, pid: i32, verb: &str) -> SqlResult<()>
     }
 }
 
-/// The same of a session that is known.
+/// Checks that the current role may cancel or terminate `session`, and fails with 42501 otherwise.
 pub fn may_stop(
     ctx: &SessionContext,
     view: &CatalogView,
@@ -294,7 +296,7 @@ pub fn may_stop(
     Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
 }
 
-/// Items of an [`Acl`] as text, with the names that roles have in the session.
+/// Formats an [`Acl`] as a text array, using the role names that the session sees.
 pub(crate) fn shown(cx: &EvalCx<'_>, view: &CatalogView, acl: &Acl) -> Datum {
     let name = |role: u32| match view.role(role).is_some() {
         true => cx.ctx.role_shown(view, role).into_owned(),
@@ -309,7 +311,7 @@ fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum>
     let view = cx.view()?;
     match (Kind::of_letter(kind), kind) {
         (Some(kind), _) => Ok(shown(cx, &view, &Acl::usual(kind, oid(owner)))),
-        // What there is none of here.
+        // Tablespaces, foreign-data wrappers and parameters have no ACLs in Sextant.
         (None, "t" | "F" | "p") => Ok(shown(cx, &view, &Acl::default())),
         (None, _) => Err(SqlError::internal(format!("unrecognized object type abbreviation: {kind}"))),
     }
@@ -323,7 +325,7 @@ fn make_item(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(given.shown(|role| cx.ctx.role_shown(&view, role).into_owned())))
 }
 
-/// A function about a role, an object by name or OID, and rights: in all of its forms.
+/// Declares all overloads of a `has_*_privilege` function: an optional role and an object, each by name or OID.
 macro_rules! about {
     ($name:literal, $ask:expr) => {
         [
@@ -356,7 +358,7 @@ pub(super) static ABOUT: &[[SessionFunction; 6]] = &[
     about!("has_tablespace_privilege", has_on_tablespace),
 ];
 
-/// A function about a column, by its name or number.
+/// Declares the overloads of `has_column_privilege` for a column given by name or by number.
 macro_rules! about_column {
     ($column:ident) => {
         [

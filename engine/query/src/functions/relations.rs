@@ -1,4 +1,4 @@
-//! What psql and drivers ask about relations beside their definitions.
+//! Catalog information functions that psql and drivers call: partitions, rules, index properties and encodings.
 
 use sextant_catalog::{AccessMethod, IndexInfo, Relation, quoted};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
@@ -13,12 +13,12 @@ fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
 }
 
-/// The table that a partition belongs to in the end.
+/// Implements `pg_partition_root`, which returns the topmost ancestor of a partition.
 fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
     Ok(cx.view()?.line_of(relation).last().map_or(Datum::Null, |root| Datum::Oid(*root)))
 }
 
-/// A rule's definition. That which makes a view has the view's OID.
+/// Implements `pg_get_ruledef`. A view's `_RETURN` rule has the view's OID.
 fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
     let view = cx.view()?;
     if let Some(routine) = view.routine(rule)
@@ -38,7 +38,7 @@ fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
     Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
 }
 
-/// What an index can do with one of its columns, from 1; `None` for what cannot be said of it.
+/// Implements `pg_index_column_has_property` for a 1-based column. Returns `None` if the property is unknown or does not apply.
 fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<bool> {
     let n = usize::try_from(column - 1).ok().filter(|n| *n < index.columns.len() + index.include.len())?;
     let (method, order) = (index.shown_method(), index.columns.get(n).map(|part| part.order));
@@ -57,7 +57,7 @@ fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<boo
     }
 }
 
-/// What an index can do as a whole, or with `of_method` all of its kind; `None` for what is no such property.
+/// Returns a property of a whole index, or of its access method if `of_method` is set. Returns `None` for an unknown property.
 fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<bool> {
     use AccessMethod::{Brin, Btree, Gin, Gist, Hash, Spgist};
     Some(match (property.to_ascii_lowercase().as_str(), of_method) {
@@ -72,7 +72,7 @@ fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<boo
     })
 }
 
-/// An encoding's number, of those that a server can have; -1 for a name that none has.
+/// Returns the number of a server encoding, or -1 for an unknown name.
 fn encoding(name: &str) -> i32 {
     let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
     match plain.to_ascii_lowercase().as_str() {
@@ -115,7 +115,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         let name = |ty: &Datum| cx.names.object_name(SqlType::REGTYPE, oid(ty)).unwrap_or_else(|| "???".to_owned());
         Ok(Datum::text(types.items.iter().map(name).collect::<Vec<_>>().join(", ")))
     }),
-    // Relations have pages of the volume, and no files.
+    // Relations are stored in the volume's pages and have no files.
     function!(stable "pg_relation_filepath", [REGCLASS] -> TEXT, |_, _| Ok(Datum::Null)),
     function!("pg_encoding_max_length", [INT4] -> INT4, |_, a| {
         Ok(match a[0].as_i64() {
@@ -127,7 +127,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_char_to_encoding", [NAME] -> INT4, |_, a| {
         Ok(Datum::Int4(encoding(a[0].as_str().unwrap_or_default())))
     }),
-    // What there is of these is the system's own.
+    // These objects are always reported as visible.
     function!(stable "pg_statistics_obj_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_ts_config_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_ts_dict_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),

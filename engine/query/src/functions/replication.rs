@@ -1,4 +1,4 @@
-//! Where the log ends, and how far replicas are.
+//! Functions that report WAL positions and replica progress.
 
 use sextant_redo::Lsn;
 use sextant_values::lsn::lsn;
@@ -7,7 +7,8 @@ use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate, unix_to_pg_
 use super::SessionFunction;
 use crate::expr::EvalCx;
 
-/// The end of the log, on an engine that is or is not a replica.
+/// Returns the end LSN of the log. `of_replica` selects the replica functions, which return NULL on a writer. The writer functions
+/// fail on a replica.
 fn end(cx: &EvalCx<'_>, of_replica: bool) -> SqlResult<Datum> {
     let is_replica = cx.ctx.session().in_recovery;
     if is_replica && !of_replica {
@@ -18,7 +19,7 @@ fn end(cx: &EvalCx<'_>, of_replica: bool) -> SqlResult<Datum> {
     Ok(end.map_or(Datum::Null, |end| lsn(end.0)))
 }
 
-/// A replica cannot be told to pause.
+/// Implements `pg_is_wal_replay_paused`. Replay on a replica cannot be paused.
 fn is_paused(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     if cx.ctx.session().in_recovery {
         return Ok(Datum::Bool(false));
@@ -27,7 +28,7 @@ fn is_paused(cx: &EvalCx<'_>) -> SqlResult<Datum> {
         .hint("Recovery control functions can only be executed during recovery."))
 }
 
-/// When what a replica shows was committed, at the latest.
+/// Implements `pg_last_xact_replay_timestamp`: an upper bound on the commit time of the data that the replica shows.
 fn shown_at(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let state = cx.db()?.replication().and_then(|others| others.receiver());
     Ok(state.map_or(Datum::Null, |state| Datum::TimestampTz(unix_to_pg_micros(state.said_at))))

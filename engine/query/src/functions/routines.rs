@@ -1,4 +1,4 @@
-//! What routines and triggers are defined as: pg_get_functiondef() and its kin, in PostgreSQL's words.
+//! Functions that print the definitions of routines and triggers as PostgreSQL does, such as `pg_get_functiondef()`.
 
 use sextant_catalog::{
     Body, DeclaredType, Events, Firing, Names, RoutineInfo, TriggerInfo, Way, quoted, stored_expr,
@@ -21,7 +21,7 @@ fn type_name(names: &Names<'_>, of: DeclaredType) -> String {
     names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_else(|| of.ty.name().to_owned())
 }
 
-/// Parameters as a definition has them, without those of RETURNS TABLE.
+/// Formats a routine's parameter list, without the columns of RETURNS TABLE.
 pub(crate) fn arguments(names: &Names<'_>, routine: &RoutineInfo, defaults: bool) -> String {
     let one = |parameter: &sextant_catalog::Parameter| {
         let way = match parameter.way {
@@ -45,7 +45,7 @@ pub(crate) fn arguments(names: &Names<'_>, routine: &RoutineInfo, defaults: bool
     format!("{}{space}ORDER BY {sorted}", all.join(", "))
 }
 
-/// A kept text with the names that things have now.
+/// Formats a stored expression with the current names of the objects that it references.
 fn shown_text(names: &Names<'_>, text: &str) -> String {
     let Ok(mut expr) = stored_expr::expression(text) else { return text.to_owned() };
     stored_expr::with_names(&mut expr, names);
@@ -68,7 +68,7 @@ pub(crate) fn result(names: &Names<'_>, routine: &RoutineInfo) -> Option<String>
     Some(format!("{set}{}", type_name(names, routine.result)))
 }
 
-/// How a routine is called by its schema and name.
+/// Returns a routine's schema-qualified name.
 fn qualified(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     let view = cx.view()?;
     let schema = view.namespace_name(routine.namespace).unwrap_or_default();
@@ -139,7 +139,7 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
     Ok(text)
 }
 
-/// The body of a function that was read when it was made.
+/// Formats a SQL-standard function body (`RETURN` or `BEGIN ATOMIC`). Returns `None` for any other body.
 pub fn body(names: &Names<'_>, routine: &RoutineInfo) -> Option<String> {
     let Body::Statements(statements, is_return) = &routine.body else { return None };
     let shown = |text: &String| match stored_expr::query(text) {
@@ -216,7 +216,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     ))
 }
 
-/// Whether a kept text is more than a name, a value or a call.
+/// Whether a stored expression is an operator expression, rather than a name, constant or call.
 fn is_operation(text: &str) -> bool {
     use sextant_parser::ast::ExprKind as K;
     stored_expr::expression(text).is_ok_and(|expr| {
@@ -242,7 +242,7 @@ fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
     }
 }
 
-/// Whether a function is found by its name alone.
+/// Whether the search path finds a function by its unqualified name.
 fn is_visible(cx: &EvalCx<'_>, wanted: u32) -> SqlResult<Datum> {
     let view = cx.view()?;
     let Some(routine) = view.routine(wanted) else {
@@ -270,7 +270,7 @@ fn argument_default(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_get_functiondef", [OID] -> TEXT, |cx, a| {
         if let Some(system) = crate::system::procedures::by_oid(oid(&a[0])) {
-            let message = format!("the definition of {} is part of the engine", system.name);
+            let message = format!("{} is a built-in function and has no SQL definition", system.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
         of_routine(cx, a, |routine| definition(cx, routine).map(Some))

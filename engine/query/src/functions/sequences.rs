@@ -1,4 +1,4 @@
-//! What sequences are asked for by functions.
+//! Sequence functions, such as `nextval`, `setval` and `currval`.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ fn sequence(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
     }
 }
 
-/// The same where the role has any of these rights on it; 42501 where it has none.
+/// Looks up a sequence and checks that the current role has any of these privileges on it. Fails with 42501 otherwise.
 fn allowed(cx: &EvalCx<'_>, oid: u32, any_of: Rights) -> SqlResult<Arc<SequenceInfo>> {
     let (found, view) = (sequence(cx, oid)?, cx.view()?);
     let on = Commented::Relation(oid, 0);
@@ -60,7 +60,7 @@ fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
     })
 }
 
-/// The sequence that goes with a column, as `nextval` takes it.
+/// Implements `pg_get_serial_sequence`: returns the qualified name of the sequence that a column owns.
 fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (table, column) = (a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default());
     let view = cx.view()?;
@@ -83,12 +83,12 @@ fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-/// `last_value` of a sequence that is read as a table.
+/// The `last_value` column of a sequence that is read as a table.
 pub(crate) static LAST_VALUE: Function = function!(volatile "last_value", [OID] -> INT8, Run::Session(|cx, a| {
     Ok(Datum::Int8(position(cx, &sequence(cx, oid(&a[0]))?)?.0))
 }));
 
-/// `is_called` of the same.
+/// The `is_called` column of a sequence that is read as a table.
 pub(crate) static IS_CALLED: Function = function!(volatile "is_called", [OID] -> BOOL, Run::Session(|cx, a| {
     Ok(Datum::Bool(position(cx, &sequence(cx, oid(&a[0]))?)?.1))
 }));

@@ -1,4 +1,4 @@
-//! Where the server and its client are, since when there is one, and what the session runs.
+//! Server and connection information functions: addresses, start time and the current query.
 
 use std::net::SocketAddr;
 
@@ -9,7 +9,7 @@ use super::SessionFunction;
 use crate::expr::EvalCx;
 use crate::session::SessionState;
 
-/// The session as others see it.
+/// Returns this session's entry in the list of all sessions.
 fn own(cx: &EvalCx<'_>) -> Option<SessionState> {
     let pid = cx.ctx.session().backend_pid;
     cx.ctx.sessions()?.all().into_iter().find(|session| session.pid == pid)
@@ -36,9 +36,9 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "pg_trigger_depth", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.trigger_depth() as i32))),
     function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),
-    // The log goes to standard error.
+    // The server logs to standard error, so there is no log file.
     function!(volatile "pg_current_logfile", [] -> TEXT, |_, _| Ok(Datum::Null)),
-    // Every text has the same.
+    // The binder computes the real answer. This fallback reports the default collation.
     Function {
         strict: false,
         ..function!(stable "pg_collation_for", [ANY] -> TEXT, |_, _| Ok(Datum::text("\"default\"")))

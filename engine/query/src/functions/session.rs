@@ -1,4 +1,4 @@
-//! What a session does beside its statements: channels, sleeping, locks; and what its relations take.
+//! Miscellaneous session functions: notifications, sleeping, blocking sessions, relation sizes and system columns.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use super::SessionFunction;
 use crate::database::sessions::undefined_database;
 use crate::expr::{EvalCx, drawn};
 
-/// The longest sleep, some centuries.
+/// The maximum sleep time in seconds, which is about three centuries.
 const SLEEP_MAX_S: f64 = 1e10;
 const USECS_PER_S: f64 = 1e6;
 
@@ -28,7 +28,7 @@ fn oid(datum: &Datum) -> u32 {
     datum.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
 }
 
-/// Equal integers have the same one, whatever their size.
+/// Hashes an integer so that equal values of different widths have the same hash.
 fn hash_of_integer(integer: &Datum) -> Datum {
     let folded = folded(integer.as_i64().unwrap_or_default());
     Datum::Int4(hash_seeded(&folded.to_le_bytes(), 0) as u32 as i32)
@@ -56,14 +56,14 @@ fn set_seed(cx: &EvalCx<'_>, seed: &Datum) -> SqlResult<Datum> {
     nothing()
 }
 
-/// What the size of a relation counts.
+/// The parts of a relation that a size function counts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Part {
-    /// Itself.
+    /// The relation without its indexes.
     Own,
-    /// Its indexes.
+    /// Only the relation's indexes.
     Indexes,
-    /// Both.
+    /// The relation and its indexes.
     All,
 }
 
@@ -82,7 +82,7 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
     if trees.is_empty() {
         return Ok(Datum::Int8(0));
     }
-    // A table is asked for all of its parts in one row.
+    // One row may request several sizes of the same table, so the memo key includes `part`.
     drawn::size(cx, relation.wrapping_mul(4).wrapping_add(part as u32 + 1), trees).map(Datum::Int8)
 }
 
@@ -93,14 +93,14 @@ fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
     }
 }
 
-/// The partition that a row belongs to.
+/// Returns the OID of the leaf partition that a row belongs to.
 fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let view = cx.view()?;
     let partitions = view.table(oid(&a[0])).and_then(|table| view.partitions(table));
     partitions.map_or(Ok(Datum::Null), |partitions| Ok(Datum::Oid(partitions.leaf(&a[1..])?.oid)))
 }
 
-/// 42501 for who may neither connect to a database nor read statistics.
+/// Implements `pg_database_size`. Fails with 42501 unless the role has CONNECT on the database or is in `pg_read_all_stats`.
 fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
     const READ_ALL_STATS: u32 = 3375;
     let (view, role) = (cx.view()?, cx.ctx.role());
@@ -111,7 +111,7 @@ fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
     drawn::database_size(cx, database).map(Datum::Int8)
 }
 
-/// The sessions that stand in the way of one.
+/// Implements `pg_blocking_pids`: returns the sessions that block the session `pid`.
 fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let owner = sessions.iter().find(|session| i64::from(session.pid) == pid).and_then(|of| of.owner);
@@ -142,7 +142,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "pg_notification_queue_usage", [] -> FLOAT8, |cx, _| {
         Ok(Datum::Float8(cx.ctx.channels().map_or(0.0, |channels| channels.usage())))
     }),
-    // Given as rows by the binder.
+    // This returns an array, which the binder expands into rows.
     Function {
         result: TEXT_ARRAY,
         ..function!(stable "pg_listening_channels", [] -> TEXT, |cx, _| listening(cx))
@@ -163,7 +163,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "random", [] -> FLOAT8, |cx, _| {
         drawn::once(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
     }),
-    // Of TABLESAMPLE ... REPEATABLE: a row's place, and the seed.
+    // TABLESAMPLE ... REPEATABLE calls this with a row ID and the seed.
     function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {
         let Datum::Float8(seed) = a[1] else { return Ok(Datum::Null) };
         let place = a[0].as_i64().unwrap_or_default();
@@ -184,18 +184,18 @@ pub(super) static ALL: &[SessionFunction] = &[
         let message = "encoding conversion from UTF8 to ASCII not supported";
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
     }),
-    // Made by the binder of `xmin` and its kin: table, place of the row.
+    // The binder rewrites system columns such as `xmin` to these calls. The arguments are the table and the row ID.
     function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.0))),
     function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.1))),
-    // Of a row that the statement writes.
+    // The `xmin` of a row that the current statement writes.
     function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| drawn::write_id(cx).map(Datum::Oid)),
-    // A partitioned table, and the row's values.
+    // The `tableoid` of a new row. The arguments are the partitioned table and the row's values.
     function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
-    // An insert numbers its rows when they are all there.
+    // An INSERT assigns row IDs only after it has collected its rows.
     function!(volatile "_ctid_of_new_row", [] -> TID, |_, _| {
         Err(SqlError::unsupported("the ctid of a row that is being inserted"))
     }),
-    // 0 for a row that INSERT ... ON CONFLICT inserts; what the statement is planned with knows it.
+    // This is 0 for a row that INSERT ... ON CONFLICT inserts. The executor replaces the call for an updated row.
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
     function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| drawn::export_snapshot(cx)),
     function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {

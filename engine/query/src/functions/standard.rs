@@ -1,23 +1,23 @@
-//! The functions of the schema information_schema: what the standard says of a type, given its OID and modifier. Its views call them,
-//! and so do drivers.
+//! The helper functions of `information_schema`, which derive the SQL standard's type attributes from a type OID and modifier.
+//! Both the schema's views and drivers call them.
 
 use sextant_values::{Datum, SqlResult, SqlType, function, oids};
 
 use super::SessionFunction;
 
-/// Modifiers of texts and numerics count from here.
+/// The offset that PostgreSQL adds to the modifiers of character and numeric types (`VARHDRSZ`).
 const HEADER: i32 = 4;
-/// Bytes of a character in UTF-8 at most.
+/// The maximum length of a UTF-8 character in bytes.
 const CHARACTER_BYTES: i32 = 4;
-/// Digits behind the second where a type does not say.
+/// The default precision of fractional seconds.
 const SECOND_DIGITS: i32 = 6;
 
-/// Whether a function of this name lies in that schema.
+/// Whether the function `name` belongs to `information_schema`.
 pub(crate) fn is_of_standard(name: &str) -> bool {
     name == "_pg_expandarray" || ALL.iter().any(|function| function.name == name)
 }
 
-/// What `fact` says of the type that the arguments name, and its modifier if it has one.
+/// Applies `fact` to the type OID and the optional type modifier in the arguments.
 fn of_type(a: &[Datum], fact: fn(u32, Option<i32>) -> Option<i32>) -> SqlResult<Datum> {
     let [ty, modifier] = [0, 1].map(|n| a[n].as_i64().unwrap_or_default());
     Ok(fact(ty as u32, Some(modifier as i32).filter(|modifier| *modifier >= 0))
@@ -71,14 +71,14 @@ fn second_digits(ty: u32, modifier: Option<i32>) -> Option<i32> {
     digits.or(Some(SECOND_DIGITS))
 }
 
-/// `DAY TO SECOND(3)`, of an interval that names its fields.
+/// Returns the field qualifier of an interval type, such as `DAY TO SECOND(3)`, if it has one.
 fn interval_fields(a: &[Datum]) -> Option<Datum> {
     let typmod = a[1].as_i64().filter(|_| a[0].as_i64() == Some(oids::INTERVAL.into()))? as i32;
     let spelled = SqlType { typmod, ..SqlType::INTERVAL }.spelled();
     Some(Datum::text(spelled.strip_prefix("interval ")?.to_ascii_uppercase()))
 }
 
-/// A field of a row of `pg_attribute`, or one of its type's row of `pg_type` where that is a domain.
+/// Returns the field `of_column` of a `pg_attribute` row, or the field `of_domain` of the `pg_type` row if the type is a domain.
 fn below_domain(a: &[Datum], of_column: &str, of_domain: &str) -> SqlResult<Datum> {
     let field = |n: usize, name: &str| {
         let Datum::Record(row) = &a[n] else { return None };

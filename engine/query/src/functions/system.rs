@@ -1,4 +1,4 @@
-//! What the system says about itself, its catalog and the session.
+//! System information functions about the server, the catalog and the session.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::definitions::key;
 use super::privileges::may_signal;
 use crate::expr::EvalCx;
 
-/// As PostgreSQL 15 introduces itself, because clients parse it, with our name behind.
+/// The result of `version()`. It starts like PostgreSQL 15's, because clients parse it, and then names Sextant.
 pub(crate) const VERSION: &str = concat!("PostgreSQL 15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
 
 fn text(d: &Datum) -> &str {
@@ -38,7 +38,7 @@ fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
     }
 }
 
-/// `set_config`: the new value; NULL is the setting's default.
+/// Implements `set_config` and returns the new value. A NULL value resets the setting to its default.
 fn set_config(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Datum::Text(name) = &a[0] else {
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
@@ -46,7 +46,7 @@ fn set_config(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     cx.ctx.set_for_later(&*view(cx)?, name, a[1].as_str(), a[2].is_true()).map(Datum::text)
 }
 
-/// What a partitioned table is divided by.
+/// Implements `pg_get_partkeydef`, which formats the partition key of a table.
 fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
     let view = view(cx)?;
     let Some((table, by)) = view.table(table).and_then(|table| Some((table, table.partitioning.as_ref()?)))
@@ -63,7 +63,7 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
     Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
 }
 
-/// The first schema of the search path that exists.
+/// Returns the first schema in the search path that exists.
 fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let view = view(cx)?;
     let first = cx.ctx.lasting_path().find(|name| view.namespace(name).is_some());
@@ -78,7 +78,7 @@ fn comment(text: Option<&Arc<str>>) -> Datum {
     text.map_or(Datum::Null, |text| Datum::text(&**text))
 }
 
-/// The comment on an object that a table of the catalog lists.
+/// Implements `obj_description`: returns the comment on an object, given its OID and the name of its system catalog.
 fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let oid = oid(&a[0]);
     let on = match text(&a[1]) {
@@ -103,7 +103,7 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(comment(view(cx)?.comment(on.place())))
 }
 
-/// A role's name as the session sees it.
+/// Returns a role's name as the session sees it.
 fn role_name(cx: &EvalCx<'_>, role: u32) -> SqlResult<Datum> {
     Ok(Datum::text(cx.ctx.role_shown(&*view(cx)?, role)))
 }
@@ -123,7 +123,8 @@ fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> 
     Ok(Datum::text(SqlType { typmod, ..known }.spelled()))
 }
 
-/// A type of an extension, with the schema that this was made in where the search path has it not: dumps are read without a path.
+/// Qualifies an extension type's name with the extension's schema if that schema is not in the search path. Dumps need this
+/// because they are restored with an empty path.
 fn of_extension(cx: &EvalCx<'_>, name: String) -> SqlResult<String> {
     let view = view(cx)?;
     let schema =
@@ -135,7 +136,7 @@ fn of_extension(cx: &EvalCx<'_>, name: String) -> SqlResult<String> {
     })
 }
 
-/// The OID of an object by its name; NULL where there is none.
+/// Looks up an object's OID by name. Returns NULL if the object does not exist.
 fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
     match cx.formatting().catalog.object_named(ty, text(name)) {
         Ok(oid) => Ok(Datum::Oid(oid)),
@@ -144,7 +145,7 @@ fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
     }
 }
 
-/// The schemas along the search path that exist.
+/// Returns the schemas in the search path that exist.
 fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
     let view = view(cx)?;
     let path = cx.ctx.session().search_path.iter().filter(|name| view.namespace(name).is_some());
@@ -196,7 +197,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         ..function!(volatile "set_config", [TEXT, TEXT, BOOL] -> TEXT, |cx, a| set_config(cx, a))
     },
     function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.names.finds_relation(oid(&a[0]))))),
-    // There are none outside of pg_catalog.
+    // These objects are always reported as visible, as if they were all in `pg_catalog`.
     function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_operator_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),

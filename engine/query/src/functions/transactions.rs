@@ -1,4 +1,4 @@
-//! Ids of transactions, and which of them a statement sees.
+//! Transaction ID and snapshot functions.
 
 use sextant_tables::txn::Outcome;
 use sextant_values::xid::{number, xid8};
@@ -7,35 +7,37 @@ use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 use super::SessionFunction;
 use crate::expr::{EvalCx, drawn};
 
-/// Lower ids have a meaning of their own in PostgreSQL, and the highest age.
+/// The first normal transaction ID. PostgreSQL reserves the lower IDs and gives them the maximum age.
 const FIRST_ID: u32 = 3;
-/// Rows are locked in memory, so no id for several transactions is ever taken.
+/// The only multixact ID that is ever reported. Row locks are held in memory, so no multixacts are allocated.
 pub(crate) const FIRST_MULTI_ID: u32 = 1;
 
-/// What `relfrozenxid` shows. Ids have 64 bits and never come round, so nothing waits to be frozen and watchers of its age see 0.
+/// Returns the value shown as `relfrozenxid`. Transaction IDs have 64 bits and never wrap around, so nothing needs freezing and
+/// monitoring tools see an age of 0.
 pub(crate) fn frozen_id(cx: &EvalCx<'_>) -> SqlResult<u32> {
     Ok((cx.db()?.txns.next_id() as u32).max(FIRST_ID))
 }
 
-/// How many ids lie between `id` and `newest`.
+/// Returns the number of transaction IDs between `id` and `newest`.
 fn age(id: &Datum, first: u32, newest: u32) -> Datum {
     let id = id.as_i64().unwrap_or_default() as u32;
     Datum::Int4(if id < first { i32::MAX } else { newest.wrapping_sub(id).cast_signed() })
 }
 
-/// The transaction's id as a `bigint`.
+/// Converts an `xid8` transaction ID to `bigint`.
 fn as_integer(id: &Datum) -> Datum {
     id.as_i64().map_or(Datum::Null, |id| Datum::Int8(number(id) as i64))
 }
 
 fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     if cx.db()?.is_replica() {
-        return Err(SqlError::unsupported("a snapshot of transactions on a replica"));
+        return Err(SqlError::unsupported("pg_current_snapshot() or txid_current_snapshot() on a replica"));
     }
     drawn::running(cx)
 }
 
-/// What became of a transaction; NULL for one from before the engine's start, or a million ago.
+/// Implements `pg_xact_status`. Returns NULL for a transaction from before the engine started, or more than about a million
+/// transactions ago.
 fn status(cx: &EvalCx<'_>, id: u64) -> SqlResult<Datum> {
     let txns = &cx.db()?.txns;
     if id >= txns.next_id() {

@@ -1,4 +1,4 @@
-//! The operators of `pg_trgm` that say yes from a likeness on, which the session sets.
+//! The `pg_trgm` operators that compare similarity with a session's threshold setting.
 
 use sextant_values::trigrams::{similarity, similarity_to_part};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
@@ -6,7 +6,7 @@ use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 use super::SessionFunction;
 use crate::expr::EvalCx;
 
-/// A setting, and its default.
+/// The name of a threshold setting and its default value.
 type Threshold = (&'static str, f64);
 
 const WHOLE: Threshold = ("pg_trgm.similarity_threshold", 0.3);
@@ -27,7 +27,7 @@ fn read(name: &str, value: &str) -> SqlResult<f64> {
 }
 
 fn threshold(cx: &EvalCx<'_>, (name, default): Threshold) -> SqlResult<f64> {
-    // One that was reset is empty.
+    // A setting that was reset has an empty value.
     cx.ctx.setting(name).filter(|value| !value.is_empty()).map_or(Ok(default), |value| read(name, &value))
 }
 

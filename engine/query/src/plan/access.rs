@@ -1,4 +1,4 @@
-//! How a table's rows are found: by an index when conditions fix its leading columns, else by reading all of it.
+//! Access path selection: an index scan when conditions constrain the index's leading columns, otherwise a sequential scan.
 
 use std::sync::Arc;
 
@@ -16,18 +16,18 @@ use crate::expr::{Comparison, Expr};
 /// An access path.
 #[derive(Debug)]
 pub enum Access {
-    /// The whole table.
+    /// A sequential scan.
     Table,
-    /// Ranges of an index.
+    /// A scan of index ranges.
     Index(IndexAccess),
-    /// The same where the values to look up are few; else what there is without them. Known when it is run.
+    /// An adaptive choice made at run time: the index scan if there are few values to look up, otherwise the fallback path.
     Few(IndexAccess, Box<Access>),
-    /// An index of what is inside of values; the whole table where what is looked for turns out to be in many rows.
+    /// An inverted (GIN) index scan. It falls back to a sequential scan if too many rows match.
     Inverted(InvertedAccess),
 }
 
 impl Access {
-    /// The index that it reads, where values are few if that is what counts.
+    /// Returns the B-tree index scan, which for an adaptive path is the one used for few values.
     pub(super) fn index(&self) -> Option<&IndexAccess> {
         match self {
             Access::Table | Access::Inverted(_) => None,
@@ -35,7 +35,7 @@ impl Access {
         }
     }
 
-    /// The indexes that it may read.
+    /// Returns all B-tree index scans that the path may use.
     pub(super) fn indexes(&self) -> Vec<&IndexAccess> {
         match self {
             Access::Table | Access::Inverted(_) => Vec::new(),
@@ -44,7 +44,7 @@ impl Access {
         }
     }
 
-    /// Whether all conditions are answered by the keys that it reads.
+    /// Whether the index keys alone enforce all of `filters`, so that no recheck is needed.
     pub(super) fn answers(&self, filters: &[Expr]) -> bool {
         match self {
             Access::Index(access) => filters.iter().all(|filter| access.answers(filter)),
@@ -52,7 +52,7 @@ impl Access {
         }
     }
 
-    /// The order of the rows.
+    /// Returns the order in which the path produces rows.
     pub(super) fn ordering(&self) -> Ordering {
         match self {
             Access::Table | Access::Inverted(_) => Vec::new(),
@@ -65,24 +65,24 @@ impl Access {
     }
 }
 
-/// What a column is to equal.
+/// The set of values that an index column must equal.
 #[derive(Debug)]
 pub enum Alternatives {
-    /// One of these.
+    /// Any of these expressions.
     Values(Vec<Expr>),
-    /// One of an array's elements.
+    /// Any element of an array.
     Elements(Expr),
-    /// One of those of a sub-query, by its number.
+    /// Any value of the uncorrelated subquery with this index.
     Subquery(usize),
 }
 
-/// So many values are looked up without a thought of how many rows there are.
+/// Lists of up to this many values always use the index, regardless of the table's size.
 const VALUES_FEW: usize = 1000;
 
-/// One end of a range: the value, and whether it is part of the range.
+/// One end of a range: the value, and whether it is inclusive.
 pub(crate) type Bound = Option<(Expr, bool)>;
 
-/// A range of a column.
+/// A range of values of one column.
 #[derive(Debug, Clone, Default)]
 pub struct Bounds {
     pub lower: Bound,
@@ -90,7 +90,7 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// Narrows the range by a comparison. Of several bounds the first counts; the filter knows the others.
+    /// Narrows the range by a comparison. Only the first bound on each side is used, and the scan's filter enforces the rest.
     pub(super) fn narrow(&mut self, op: Comparison, value: &Expr) {
         let included = matches!(op, Comparison::Eq | Comparison::Le | Comparison::Ge);
         if matches!(op, Comparison::Eq | Comparison::Gt | Comparison::Ge) {
@@ -101,32 +101,32 @@ impl Bounds {
         }
     }
 
-    /// How many ends it has.
+    /// Returns the number of bounded ends: 0, 1 or 2.
     pub(super) fn ends(&self) -> u32 {
         u32::from(self.lower.is_some()) + u32::from(self.upper.is_some())
     }
 }
 
-/// Reading an index.
+/// The key conditions and direction of a B-tree index scan.
 #[derive(Debug)]
 pub struct IndexAccess {
     pub index: Arc<IndexInfo>,
-    /// Values of the leading columns: `fixed[n]` are the alternatives for column n; only the last may have several.
+    /// The equality values of the leading columns: `fixed[n]` is for column `n`. Only the last one may have several values.
     pub fixed: Vec<Alternatives>,
-    /// Ranges of the column behind those, which may overlap; none for all of it.
+    /// The ranges of the first column after the `fixed` ones. They may overlap. An empty list means no restriction.
     pub bounds: Vec<Bounds>,
-    /// From the greatest entry down.
+    /// Whether the index is scanned backward.
     pub backward: bool,
 }
 
 impl IndexAccess {
-    /// True when every column of a unique index is fixed: a key leads to one row, as a rule. A snapshot that is older than the
-    /// index, or than the deletion of a key that its own transaction has inserted again, may see more.
+    /// Whether every column of a unique index is fixed, so that each key normally finds one row. A snapshot may see more if it is
+    /// older than the index, or older than the deletion of a key that its own transaction has inserted again.
     pub(crate) fn is_point(&self) -> bool {
         self.index.is_always_unique() && self.fixed.len() == self.index.columns.len()
     }
 
-    /// Whether a condition is about the columns whose values it looks up.
+    /// Whether `filter` refers only to the index columns that the scan's keys constrain.
     pub(super) fn is_led_by(&self, filter: &Expr) -> bool {
         let looked_up = self.fixed.len() + usize::from(!self.bounds.is_empty());
         let parts = || self.index.columns.iter().take(looked_up).filter_map(|part| part.column());
@@ -135,14 +135,14 @@ impl IndexAccess {
         !asked.is_empty() && asked.iter().all(|n| parts().any(|column| column == *n))
     }
 
-    /// Whether every row whose key lies in the ranges fulfils a condition. Comparisons only of integers, of whatever length: their
-    /// keys are equal, and ordered, exactly as they are.
+    /// Whether every row in the scanned ranges satisfies `filter`. Comparisons qualify only for integers of any width, whose keys
+    /// compare exactly like their values.
     fn answers(&self, filter: &Expr) -> bool {
         let terms = terms(filter);
         let [term] = terms.as_slice() else { return false };
         let Some(at) = self.index.columns.iter().position(|part| term.is_of(part)) else { return false };
         if matches!(term.kind, TermKind::NotNull) {
-            // No range of values has NULL in it, but a composite value may have NULL fields.
+            // A range of values never contains NULL, but a composite value may have NULL fields.
             if self.index.columns[at].ty.is_row() {
                 return false;
             }
@@ -168,7 +168,7 @@ impl IndexAccess {
         }
     }
 
-    /// The sub-query that gives the values of a column, by its number.
+    /// Returns the index of the subquery that supplies the values of the last fixed column, if any.
     pub fn subquery(&self) -> Option<usize> {
         match self.fixed.last() {
             Some(Alternatives::Subquery(n)) => Some(*n),
@@ -178,7 +178,7 @@ impl IndexAccess {
 
     fn ordering(&self) -> Ordering {
         let several = self.fixed.last().is_some_and(Alternatives::may_be_several);
-        // Several values are looked up in their order.
+        // Multiple values are looked up in index order, so their column is still sorted.
         let constant = self.fixed.len() - usize::from(several);
         let order = |o: KeyOrder| KeyOrder {
             descending: o.descending != self.backward,
@@ -197,7 +197,7 @@ impl Alternatives {
         }
     }
 
-    /// Whether reading the table may be the shorter way.
+    /// Whether there may be so many values that a sequential scan is cheaper.
     fn may_be_many(&self) -> bool {
         match self {
             Alternatives::Values(values) => values.len() > VALUES_FEW,
@@ -206,21 +206,21 @@ impl Alternatives {
     }
 }
 
-/// Chooses the access path for conditions, and an order that would be welcome.
+/// Chooses the access path for `filters`, preferring one that produces `order`.
 pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> Access {
     let ordered = match choose_ordered(table, filters, order) {
         Access::Index(access) if order.is_empty() && leads_to_most(table, filters, &access) => Access::Table,
         access => access,
     };
-    // What a column equals leaves fewer rows than what it contains; a range, or an order, may leave all.
+    // An equality is assumed to be more selective than a containment test. A range or ordered scan may return every row.
     match ordered.index() {
         Some(access) if !access.fixed.is_empty() => ordered,
         _ => inverted::choose(table, filters).map_or(ordered, Access::Inverted),
     }
 }
 
-/// Whether so many rows lie in the ranges of an index that reading the table is the shorter way. Only where the values are known: one that
-/// comes with each execution may be a rare one.
+/// Whether the index ranges cover so many rows that a sequential scan is cheaper. This applies only to constants, because a
+/// parameter's value may be selective.
 fn leads_to_most(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> bool {
     if access.is_point() || access.index.predicate.is_some() || table.analyzed().is_none() {
         return false;
@@ -265,7 +265,7 @@ fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<
         // A partial index is smaller than the table.
         let score = score(&access) + if has_all { 0 } else { 10 } + u32::from(gives_order);
         let is_better = |(other, found): &(u32, IndexAccess)| {
-            // Of two that fix values, the one that leaves fewer rows; as far as that is known.
+            // Between two indexes with equality keys, prefer the more selective one if statistics are available.
             let are_alike = score.max(*other) < POINT && !access.fixed.is_empty() && !found.fixed.is_empty();
             if are_alike && !gives_order && table.analyzed().is_some() {
                 let left = |of: &IndexAccess| estimate::found_by(table, filters, of);
@@ -320,7 +320,8 @@ fn fit(index: &Arc<IndexInfo>, terms: &[Term<'_>]) -> IndexAccess {
     access
 }
 
-/// The ranges that the conditions on one column leave; none when they leave all of it. One without ends is all but NULL.
+/// Returns the ranges that the conditions on one column allow, or an empty list if they do not restrict it. A range without ends
+/// excludes only NULL.
 fn bounds<'t>(of_column: impl Iterator<Item = &'t Term<'t>>) -> Vec<Bounds> {
     let (mut one, mut is_not_null) = (Bounds::default(), false);
     for term in of_column {
@@ -334,7 +335,7 @@ fn bounds<'t>(of_column: impl Iterator<Item = &'t Term<'t>>) -> Vec<Bounds> {
     if one.ends() > 0 || is_not_null { vec![one] } else { Vec::new() }
 }
 
-/// Turns the scan round if that gives the order asked for.
+/// Sets the scan direction that produces `order`. Returns false if neither direction does.
 fn give_order(access: &mut IndexAccess, order: &[OrderedBy]) -> bool {
     if order.is_empty() {
         return false;
@@ -349,15 +350,15 @@ fn give_order(access: &mut IndexAccess, order: &[OrderedBy]) -> bool {
     false
 }
 
-/// The score of a key that leads to one row.
+/// The score of a unique key lookup.
 const POINT: u32 = 10_000;
 
-/// More for what leaves fewer rows; 0 for an index that does not help.
+/// Scores an index scan: more selective scans score higher, and a useless index scores 0.
 fn score(access: &IndexAccess) -> u32 {
     if access.is_point() && access.subquery().is_none() {
         return POINT;
     }
-    // How many values a sub-query gives nobody knows yet: less than what is fixed, more than a range.
+    // The number of values from a subquery is unknown, so it scores below an equality and above a range.
     let unknown = if access.subquery().is_some() { 50 } else { 0 };
     let fixed = access.fixed.len() as u32 * 100 - unknown;
     let ends = access.bounds.iter().map(Bounds::ends).min().unwrap_or(0);

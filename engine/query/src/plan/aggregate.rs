@@ -1,4 +1,5 @@
-//! Aggregations: conditions on group keys move below them, and aggregates that nobody reads cannot fail the query.
+//! Plans aggregation. Conditions on group keys are pushed below it, and unused aggregates are removed so that they cannot fail the
+//! query.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
     let columns = drop_unread(&mut of, &request);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
     let input = computed_before(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
-    // A group that exists even without rows would not be removed by a condition on the rows.
+    // Do not push down if a group exists even without input rows, because filtering the input would not remove that group.
     let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.always.is_empty());
     let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
         .into_iter()
@@ -43,7 +44,8 @@ fn over_rows(input: Rel, mut of: Aggregation, filters: Vec<Expr>) -> Plan {
     Plan::Aggregate(Box::new(input.plan), Arc::new(of))
 }
 
-/// Removes the calls that nobody reads and that can fail. Returns the original columns over the remaining ones, if any call was removed.
+/// Removes unused aggregate calls that could fail. If any were removed, returns the projection that restores the original column
+/// positions.
 fn drop_unread(of: &mut Aggregation, request: &Request) -> Option<Vec<Expr>> {
     let keys = of.keys.len();
     let is_dropped = |n: usize, call: &AggregateCall| {

@@ -1,5 +1,5 @@
-//! LATERAL: the right side is planned for the values that it looks at, which are constants while it runs. So are those that conditions
-//! compare its rows with.
+//! Plans LATERAL joins. The right side is planned with its outer references as constants, and so are the left values that join
+//! conditions compare it with.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use super::{Apply, Plan, Request, filtered};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::Expr;
 
-/// Both sides, what the right one looks at, and which right rows belong to a left one.
+/// A LATERAL join: its inputs, the outer references of the right side (`args`) and the join condition.
 pub(super) struct Lateral {
     pub(super) kind: JoinKind,
     pub(super) left: Rel,
@@ -48,7 +48,8 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
     filtered(Plan::Apply(Box::new(left), Arc::new(right), Arc::new(apply)), above)
 }
 
-/// Makes a condition over both rows one over the right row: what else it looks at becomes an argument.
+/// Rewrites a condition over the joined row into one over the right row. Left columns and outer references become entries of
+/// `args`.
 pub(super) fn enter(expr: &mut Expr, left_width: usize, args: &mut Vec<Expr>) {
     match expr {
         Expr::Column(n) if *n >= left_width => *n -= left_width,

@@ -1,5 +1,5 @@
-//! How many rows a plan gives, and what that costs. The unit of cost is PostgreSQL's: to read a page in order. What the numbers stand
-//! for is this executor's: pages are in memory, a row looked up by its id costs as much as sixteen read in order.
+//! Row count and cost estimates. The unit of cost is PostgreSQL's: one sequential page read. The constants model this executor,
+//! where pages are in memory and a lookup by row ID costs as much as reading sixteen rows sequentially.
 
 use sextant_catalog::TableInfo;
 
@@ -8,28 +8,29 @@ use super::{Access, Aggregation, Alternatives, IndexAccess, Join, Plan, Scan, se
 use crate::bind::{JoinKind, SetOperation};
 use crate::expr::{Expr, immutable};
 
-/// To read a row of a table in order and ask its conditions.
+/// The cost of reading one row sequentially and evaluating its filter.
 pub(super) const ROW: f64 = 0.02;
-/// To look a row up: by an index, or by its id.
+/// The cost of looking up one row by index or by row ID.
 pub(super) const LOOKUP: f64 = 16.0 * ROW;
-/// Rows whose order in the table is that of the index lie beside each other.
+/// The cost of fetching one row when the table is in index order, so that the rows are adjacent.
 const NEIGHBOUR: f64 = 2.0 * ROW;
-/// To put a row into a hash table, to look for it there, and to make one of two.
+/// The cost of inserting one row into a hash table. `PROBE` is the cost of one lookup, and `EMIT` that of producing one output
+/// row.
 pub(super) const BUILD: f64 = 0.03;
 pub(super) const PROBE: f64 = 0.015;
 pub(super) const EMIT: f64 = 0.01;
-/// To compare two rows.
+/// The cost of comparing two rows.
 pub(super) const COMPARE: f64 = 0.0025;
-/// Rows of what nothing is known of.
+/// The default row count when nothing is known.
 const UNKNOWN: f64 = 1000.0;
-/// Bytes of a column that is computed.
+/// The assumed width of a computed column, in bytes.
 const COMPUTED: f64 = 8.0;
 
-/// See the module.
+/// The estimated row count and cost of a plan.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Estimate {
     pub(crate) rows: f64,
-    /// Until the first row, and for all.
+    /// The cost until the first row is produced. `total` is the cost of all rows.
     pub(crate) startup: f64,
     pub(crate) total: f64,
 }
@@ -39,19 +40,19 @@ impl Estimate {
         Estimate { rows: rows.max(1.0), startup, total: total.max(startup) }
     }
 
-    /// With each row of the input something is done.
+    /// Adds `cost` for each row.
     fn each(self, cost: f64) -> Estimate {
         Estimate { total: self.total + self.rows * cost, ..self }
     }
 
-    /// All rows are read before there is one.
+    /// Models a blocking operator, which consumes all input at `cost` per row before it produces `rows` rows.
     fn first_all(self, rows: f64, cost: f64) -> Estimate {
         let startup = self.total + self.rows * cost;
         Estimate::new(rows, startup, startup + rows * EMIT)
     }
 }
 
-/// The rows of a table. One that nobody has looked at is taken to be larger than it may be now: most tables grow.
+/// Returns the estimated row count of a table. A table that was never analyzed gets a default minimum, because most tables grow.
 pub(super) fn rows_of(table: &TableInfo) -> f64 {
     let least = if table.analyzed().is_some() { 1.0 } else { UNKNOWN };
     table.rows_about().max(least)
@@ -150,7 +151,7 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
     }
 }
 
-/// The column of a table that a column of a plan's rows is.
+/// Traces an output column of a plan back to the table column that it comes from.
 pub(super) fn origin(plan: &Plan, column: usize) -> Option<Known<'_>> {
     match plan {
         Plan::Scan(scan) => {
@@ -198,21 +199,21 @@ fn of_scan(scan: &Scan) -> Estimate {
     }
 }
 
-/// What it costs to read a table by an index.
+/// Returns the cost of an index scan.
 pub(super) fn by_index(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
     let entered = match access.fixed.last() {
         Some(Alternatives::Values(values)) => values.len().max(1) as f64,
         _ => access.bounds.len().max(1) as f64,
     };
     let found = (rows_of(table) * found_by(table, filters, access)).max(1.0);
-    // Rows whose order in the table is that of the index lie beside each other.
+    // The more the table's order correlates with the index, the more of the fetched rows are adjacent.
     let first = access.index.columns.first().and_then(|part| part.column());
     let known = first.and_then(|column| table.column_statistics(column));
     let order = known.map_or(0.0, |known| known.correlation * known.correlation);
     LOOKUP * entered + found * (NEIGHBOUR * order + LOOKUP * (1.0 - order))
 }
 
-/// The share of a table's rows that an index leads to.
+/// Returns the fraction of the table's rows that an index scan finds.
 pub(super) fn found_by(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
     if access.is_point() && access.subquery().is_none() {
         return 0.0;
@@ -231,7 +232,7 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     for (a, b, _) in &join.keys {
         share /= distinct(left, a, first.rows).max(distinct(right, b, second.rows));
     }
-    // Several equal columns are most often a key.
+    // Several join columns usually form a key together, so bound the selectivity from below.
     share =
         share.max(1.0 / first.rows.max(second.rows).max(1.0) * f64::from(u8::from(!join.keys.is_empty())));
     if let Some(filter) = &join.filter {
@@ -264,7 +265,8 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     }
 }
 
-/// So many left rows look theirs up; see `exec/join`.
+/// Returns the maximum number of left rows for which an adaptive join uses index lookups into a table of `rows` rows. See
+/// `exec/join`.
 pub(super) fn few(rows: f64) -> f64 {
     (rows * ROW / LOOKUP).min(10_000.0)
 }
@@ -273,7 +275,7 @@ fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {
     if of.keys.is_empty() { 1.0 } else { distinct(input, of.keys.iter().map(|(key, _)| key), rows) }
 }
 
-/// How many of so many rows are different, looking at these expressions.
+/// Estimates the number of distinct values of `keys` among `rows` rows.
 fn distinct<'e>(input: &Plan, keys: impl Iterator<Item = &'e Expr>, rows: f64) -> f64 {
     let each = |key: &Expr| {
         let known = selectivity::column_of(key).and_then(|n| origin(input, n));
@@ -282,7 +284,7 @@ fn distinct<'e>(input: &Plan, keys: impl Iterator<Item = &'e Expr>, rows: f64) -
     keys.map(each).product::<f64>().clamp(1.0, rows)
 }
 
-/// Bytes of a row.
+/// Estimates the width of a plan's output row in bytes.
 pub(crate) fn width(plan: &Plan) -> f64 {
     let column = |known: Option<Known<'_>>| match known {
         Some(Known { table, column }) => {

@@ -1,4 +1,4 @@
-//! `min` and `max` of what an index orders: its first entry that is not NULL, instead of all rows.
+//! Optimizes `min` and `max` of an indexed column by reading only the first non-NULL index entry.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use crate::aggregates::is_greatest;
 use crate::bind::{AggregateCall, JoinKind, Rel};
 use crate::expr::Expr;
 
-/// Calls for which the input is read apiece.
+/// The maximum number of aggregate calls that each get their own index scan.
 const CALLS_MAX: usize = 8;
 
-/// The aggregation, if it is nothing but extremes that indexes know.
+/// Plans the aggregation as index scans, if it consists only of `min` and `max` calls that indexes can answer.
 pub(super) fn by_indexes(input: &Rel, of: &Aggregation) -> Option<Plan> {
     if !of.keys.is_empty() || of.calls.is_empty() || of.calls.len() > CALLS_MAX || !is_of_table(input) {
         return None;
@@ -21,7 +21,7 @@ pub(super) fn by_indexes(input: &Rel, of: &Aggregation) -> Option<Plan> {
     let mut plans = of.calls.iter().map(|call| first_entry(input, call));
     let mut all = plans.next()??;
     for (n, plan) in plans.enumerate() {
-        // Each gives one row.
+        // Each plan returns exactly one row, so a cross join combines them.
         let (kind, keys) = (JoinKind::Inner, Vec::new());
         let join = Join { kind, keys, filter: None, left_width: n + 1, right_width: 1, lookup: None };
         all = Plan::Join(Box::new(all), Box::new(plan?), Arc::new(join));
@@ -29,7 +29,7 @@ pub(super) fn by_indexes(input: &Rel, of: &Aggregation) -> Option<Plan> {
     Some(all)
 }
 
-/// Whether it is one table's rows, perhaps some of them.
+/// Whether `rel` is a single table, possibly filtered.
 fn is_of_table(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
@@ -40,7 +40,8 @@ fn is_of_table(rel: &Rel) -> bool {
     }
 }
 
-/// Whether the index tells which rows count: else most of the table may be read in the index's order, which takes longest.
+/// Whether the scan's filter uses only indexed columns. Otherwise the scan might read most of the table in index order, which is
+/// the slowest way.
 fn is_decided_by_index(plan: &Plan) -> bool {
     let Plan::Scan(scan) = plan else { return false };
     let Some(access) = scan.access.index() else { return false };
@@ -52,7 +53,7 @@ fn is_decided_by_index(plan: &Plan) -> bool {
 fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
     let greatest = is_greatest(call.aggregate)?;
     let (None, [Expr::Column(n)]) = (&call.filter, &call.args[..]) else { return None };
-    // Where the index has NULLs does not matter, for they are left out.
+    // NULLs are filtered out, so an index with either NULL ordering will do.
     [greatest, !greatest].into_iter().find_map(|nulls_first| {
         let text = call.types.first().map(|ty| ty.text_order()).unwrap_or_default();
         let order = vec![(*n, KeyOrder { descending: greatest, nulls_first }, text)];

@@ -1,5 +1,5 @@
-//! Whether an expression can fail for some rows. A rewrite may evaluate an expression for rows that the query does not ask for only if
-//! it cannot. Whatever is not known here counts as able to fail.
+//! Determines whether an expression can raise an error for some rows. A rewrite may evaluate an expression for rows that the query
+//! does not need only if it cannot fail. Anything not recognized here is assumed to be able to fail.
 
 use sextant_values::operators::{ADD, MUL, SUB};
 use sextant_values::{SqlType, oids};
@@ -7,14 +7,14 @@ use sextant_values::{SqlType, oids};
 use crate::bind::{AggregateCall, Rel};
 use crate::expr::{Cast, Expr};
 
-/// Functions of text that accept every value.
+/// Text functions that never fail.
 const TOTAL_FUNCTIONS: [&str; 6] = ["lower", "upper", "length", "btrim", "ltrim", "rtrim"];
 
 pub(super) fn may_fail(expr: &Expr) -> bool {
     may_fail_as(expr, None)
 }
 
-/// `ty` is the expression's type, where that is known.
+/// Whether `expr` can fail. `ty` is its type, if known.
 fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
     let is_numeric = ty.is_some_and(|ty| ty.oid == oids::NUMERIC);
     match expr {
@@ -80,7 +80,7 @@ fn widens(cast: &Cast) -> bool {
     fits && to.typmod < 0
 }
 
-/// Whether an aggregate or its arguments can fail. Sums of floats, intervals and money can overflow.
+/// Whether an aggregate call or its arguments can fail. Sums of floats, intervals and money can overflow.
 pub(super) fn call_may_fail(call: &AggregateCall) -> bool {
     let ty = call.types.first().copied();
     let is_total = match call.aggregate.name {
@@ -94,11 +94,11 @@ pub(super) fn call_may_fail(call: &AggregateCall) -> bool {
         || call.filter.iter().chain(call.order.iter().map(|by| &by.expr)).any(may_fail)
 }
 
-/// Whether reading all rows of a relation can fail where reading some of them would not.
+/// Whether reading all rows of a relation can fail when reading only some of them would not.
 pub(super) fn rel_may_fail(rel: &Rel) -> bool {
     let mut found = false;
     match rel {
-        // A materialized query computes all of its rows in any case.
+        // A materialized CTE computes all of its rows in any case.
         Rel::Common(query, _) => found = query.inlined().is_some_and(rel_may_fail),
         Rel::Aggregate { keys, calls, .. } => {
             found = keys.iter().any(|(key, _)| may_fail(key)) || calls.iter().any(call_may_fail);

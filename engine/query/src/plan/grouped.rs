@@ -1,6 +1,6 @@
-//! Conditions on what an aggregate of other rows comes to, as in `price < (SELECT avg(price) FROM t WHERE t.kind = outer.kind)`. Where no index
-//! leads to the rows of one value, all of them are grouped by it once, and joined. That computes groups which the query never asks for, so
-//! it is done only where nothing in them can fail.
+//! Decorrelates scalar aggregate subqueries, such as `price < (SELECT avg(price) FROM t WHERE t.kind = outer.kind)`. If no index
+//! covers the correlation, the subquery's rows are grouped once by the correlated columns and joined. This computes groups that
+//! the query does not need, so it is done only if nothing in them can fail.
 
 use sextant_values::{Datum, SqlType};
 
@@ -10,11 +10,11 @@ use crate::bind::{AggregateCall, JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
 
-/// Aggregates that come to NULL without rows, and those that come to 0.
+/// The aggregates that return NULL for empty input. `COUNT` returns 0.
 const NULLS: [&str; 7] = ["sum", "avg", "min", "max", "bool_and", "bool_or", "every"];
 const COUNT: &str = "count";
 
-/// A join with grouped rows that does what a condition does.
+/// A join with a grouped subquery that replaces a correlated condition.
 pub(super) struct Grouped {
     right: Rel,
     on: Expr,
@@ -23,7 +23,7 @@ pub(super) struct Grouped {
 }
 
 impl Grouped {
-    /// The rows that pass the condition.
+    /// Applies the join to `rel` and returns the rows that satisfy the original condition.
     pub(super) fn join(self, rel: Rel, width: usize) -> Rel {
         let Grouped { right, on, condition, kind } = self;
         let joined = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
@@ -32,7 +32,7 @@ impl Grouped {
     }
 }
 
-/// The join for a condition on rows of `width` columns.
+/// Converts a condition over rows of `width` columns into a join with a grouped subquery, if possible.
 pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
     let mut found: Vec<&SubPlan> = Vec::new();
     subplans(condition, &mut found);
@@ -65,7 +65,7 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
     if rows.locks_rows() || rows.any(&mut |expr| looks_out(expr)) || is_led_to_any(rows, &conditions) {
         return None;
     }
-    // What the rows around are compared with becomes what is grouped by.
+    // The expressions compared with outer references become the grouping keys.
     let mut keys: Vec<(Expr, SqlType)> = Vec::new();
     let (mut on, mut own) = (Vec::new(), Vec::new());
     for condition in conditions {
@@ -85,7 +85,7 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         on.push(Expr::Compare(Comparison::Eq, ty, Box::new((outer, key))));
     }
     let on = Expr::and(on)?;
-    // Each aggregate is a column behind the keys, which is NULL where there are no rows.
+    // The aggregate results follow the keys in the joined row, and are NULL if no group matches.
     let counts = calls.iter().any(|call| call.aggregate.name == COUNT);
     let columns: Vec<Expr> = calls
         .iter()
@@ -98,7 +98,7 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
         .collect();
     let mut result = result.clone();
     result.substitute(&columns);
-    // The join computes the outer keys for every row, also where CASE or OR would have skipped the sub-query.
+    // The join evaluates the outer keys for every row, even where CASE or OR would have skipped the subquery.
     if may_fail(&on) && !always_runs_subplan(condition) {
         return None;
     }
@@ -111,12 +111,12 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
     {
         return None;
     }
-    // Without rows a comparison is not true: then a row around that finds none is not wanted.
+    // A strict comparison is never true for an empty group, so outer rows without a match can be dropped.
     let is_strict = match &condition {
         Expr::Compare(_, _, pair) => is_strict(&pair.0, width) || is_strict(&pair.1, width),
         _ => false,
     };
-    // Above a left join the condition sees only the groups that were asked for.
+    // Above a left join, the condition is evaluated only for groups that match an outer row.
     let kind = if is_strict && !counts && !may_fail(&condition) { JoinKind::Inner } else { JoinKind::Left };
     let input = match Expr::and(own) {
         Some(condition) => Rel::Filter(Box::new(rows.clone()), condition),
@@ -126,7 +126,7 @@ pub(super) fn grouped(condition: &Expr, width: usize) -> Option<Grouped> {
     Some(Grouped { right, on, condition, kind })
 }
 
-/// Whether each evaluation of an expression evaluates the sub-query in it.
+/// Whether every evaluation of `expr` evaluates the subquery in it.
 fn always_runs_subplan(expr: &Expr) -> bool {
     match expr {
         Expr::SubPlan(_) => true,
@@ -146,7 +146,7 @@ fn subplans<'e>(expr: &'e Expr, out: &mut Vec<&'e SubPlan>) {
     expr.each_part(&mut |part| subplans(part, out));
 }
 
-/// Puts what the sub-query comes to in its place.
+/// Replaces the subquery in `expr` with `result`.
 fn put(expr: &mut Expr, result: &Expr) {
     match expr {
         Expr::SubPlan(_) => *expr = result.clone(),
@@ -154,7 +154,7 @@ fn put(expr: &mut Expr, result: &Expr) {
     }
 }
 
-/// Whether it is NULL where there are no rows to group: the columns behind the first `width` are then.
+/// Whether `expr` is NULL when no group matches, that is, when the columns after the first `width` are NULL.
 fn is_strict(expr: &Expr, width: usize) -> bool {
     match expr {
         Expr::Column(n) => *n >= width,

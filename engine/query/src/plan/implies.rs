@@ -1,5 +1,5 @@
-//! Whether conditions imply the predicate of a partial index, so that it has every row that they let through: as far as
-//! that shows in their form.
+//! Proves that a query's conditions imply the predicate of a partial index, so that the index contains every matching row. The
+//! proof is purely syntactic and may miss true implications.
 
 use std::cmp::Ordering;
 
@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlType, compare};
 
 use crate::expr::{Comparison, Expr};
 
-/// Whether rows that pass all the filters pass the predicate.
+/// Whether every row that satisfies all `filters` also satisfies `predicate`.
 pub(crate) fn implies(filters: &[Expr], predicate: &Expr) -> bool {
     match predicate {
         Expr::And(parts) => parts.iter().all(|part| implies(filters, part)),
@@ -21,7 +21,7 @@ fn one_implies(filter: &Expr, predicate: &Expr) -> bool {
         return true;
     }
     match (filter, predicate) {
-        // Whatever lets the row through must.
+        // Every branch of the OR must imply the predicate.
         (Expr::Or(ways), _) => ways.iter().all(|way| implies(std::slice::from_ref(way), predicate)),
         (Expr::And(parts), _) => implies(parts, predicate),
         (_, Expr::IsNull(true, of)) => is_false_for_null(filter, of),
@@ -38,7 +38,7 @@ fn one_implies(filter: &Expr, predicate: &Expr) -> bool {
     }
 }
 
-/// Whether a filter does not let a row through in which `of` is NULL.
+/// Whether `filter` rejects every row in which `of` is NULL.
 fn is_false_for_null(filter: &Expr, of: &Expr) -> bool {
     match filter {
         // A composite value with NULL fields can be compared, but IS NOT NULL is false for it.
@@ -50,7 +50,7 @@ fn is_false_for_null(filter: &Expr, of: &Expr) -> bool {
     }
 }
 
-/// Something compared with a value: what, how, with what, compared as.
+/// A comparison with a constant: the operand, the operator, the constant and the comparison type.
 type Against<'a> = (&'a Expr, Comparison, &'a Expr, SqlType);
 
 fn against(condition: &Expr) -> Option<Against<'_>> {
@@ -66,7 +66,7 @@ fn compare_implies(given: Against<'_>, wanted: Against<'_>) -> bool {
     use Comparison as C;
     let ((what, op, value, ty), (other, other_op, bound, other_ty)) = (given, wanted);
     let (Expr::Const(value), Expr::Const(bound)) = (value, bound) else { return false };
-    // What equals a value comes where that does in any order that tells values apart alike.
+    // An equality carries over to any collation that has the same notion of equality.
     let is_alike = ty.text_order() == other_ty.text_order() || (op == C::Eq && ty.tells_apart_as(other_ty));
     if what != other || !is_alike || !same_kind(value, bound, ty, other_ty) {
         return false;
@@ -104,7 +104,7 @@ mod tests {
             for bound in -2..=2 {
                 let said = implies(&[condition(op, 0)], &condition(other, bound));
                 let really = (-9..=9).filter(|n| holds(op, *n, 0)).all(|n| holds(other, n, bound));
-                // Over integers more is true than shows in the form.
+                // For integers, some true implications cannot be proved syntactically.
                 assert!(really || !said, "{op:?} 0 => {other:?} {bound}");
             }
         }

@@ -1,4 +1,4 @@
-//! Conditions on what is inside of values, which an index with an entry for each such thing answers.
+//! Access paths over inverted (GIN) indexes, which answer conditions on the elements inside a value.
 
 use std::sync::Arc;
 
@@ -10,24 +10,24 @@ use super::term::is_value_of;
 use crate::expr::immutable::tree_of;
 use crate::expr::{Comparison, Expr};
 
-/// Reading such an index.
+/// A scan of an inverted index.
 #[derive(Debug)]
 pub struct InvertedAccess {
     pub index: Arc<IndexInfo>,
-    /// Conditions on the row, and what each asks of the index. All must be so.
+    /// The row conditions that the index answers, each with its index query. All of them must hold.
     pub asked: Vec<(Expr, Asked)>,
 }
 
-/// What is asked of an index.
+/// A query against an inverted index.
 #[derive(Debug)]
 pub enum Asked {
-    /// A column of the index, from 0, the question, and what it is about.
+    /// A single test: the index column (0-based), the operator and its argument.
     One(usize, Question, Expr),
     All(Vec<Asked>),
     Any(Vec<Asked>),
 }
 
-/// The index that answers most of some conditions.
+/// Chooses the inverted index that answers the most conditions.
 pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<InvertedAccess> {
     let mut best: Option<InvertedAccess> = None;
     for index in table.indexes.iter().filter(|index| index.is_inverted()) {

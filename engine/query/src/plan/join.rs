@@ -1,4 +1,4 @@
-//! Joins: which conditions go to which side, and which make the join's keys. Inner joins are put in order first (`order`).
+//! Plans joins: pushes conditions down to the inputs and extracts the hash keys. Inner joins are reordered first (`order`).
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::{Join, Plan, Request, apply, filtered, lookup, order};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
-/// Which sides an expression looks at.
+/// The join inputs that an expression refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Side {
     Neither,
@@ -32,7 +32,7 @@ pub(super) fn side(expr: &Expr, left_width: usize) -> Side {
     }
 }
 
-/// The columns that are needed of both sides, of those that the join gives.
+/// Extends the needed flags of the join's `given` output columns to the `width` columns of both inputs.
 fn resized(needed: Option<Vec<bool>>, given: usize, width: usize) -> Vec<bool> {
     let mut needed = needed.unwrap_or_else(|| vec![true; given]);
     needed.resize(width, false);
@@ -46,7 +46,7 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
     if on.as_ref().is_some_and(Expr::has_subplan) {
-        // Only where the right side is run can it be waited for.
+        // A condition that can suspend must be evaluated in the right side of a nested loop.
         let args = right.outer_arguments();
         let plan = apply::build(Lateral { kind, left, right, args, on }, request);
         return Moved::whole(plan, if kind.gives_left() { left_width } else { width });
@@ -65,7 +65,7 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
         JoinKind::Semi | JoinKind::Anti => to_left.extend(request.filters),
         JoinKind::Left => {
             for filter in request.filters {
-                // A condition on the side that may be missing is asked of what the join made.
+                // A filter on the nullable side must be applied above the join.
                 match side(&filter, left_width) {
                     Side::Left => to_left.push(filter),
                     _ => above.push(filter),
@@ -93,7 +93,7 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     let lookup = match kind {
         JoinKind::Full => None,
         _ => {
-            // Over the left rows as they are, and whole right ones.
+            // The lookup's conditions refer to the planned left row followed by the full right row.
             let mut columns = left.columns(0);
             columns.extend((left.width..left.width + right_width).map(Expr::Column));
             let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
@@ -124,7 +124,7 @@ pub(super) fn build(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>, req
     }
 }
 
-/// What the conditions on the left rows say of the right rows that an equality joins to them.
+/// Derives conditions on the right input from the left input's conditions and a join equality.
 fn implied_on_right(equality: &Expr, on_left: &[Expr], left_width: usize) -> Vec<Expr> {
     let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return Vec::new() };
     let (Expr::Column(a), Expr::Column(b)) = **pair else { return Vec::new() };
@@ -135,7 +135,7 @@ fn implied_on_right(equality: &Expr, on_left: &[Expr], left_width: usize) -> Vec
     on_left.iter().filter_map(|condition| implied(condition, (left, right), *ty)).collect()
 }
 
-/// Splits off conditions of the form left = right.
+/// Splits join conditions into hash keys of the form `left = right` and the remaining conditions.
 #[allow(clippy::type_complexity, reason = "used once, named at its use")]
 pub(super) fn keys(conditions: Vec<Expr>, left_width: usize) -> (Vec<(Expr, Expr, SqlType)>, Vec<Expr>) {
     let mut keys = Vec::new();

@@ -1,11 +1,11 @@
-//! What changes with every call is computed once rows are sorted, and not for those that LIMIT leaves out.
+//! Postpones volatile select list expressions until after the sort, so that they are not evaluated for rows that LIMIT discards.
 
 use sextant_values::Datum;
 
 use crate::bind::{Rel, SortKey};
 use crate::expr::Expr;
 
-/// A sort whose input computes such columns, with these above it. Whatever else is left as it is.
+/// Builds a sort, moving the input's volatile columns above it unless they are sort keys.
 pub(super) fn above_sort(input: Rel, keys: Vec<SortKey>) -> Rel {
     let Rel::Project(inner, mut exprs) = input else { return Rel::Sort(Box::new(input), keys) };
     let inner = match sort_below(inner, &exprs, &keys) {
@@ -36,7 +36,7 @@ pub(super) fn above_sort(input: Rel, keys: Vec<SortKey>) -> Rel {
     Rel::Project(Box::new(Rel::Sort(Box::new(Rel::Project(inner, exprs)), keys)), all)
 }
 
-/// Functions that multiply rows come behind a sort that does not look at what they give.
+/// Moves the sort below set-returning functions if its keys do not use their results.
 fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<Rel>, Box<Rel>> {
     let Rel::ProjectSet(input, sets) = *inner else { return Err(inner) };
     let width = input.width();
@@ -53,7 +53,7 @@ fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<R
     }
 }
 
-/// LIMIT below what is computed of its rows.
+/// Builds a LIMIT below a projection with volatile expressions.
 pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>) -> Rel {
     let input = match input {
         Rel::Sort(inner, keys) => above_sort(*inner, keys),
@@ -65,7 +65,7 @@ pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>)
     };
     if let (Some(count), Some(skipped)) = (known(&limit), known(&offset)) {
         return match input {
-            // What OFFSET leaves out is computed, too.
+            // The expressions are still evaluated for the rows that OFFSET skips.
             Rel::Project(inner, exprs)
                 if exprs.iter().any(Expr::is_volatile) && !matches!(*inner, Rel::Limit { .. }) =>
             {

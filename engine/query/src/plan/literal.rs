@@ -13,7 +13,7 @@ use crate::expr::Expr;
 pub(super) fn build(rel: Rel) -> Plan {
     let boxed = |rel: Box<Rel>| Box::new(build(*rel));
     match rel {
-        // A scan locks the rows that pass its conditions, so there the conditions have to reach it.
+        // A locking scan locks the rows that pass its conditions, so the conditions must be pushed down to it.
         Rel::Filter(..) | Rel::Secured(..) if rel.locks_rows() => super::build(rel, Request::default()),
         Rel::One
         | Rel::Table { .. }
@@ -41,7 +41,7 @@ pub(super) fn build(rel: Rel) -> Plan {
             Plan::Aggregate(Box::new(build(input)), Arc::new(Aggregation { keys, calls, always }))
         }
         Rel::Window { input, windowing } => window(*input, windowing),
-        // SQL defines when volatile columns are computed, so `late` is no optional rewrite.
+        // SQL defines when volatile columns are computed, so the rewrites in `late` are not optional.
         Rel::Sort(input, keys) => match late::above_sort(*input, keys) {
             Rel::Sort(input, keys) => Plan::Sort(boxed(input), Arc::new(keys)),
             rel => build(rel),
@@ -66,7 +66,7 @@ pub(super) fn build(rel: Rel) -> Plan {
     }
 }
 
-/// A join in the written order. Equalities of its own ON clause are its hash keys.
+/// Plans a join in the written order, using the equalities of its own ON clause as hash keys.
 fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
     if on.as_ref().is_some_and(Expr::has_subplan) {
         if kind == JoinKind::Inner {

@@ -1,8 +1,8 @@
-//! Joins with a table that an index leads into: where there are few left rows, each looks up its right rows. How many there are is known
-//! when the join runs, so both ways are planned.
+//! Index lookups for adaptive joins. If the right side is a table with a suitable index and there are few left rows, each left row
+//! looks up its matches. The row count is known only at run time, so both strategies are planned.
 //!
-//! Where nothing is equal, but an index has the ranges that the left rows ask for, as in `at >= day AND at < day + '1 day'`, they are looked up
-//! however many there are: all that is left otherwise is to compare each row with each.
+//! If the join has no equality but an index covers its ranges, as in `at >= day AND at < day + '1 day'`, lookups are used for any
+//! number of rows, because the only alternative is to compare every pair.
 
 use std::sync::Arc;
 
@@ -14,19 +14,19 @@ use super::{Apply, Plan, Request, access, moved};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
-/// The right side for one left row at a time.
+/// The index nested-loop strategy of a join: the right side, planned for one left row at a time.
 #[derive(Debug)]
 pub struct Lookup {
     pub right: Arc<Plan>,
     pub apply: Arc<Apply>,
-    /// What it reads.
+    /// The table that is looked up.
     pub table: Arc<TableInfo>,
-    /// There is no better way for many.
+    /// Whether to use lookups for any number of left rows, because there is no hash key.
     pub always: bool,
 }
 
-/// The way for a right side and all conditions on its rows, which are over both sides. It gives the columns that the other way gives
-/// ([`moved::kept`]).
+/// Plans the index lookup for a join's right side, if an index fits. `conditions` refer to the columns of both sides. The plan
+/// returns the same columns as the hash strategy ([`moved::kept`]).
 pub(super) fn build(
     kind: JoinKind,
     right: &Rel,
@@ -72,7 +72,7 @@ pub(super) fn build(
     })
 }
 
-/// Whether an index is read from one value to another: less than that leaves too many rows to be worth it.
+/// Whether every range of the index scan is bounded on both sides. An open range returns too many rows for lookups to pay off.
 fn has_both_ends(access: &Access) -> bool {
     let Access::Index(found) = access else { return false };
     found.fixed.is_empty() && !found.bounds.is_empty() && found.bounds.iter().all(|bounds| bounds.ends() == 2)

@@ -1,9 +1,8 @@
-//! The planner: from the logical tree to a plan, which says how rows are found and made. Plans are immutable and shared
-//! by all executions.
+//! The planner, which turns the logical tree into a physical plan. Plans are immutable and shared by all executions.
 //!
-//! Conditions are pushed down to the relation they speak of; a table's conditions choose its access path (`access`);
-//! a sort that an index gives for nothing is left out. Which relations are joined first is decided by what ANALYZE learned of them
-//! (`order`, `estimate`, `selectivity`).
+//! Conditions are pushed down to the relations they refer to. A table's conditions determine its access path (`access`), and a
+//! sort is omitted if an index provides the order. Join order is chosen from the statistics of ANALYZE (`order`, `estimate`,
+//! `selectivity`).
 
 mod access;
 mod aggregate;
@@ -55,55 +54,55 @@ use crate::expr::immutable;
 use crate::session::debug_switches::Rewrites;
 use crate::system::SystemRelation;
 
-/// Reading a table.
+/// A table scan.
 #[derive(Debug)]
 pub struct Scan {
     pub table: Arc<TableInfo>,
     pub alias: String,
     pub access: Access,
-    /// Every condition on the table, those that the access path answers too: a row that changed meanwhile is judged by
-    /// it again.
+    /// All conditions on the table, including those that the access path enforces, because a concurrently updated row is rechecked
+    /// against them.
     pub filter: Option<Expr>,
-    /// The access path answers all of it: a row that has the key of an entry in its ranges passes.
+    /// Whether the access path enforces the whole filter, so that every row with a key in its ranges passes.
     pub answered: bool,
-    /// Columns that somebody looks at; the others are not decoded.
+    /// The columns that the query uses. The others are not decoded.
     pub wanted: Vec<bool>,
-    /// Those of them whose values are fetched when they lie outside the row.
+    /// The wanted columns whose out-of-line values are fetched.
     pub fetched: Vec<bool>,
     pub locking: Option<RowLocking>,
-    /// Rows end with their ids.
+    /// Whether the row ID is appended as the last column.
     pub with_id: bool,
-    /// It finds the rows that a statement changes.
+    /// Whether the scan finds the rows that the statement modifies.
     pub is_target: bool,
-    /// Nobody needs the order of an index that is read: rows that lie together are read together.
+    /// Whether rows may be fetched in table order, for locality, because the index order is not needed.
     pub in_row_order: bool,
 }
 
-/// A join's condition.
+/// The kind, conditions and strategies of a join.
 #[derive(Debug)]
 pub struct Join {
     pub kind: JoinKind,
-    /// Equal expressions: over the left row, over the right row, compared as.
+    /// The hash keys: an expression over the left row, one over the right row, and the comparison type.
     pub keys: Vec<(Expr, Expr, SqlType)>,
-    /// The rest, over both rows.
+    /// The remaining join condition, over the columns of both rows.
     pub filter: Option<Expr>,
     pub left_width: usize,
     pub right_width: usize,
-    /// How few left rows find theirs.
+    /// The index lookup strategy, used when there are few left rows.
     pub lookup: Option<Lookup>,
 }
 
-/// A join whose right side is run for each left row.
+/// A nested-loop join whose right side is run once for each left row.
 #[derive(Debug)]
 pub struct Apply {
     pub kind: JoinKind,
-    /// What the right side looks at, over the left row.
+    /// The outer references of the right side, as expressions over the left row.
     pub args: Vec<Expr>,
     pub left_width: usize,
     pub right_width: usize,
 }
 
-/// FETCH FIRST ... WITH TIES.
+/// The parameters of `FETCH FIRST ... WITH TIES`.
 #[derive(Debug)]
 pub struct Ties {
     pub keys: Vec<SortKey>,
@@ -111,11 +110,11 @@ pub struct Ties {
     pub offset: Option<Expr>,
 }
 
-/// How a recursive query goes on.
+/// The parameters of a recursive CTE.
 #[derive(Debug)]
 pub struct Recursion {
     pub working: Arc<WorkingTable>,
-    /// Types of the columns of UNION, which gives each row once.
+    /// The column types for removing duplicates under UNION, or `None` for UNION ALL.
     pub distinct: Option<Vec<SqlType>>,
 }
 
@@ -123,58 +122,58 @@ pub struct Recursion {
 pub struct Aggregation {
     pub keys: Vec<(Expr, SqlType)>,
     pub calls: Vec<AggregateCall>,
-    /// Keys of groups that are there even without rows.
+    /// The keys of groups that exist even without input rows.
     pub always: Vec<Vec<Datum>>,
 }
 
-/// A plan.
+/// A node of a physical query plan.
 #[derive(Debug)]
 pub enum Plan {
     One,
     Scan(Arc<Scan>),
     Values(Arc<Vec<Vec<Expr>>>, usize),
-    /// Functions side by side; true: rows end with their number.
+    /// A function scan over one or more functions. The flag is true for WITH ORDINALITY.
     Functions(Arc<Vec<RowsItem>>, bool),
-    /// For each row what functions give for it.
+    /// Evaluates set-returning functions for each input row.
     ProjectSet(Box<Plan>, Arc<Vec<RowsItem>>),
     System(&'static SystemRelation),
     Filter(Box<Plan>, Arc<Expr>),
     Project(Box<Plan>, Arc<Vec<Expr>>),
-    /// Left, right. The right side is read into memory: hashed when there are keys.
+    /// A join of a left and a right input. The right input is materialized, and hashed if there are keys.
     Join(Box<Plan>, Box<Plan>, Arc<Join>),
-    /// Left, right: run for each left row.
+    /// A nested loop that runs the right input once for each left row.
     Apply(Box<Plan>, Arc<Plan>, Arc<Apply>),
-    /// A query of WITH that runs once, and what it looks at.
+    /// A scan of a materialized CTE, with its outer references.
     Common(Arc<CommonQuery>, Arc<Vec<Expr>>),
-    /// First part, recursive part.
+    /// A recursive union of a non-recursive term and a recursive term.
     Recursive(Box<Plan>, Arc<Plan>, Arc<Recursion>),
     Working(Arc<WorkingTable>),
     Aggregate(Box<Plan>, Arc<Aggregation>),
     Window(Box<Plan>, Arc<Windowing>),
     Sort(Box<Plan>, Arc<Vec<SortKey>>),
-    /// Shared, because a row that somebody changed is made again by a run of its own.
+    /// Row locking. The input is shared because a concurrently updated row is rechecked by running it again.
     Lock(Arc<Plan>, Arc<Vec<LockMark>>),
     /// See [`Rel::Copied`].
     Copied(Box<Plan>, String),
-    /// Limit, offset.
+    /// The input, the LIMIT count and the OFFSET count.
     Limit(Box<Plan>, Option<Arc<Expr>>, Option<Arc<Expr>>),
-    /// The same with the rows that are equal to the last one by these keys.
+    /// A limit that also returns the rows that tie with the last one.
     Ties(Box<Plan>, Arc<Ties>),
-    /// True for INTERSECT and EXCEPT's ALL.
+    /// INTERSECT or EXCEPT. The flag is true for ALL.
     SetOp(Box<Plan>, Box<Plan>, SetOperation, bool, Arc<Vec<SqlType>>),
     Distinct(Box<Plan>, Arc<Vec<SqlType>>),
     DistinctOn(Box<Plan>, Arc<Vec<(Expr, SqlType)>>),
-    /// What is left out of partitions when it runs.
+    /// The concatenation of several inputs, with optional run-time partition pruning.
     Append(Vec<Plan>, Option<Arc<Pruning>>),
 }
 
 impl Plan {
-    /// No rows of so many columns.
+    /// Returns a plan with `width` columns and no rows.
     fn nothing(width: usize) -> Plan {
         Plan::Values(Arc::new(Vec::new()), width)
     }
 
-    /// Which part of a plan it is: where it lies, for a plan does not move.
+    /// Returns the node's identity for instrumentation. This is its address, which is stable because plans do not move.
     pub fn place(&self) -> usize {
         match self {
             Plan::Scan(scan) => Arc::as_ptr(scan).addr(),
@@ -183,13 +182,13 @@ impl Plan {
     }
 }
 
-/// An order of rows: columns with their direction, and with what orders their text.
+/// A sort order, as a list of columns with their direction and collation order.
 pub(crate) type Ordering = Vec<OrderedBy>;
 
-/// One of its columns.
+/// One column of a sort order.
 type OrderedBy = (usize, KeyOrder, TextOrder);
 
-/// The columns among what rows are sorted by, up to the first that is none.
+/// Returns the longest prefix of the sort keys that consists of plain columns.
 fn columns_of(keys: &[SortKey]) -> Ordering {
     let column = |key: &SortKey| match key.expr {
         Expr::Column(n) => Some((n, key.order, key.ty.text_order())),
@@ -198,14 +197,14 @@ fn columns_of(keys: &[SortKey]) -> Ordering {
     keys.iter().map_while(column).collect()
 }
 
-/// What is asked of a plan from above.
+/// What a parent node requires of the plan below it.
 #[derive(Debug, Clone, Default)]
 struct Request {
     /// Conditions on its rows. Their columns need not be among the `needed` ones: the node that applies a condition asks for them.
     filters: Vec<Expr>,
-    /// Columns that are looked at; all when `None`.
+    /// The columns that the parent uses, or `None` for all.
     needed: Option<Vec<bool>>,
-    /// An order that would be welcome.
+    /// The preferred row order.
     order: Ordering,
 }
 
@@ -214,7 +213,7 @@ impl Request {
         self.needed.as_ref().is_none_or(|needed| needed.get(column).copied().unwrap_or(false))
     }
 
-    /// Takes the conditions out, for a node that applies them to its own rows of `width` columns, and asks for their columns.
+    /// Takes the filters for a node that applies them to its own rows of `width` columns, and marks their columns as needed.
     fn keep_filters(&mut self, width: usize) -> Vec<Expr> {
         let filters = std::mem::take(&mut self.filters);
         filters.iter().for_each(|filter| self.mark(width, filter));
@@ -245,7 +244,7 @@ fn whole(rel: Rel) -> Plan {
     build(rel, Request::default())
 }
 
-/// Plans a query of whose columns only some are looked at.
+/// Plans a query of which only the `needed` columns are used.
 pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: Rewrites) -> Plan {
     match rewrites {
         Rewrites::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
@@ -253,8 +252,8 @@ pub fn plan_columns(rel: Rel, needed: Vec<bool>, rewrites: Rewrites) -> Plan {
     }
 }
 
-/// Plans the reading of a table whose rows will be changed: all columns. Large values only of `looked_at`: the others stay
-/// where they are.
+/// Plans the scan of a table whose rows will be modified. It reads all columns, but fetches out-of-line values only for those in
+/// `looked_at`.
 pub fn plan_target(
     table: Arc<TableInfo>,
     alias: String,
@@ -297,7 +296,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::One => filtered(Plan::One, request.filters),
         Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
         Rel::Lock(input, marks) => {
-            // What the rows are judged by again is all below.
+            // Outer filters stay above the lock, so the input holds exactly the conditions used for rechecks.
             let filters = std::mem::take(&mut request.filters);
             let inner = Request { order: request.order, ..Request::default() };
             let plan = Plan::Lock(Arc::new(build(*input, inner)), Arc::new(marks));
@@ -347,7 +346,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             filtered(plan, filters)
         }
         Rel::Distinct(input, types) => {
-            // Below it a volatile condition would get one try for each duplicate.
+            // Below DISTINCT, a volatile condition would be evaluated once for each duplicate.
             let (above, filters) = request.filters.into_iter().partition(Expr::is_volatile);
             let inner = Request { filters, ..Request::default() };
             filtered(Plan::Distinct(Box::new(build(*input, inner)), Arc::new(types)), above)
@@ -374,7 +373,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
     }
 }
 
-/// The same where it does not matter where the columns are.
+/// Like `build`, but the plan may reorder or drop columns.
 fn build_moved(rel: Rel, request: Request) -> Moved {
     match rel {
         Rel::Join { kind, left, right, on } => join::build(kind, *left, *right, on, request),
@@ -386,14 +385,14 @@ fn build_moved(rel: Rel, request: Request) -> Moved {
     }
 }
 
-/// Conditions go down to what they speak of. Those with sub-queries that are better joined become joins.
+/// Plans a filter by pushing its conditions down. Conditions with subqueries are converted to joins where that is better.
 fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
     let width = input.width();
     if is_never_true(&condition) && !matches!(input, Rel::One) {
         return Moved::whole(Plan::nothing(width), width);
     }
     request.mark(width, &condition);
-    // Its own come first: they may guard those from further out.
+    // The filter's own conditions come first, because they may guard the outer ones against errors.
     let outer = std::mem::take(&mut request.filters);
     if !condition.has_subplan() {
         condition.conjuncts(&mut request.filters);
@@ -417,7 +416,8 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> Moved {
     build_moved(rel, request)
 }
 
-/// Tools ask for the columns of a query by `WHERE 1 = 0`, and expect it not to run.
+/// Whether a condition is constantly false or NULL. Client tools use `WHERE 1 = 0` to get a query's columns and expect it not to
+/// run.
 fn is_never_true(condition: &Expr) -> bool {
     match condition {
         Expr::And(parts) => parts.iter().any(is_never_true),
@@ -425,18 +425,20 @@ fn is_never_true(condition: &Expr) -> bool {
     }
 }
 
-/// What policies want of rows is asked first, because whatever else is asked of a row may tell of it.
+/// Plans a row security or security barrier condition. It is evaluated first, because any other condition could leak the row's
+/// contents.
 fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     let width = input.width();
     let asked = std::mem::take(&mut request.filters);
     asked.iter().chain([&condition]).for_each(|filter| request.mark(width, filter));
-    // A view that is a barrier has chosen its rows itself, anywhere in its query.
+    // A security barrier view may filter its rows anywhere in its own query.
     let is_table = matches!(input, Rel::Table { .. } | Rel::Partitions { .. });
     let is_barrier = !is_table && condition == Expr::Const(Datum::Bool(true));
     if !is_barrier {
         condition.conjuncts(&mut request.filters);
     }
-    // Those with sub-queries are asked above the scan, and so are others then. What an index may answer tells nothing.
+    // A policy with a subquery is evaluated above the scan, so other conditions must be too. Only plain comparisons, which leak
+    // nothing, are pushed down.
     let is_late = is_barrier || request.filters.iter().any(Expr::has_subplan);
     let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_stable();
     let is_silent = |filter: &Expr| match filter {
@@ -449,7 +451,7 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     filtered(build(input, request), above)
 }
 
-/// A query of WITH: where it is read, or once for all.
+/// Plans a CTE reference, either inlined or as a scan of the materialized result.
 fn common(query: Arc<CommonQuery>, args: Vec<Expr>, request: Request) -> Plan {
     match query.inlined().cloned() {
         Some(rel) if args.is_empty() => build(rel, request),
@@ -460,7 +462,7 @@ fn common(query: Arc<CommonQuery>, args: Vec<Expr>, request: Request) -> Plan {
     }
 }
 
-/// All partitions of a table that may have what is asked for.
+/// Plans the partitions of a table that may contain matching rows.
 fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, request: &Request) -> Plan {
     let pruning = Pruning::new(of, &request.filters);
     let planned = pruning.planned();
@@ -494,13 +496,13 @@ fn scan(
         }
         None => vec![true; width],
     };
-    // A row is asked before its id is behind it.
+    // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
     let names_id = |filter: &Expr| with_id && filter.any(&mut |part| *part == Expr::Column(width));
     let is_above =
         |filter: &Expr| filter.has_subplan() || names_id(filter) || locking.is_none() && filter.has_effect();
     let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
     let access = access::choose(&table, &filters, &request.order);
-    // An entry is checked against its row's key.
+    // The key columns are needed to check each index entry against its row.
     for n in access.indexes().iter().flat_map(|of| &of.index.inputs) {
         wanted[*n] = true;
     }
@@ -525,7 +527,7 @@ fn scan(
 }
 
 fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
-    // A condition on the output is one on the input, unless it would run a volatile function twice.
+    // Conditions are pushed below the projection unless that would evaluate a volatile function twice.
     let movable = exprs.iter().all(|e| e.is_stable() || matches!(e, Expr::Column(_)) || has_only_columns(e));
     let (pushed, kept) = match movable {
         true => (std::mem::take(&mut request.filters), Vec::new()),
@@ -542,7 +544,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
         if request.needs(n) || (!movable && expr.is_volatile()) {
             below.mark(width, expr);
         } else if !matches!(expr, Expr::Column(_)) {
-            // Its inputs are not read, and it could fail on the NULLs in their place.
+            // The inputs of an unused expression are not read, and it could fail on the NULLs that replace them.
             *expr = Expr::Const(Datum::Null);
         }
     }
@@ -557,7 +559,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
 }
 
-/// Conditions on the input's columns choose among its rows before they are multiplied.
+/// Plans set-returning functions in a select list. Conditions on the input's columns are applied before the rows are expanded.
 fn project_set(input: Rel, sets: Vec<RowsItem>, request: Request) -> Plan {
     let width = input.width();
     let is_below = |filter: &Expr| {
@@ -581,7 +583,8 @@ fn has_only_columns(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
 }
 
-/// Computes those of the expressions below that may have to wait, for a sub-query or a sequence: they are columns then.
+/// Moves the expressions that are volatile or may suspend into a projection over `input`, and replaces them with column
+/// references.
 fn computed_before<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
@@ -609,12 +612,12 @@ fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
     Plan::Sort(Box::new(plan), Arc::new(keys))
 }
 
-/// The order that a plan's rows come in, as far as it is known.
+/// Returns the known order of a plan's output.
 fn ordering(plan: &Plan) -> Ordering {
     match plan {
         Plan::Scan(scan) if scan.locking.is_none() && !scan.in_row_order => scan.access.ordering(),
         Plan::Filter(input, _) | Plan::Limit(input, _, _) => ordering(input),
-        // Its own columns are behind those of its input.
+        // A window node keeps its input's order and appends its own columns.
         Plan::Window(input, _) => ordering(input),
         Plan::Sort(_, keys) => columns_of(keys),
         Plan::Project(input, exprs) => {
@@ -629,7 +632,7 @@ fn ordering(plan: &Plan) -> Ordering {
 }
 
 impl Scan {
-    /// Columns of a row that it gives.
+    /// Returns the number of output columns.
     pub fn width(&self) -> usize {
         self.table.columns.len() + usize::from(self.with_id)
     }

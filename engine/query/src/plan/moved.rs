@@ -1,5 +1,5 @@
-//! Plans whose rows have the columns of a relation in other places, and those alone that somebody looks at: joins make short rows in the
-//! order that suits them. What stands above looks for its columns where they are.
+//! Plans whose output columns are reordered or reduced to the needed ones. This lets joins produce narrow rows in any column
+//! order, while parent nodes remap their column references.
 
 use std::sync::Arc;
 
@@ -8,29 +8,29 @@ use sextant_values::Datum;
 use super::Plan;
 use crate::expr::Expr;
 
-/// A plan for a relation.
+/// A plan together with the mapping from the relation's columns to the plan's output.
 pub(super) struct Moved {
     pub(super) plan: Plan,
-    /// Columns of the plan's rows.
+    /// The number of columns in the plan's output.
     pub(super) width: usize,
-    /// The relation's columns over them; `None` where each is in its place.
+    /// The relation's columns as expressions over the plan's output, or `None` for the identity mapping.
     pub(super) columns: Option<Vec<Expr>>,
 }
 
 impl Moved {
-    /// A plan with all columns in their places.
+    /// Wraps a plan whose columns are all in their original positions.
     pub(super) fn whole(plan: Plan, width: usize) -> Moved {
         Moved { plan, width, columns: None }
     }
 
-    /// Makes an expression over the relation one over the plan's rows.
+    /// Rewrites an expression over the relation into one over the plan's output.
     pub(super) fn enter(&self, expr: &mut Expr) {
         if let Some(columns) = &self.columns {
             expr.substitute(columns);
         }
     }
 
-    /// The relation's columns, behind `before` others.
+    /// Returns the relation's columns as expressions over a row in which `before` other columns precede the plan's output.
     pub(super) fn columns(&self, before: usize) -> Vec<Expr> {
         match &self.columns {
             None => (before..before + self.width).map(Expr::Column).collect(),
@@ -42,7 +42,7 @@ impl Moved {
         }
     }
 
-    /// The same without the columns that nobody looks at, where that makes rows much shorter.
+    /// Drops the unused columns, if that makes the rows significantly narrower.
     pub(super) fn narrowed(self, needed: &[bool]) -> Moved {
         if self.columns.is_some() {
             return self;
@@ -53,7 +53,7 @@ impl Moved {
         Moved { width: kept.len(), plan: with_columns(self.plan, &kept), columns: Some(columns) }
     }
 
-    /// The same with every computed column in the plan's rows. The nullable side of an outer join needs this: computed above the join, a
+    /// Evaluates every computed column inside the plan. The nullable side of an outer join needs this: computed above the join, a
     /// constant or a COALESCE would not be NULL for a row without a match.
     pub(super) fn materialized(self) -> Moved {
         let is_computed = |expr: &Expr| !matches!(expr, Expr::Column(_) | Expr::Const(Datum::Null));
@@ -72,7 +72,7 @@ impl Moved {
         }
     }
 
-    /// The plan with the relation's columns.
+    /// Returns the plan, with a projection that restores the relation's columns if needed.
     pub(super) fn restored(self) -> Plan {
         match self.columns {
             None => self.plan,
@@ -81,13 +81,13 @@ impl Moved {
     }
 }
 
-/// The columns that rows are cut down to; `None` where that is not worth a step of its own.
+/// Returns the needed columns, or `None` if dropping the others is not worth an extra projection.
 pub(super) fn kept(needed: &[bool]) -> Option<Vec<usize>> {
     let kept: Vec<usize> = (0..needed.len()).filter(|n| needed[*n]).collect();
     (needed.len() - kept.len() > 2).then_some(kept)
 }
 
-/// A plan that gives these columns of another.
+/// Adds a projection that returns only `columns`.
 pub(super) fn with_columns(plan: Plan, columns: &[usize]) -> Plan {
     Plan::Project(Box::new(plan), Arc::new(columns.iter().map(|n| Expr::Column(*n)).collect()))
 }

@@ -1,5 +1,5 @@
-//! Which partitions may have rows that meet some conditions: what is known when a query is planned leaves some out, and what is
-//! known when it runs (parameters, now()) others.
+//! Partition pruning. Constants exclude partitions at plan time, and values known only at run time (parameters, `now()`) exclude
+//! more.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -11,27 +11,27 @@ use super::access::{Bound, Bounds};
 use super::term::{Term, TermKind, terms};
 use crate::expr::{Comparison, EvalCx, Expr};
 
-/// Values of which longer lists leave nothing out.
+/// IN lists longer than this are not used for pruning.
 const VALUES_MAX: usize = 1000;
 
-/// What conditions say of a key.
+/// A condition's restriction on one partition key column.
 #[derive(Debug)]
 enum Restriction {
     OneOf(Vec<Expr>),
     Within(Vec<Bounds>),
 }
 
-/// See the module.
+/// The restrictions on a table's partition key, and the partitions that remain after plan-time pruning.
 #[derive(Debug)]
 pub struct Pruning {
     of: Arc<Partitions>,
-    /// By key.
+    /// The restrictions for each key column.
     restrictions: Vec<Vec<Restriction>>,
-    /// The partitions that the plan reads, by their places.
+    /// The indexes of the partitions that the plan reads.
     planned: Vec<usize>,
 }
 
-/// The value of an expression, if it is known yet.
+/// Returns the value of an expression, if it is known yet.
 type Known<'a> = &'a dyn Fn(&Expr) -> Option<Datum>;
 
 impl Pruning {
@@ -67,12 +67,12 @@ impl Pruning {
         pruning
     }
 
-    /// The partitions that the plan reads, by their places.
+    /// Returns the indexes of the partitions that the plan reads.
     pub(super) fn planned(&self) -> &[usize] {
         &self.planned
     }
 
-    /// Whether more is known when it runs.
+    /// Whether run-time values may prune more partitions.
     pub(super) fn has_more(&self) -> bool {
         let open = |expr: &Expr| !matches!(expr, Expr::Const(_));
         let end = |bound: &Bound| bound.as_ref().is_some_and(|(value, _)| open(value));
@@ -82,9 +82,9 @@ impl Pruning {
         })
     }
 
-    /// Of what the plan reads, in its order: whether there may be rows now.
+    /// Prunes at run time. Returns whether each planned partition, in plan order, may contain matching rows.
     pub fn now(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
-        // A value that cannot be computed is an error of the row that needs it.
+        // An evaluation error is ignored here and raised by the row that needs the value.
         let known = |expr: &Expr| expr.eval(&[], cx).ok().map(std::borrow::Cow::into_owned);
         Ok(self.planned.iter().map(|n| self.may_have(&self.of.parts[*n], &known)).collect())
     }
@@ -93,7 +93,7 @@ impl Pruning {
         self.of.broken.is_some() || self.may_go_on(part, &mut Vec::new(), known)
     }
 
-    /// Whether the partition may have rows whose leading keys are these.
+    /// Whether the partition may contain matching rows whose leading key columns equal `prefix`.
     fn may_go_on(&self, part: &Part, prefix: &mut Vec<Datum>, known: Known<'_>) -> bool {
         let Some(restrictions) = self.restrictions.get(prefix.len()) else {
             return self.of.part_of(prefix).is_some_and(|found| std::ptr::eq(found, part));
@@ -122,7 +122,7 @@ impl Pruning {
         match &part.bound {
             PartitionBound::Default | PartitionBound::Hash { .. } | PartitionBound::Unreadable(_) => true,
             PartitionBound::In(values) => values.iter().any(|value| match value {
-                // No comparison lets NULL through.
+                // NULL satisfies no comparison.
                 Datum::Null => restrictions.is_empty(),
                 value => {
                     ranges.iter().all(|ranges| ranges.iter().any(|range| self.is_within(value, range, known)))
@@ -145,7 +145,7 @@ impl Pruning {
         meets(&range.lower, Ordering::Greater) && meets(&range.upper, Ordering::Less)
     }
 
-    /// Whether a range of keys has some that begin so and go on within the ranges of the next key.
+    /// Whether the partition range `from..to` contains keys that start with `prefix` and whose next column lies within `ranges`.
     fn may_touch(
         &self,
         (from, to): (&[Limit], &[Limit]),
@@ -174,7 +174,7 @@ impl Pruning {
             }
             if let (Some((low, _)), true) = (value(&range.lower), below.is_eq()) {
                 let order = against_next(&low, &to[at]);
-                // The end of the last key does not belong to it.
+                // The upper bound is exclusive in the last key column.
                 if low.is_null() || order.is_gt() || (order.is_eq() && at + 1 == keys.len()) {
                     return false;
                 }

@@ -1,4 +1,4 @@
-//! Which conditions may move below a grouping, and which follow from an equality.
+//! Determines which conditions can be pushed below a grouping, and which are implied by an equality.
 
 use sextant_values::{SqlType, oids};
 
@@ -12,7 +12,8 @@ pub(super) fn keeps_groups_whole(filter: &Expr, key_type: &dyn Fn(usize) -> Opti
     !columns.is_empty() && !filter.is_volatile() && treats_equals_alike(filter, key_type)
 }
 
-/// Equal values may look different, as 1.0 and 1.00 do. An expression may only compare such a key, and by the rules of the grouping.
+/// Whether `expr` has the same result for equal keys. Equal values may differ, as 1.0 and 1.00 do, so such a key may only be
+/// compared, and only by the grouping's equality.
 fn treats_equals_alike(expr: &Expr, key_type: &dyn Fn(usize) -> Option<SqlType>) -> bool {
     let compared = |side: &Expr, ty: SqlType| match side {
         Expr::Column(n) if key_type(*n).is_some_and(|key| key.oid == ty.oid && key.tells_apart_as(ty)) => {
@@ -44,7 +45,8 @@ fn has_one_spelling(ty: SqlType) -> bool {
     }
 }
 
-/// What follows for column `to` if it equals column `from` as `ty`, and a condition fixes `from` to one value.
+/// If `condition` fixes column `from` to one value and `from` equals column `to` as type `ty`, returns the implied condition on
+/// `to`.
 pub(super) fn implied(condition: &Expr, (from, to): (usize, usize), ty: SqlType) -> Option<Expr> {
     let Expr::Compare(Comparison::Eq, compared, pair) = condition else { return None };
     let value = match &**pair {

@@ -1,4 +1,4 @@
-//! What share of rows passes conditions, by what ANALYZE learned of their columns. Where nothing is known, PostgreSQL's guesses stand in.
+//! Selectivity estimation from the column statistics of ANALYZE. Without statistics, it uses defaults modeled on PostgreSQL's.
 
 use std::cmp::Ordering;
 
@@ -7,27 +7,27 @@ use sextant_values::{Datum, SqlType, compare};
 
 use crate::expr::{Comparison, Expr, immutable};
 
-/// Of rows whose column equals a value that nobody knows.
+/// The default selectivity of an equality.
 const EQUAL: f64 = 0.005;
-/// Of rows beyond a value, and between two. PostgreSQL takes a third for the first: who asks for a range by a parameter seldom wants so many,
-/// and joins that expect few rows cope with many better than the other way round.
+/// The default selectivity of an open range (`BETWEEN` is that of a closed one). PostgreSQL uses one third, but a parameterized
+/// range is rarely that wide, and adaptive joins cope better with an underestimate than with an overestimate.
 const BEYOND: f64 = 0.05;
 const BETWEEN: f64 = 0.005;
-/// Of rows that pass a condition nothing is known of.
+/// The default selectivity of an unrecognized condition.
 const OTHER: f64 = 1.0 / 3.0;
-/// Of rows with a value out of a list that is made when the statement runs.
+/// The selectivity of `IN (subquery)`, whose values are known only at run time.
 const LISTED: f64 = 0.02;
-/// Values of a column that nothing is known of.
+/// The default number of distinct values in a column.
 const VALUES: f64 = 200.0;
 
-/// A column of a table.
+/// A table column whose statistics can be looked up.
 #[derive(Clone, Copy)]
 pub(super) struct Known<'a> {
     pub(super) table: &'a TableInfo,
     pub(super) column: usize,
 }
 
-/// Says which column of a table a column of rows is.
+/// Maps an input column to the table column that it comes from.
 pub(super) type Columns<'c, 'a> = &'c dyn Fn(usize) -> Option<Known<'a>>;
 
 impl<'a> Known<'a> {
@@ -35,7 +35,7 @@ impl<'a> Known<'a> {
         self.table.column_statistics(self.column)
     }
 
-    /// How many values it has.
+    /// Estimates the number of distinct values in the column.
     pub(super) fn distinct(self) -> f64 {
         let rows = super::estimate::rows_of(self.table);
         let is_unique = self.table.indexes.iter().any(|index| {
@@ -50,9 +50,9 @@ impl<'a> Known<'a> {
     }
 }
 
-/// The share of rows that pass all conditions.
+/// Estimates the combined selectivity of `filters`.
 pub(super) fn of_all(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
-    // Both ends of a range belong together.
+    // The lower and upper bounds on a column are estimated together as one range.
     let mut ranges: Vec<(usize, Option<f64>, Option<f64>, f64)> = Vec::new();
     let mut share = 1.0;
     for filter in filters {
@@ -69,7 +69,7 @@ pub(super) fn of_all(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
                 ranges.len() - 1
             }
         };
-        // Below 0: not known where.
+        // A negative value means that the bound's position is unknown.
         let end = below.unwrap_or(-1.0);
         match op {
             Comparison::Gt | Comparison::Ge => {
@@ -97,16 +97,16 @@ fn op_of_range(op: Comparison) -> bool {
     !matches!(op, Comparison::Eq | Comparison::Ne)
 }
 
-/// A value that a column is compared with.
+/// A constant that a column is compared with.
 struct Value {
     value: Datum,
     ty: SqlType,
-    /// What is made of the column's own value (column 0) before, where the types differ: `day < timestamp '...'`.
+    /// The cast applied to the column (as column 0) before comparing, if the types differ, as in `day < timestamp '...'`.
     cast: Option<Expr>,
 }
 
 impl Value {
-    /// How a value of the column compares with it.
+    /// Compares the column value `other` with this constant.
     fn order(&self, other: &Datum) -> Option<Ordering> {
         match &self.cast {
             None => compare(other, &self.value, self.ty),
@@ -117,7 +117,8 @@ impl Value {
     }
 }
 
-/// A column that is compared with something that is the same for every row; its value if it is known.
+/// Matches a comparison of a column with a row-independent expression. Returns the column, the operator and the constant, if it is
+/// known at plan time.
 fn against_value(filter: &Expr) -> Option<(usize, Comparison, Option<Value>)> {
     let Expr::Compare(op, ty, pair) = filter else { return None };
     let (n, op, of, value) = match (column_of(&pair.0), column_of(&pair.1)) {
@@ -128,7 +129,7 @@ fn against_value(filter: &Expr) -> Option<(usize, Comparison, Option<Value>)> {
     Some((n, op, immutable::constant(value).map(|value| Value { value, ty: *ty, cast: cast_of(of) })))
 }
 
-/// What an expression that [`column_of`] knows makes of the column's value, over that alone.
+/// Returns the casts around the column in an expression accepted by [`column_of`], rewritten to read column 0.
 fn cast_of(expr: &Expr) -> Option<Expr> {
     if matches!(expr, Expr::Column(_)) || !expr.is_immutable() {
         return None;
@@ -138,7 +139,7 @@ fn cast_of(expr: &Expr) -> Option<Expr> {
     Some(cast)
 }
 
-/// The column that an expression is, but for its type.
+/// Returns the column that `expr` refers to, looking through casts.
 pub(super) fn column_of(expr: &Expr) -> Option<usize> {
     match expr {
         Expr::Column(n) => Some(*n),
@@ -147,7 +148,7 @@ pub(super) fn column_of(expr: &Expr) -> Option<usize> {
     }
 }
 
-/// The share of rows that pass one condition.
+/// Estimates the selectivity of one condition.
 fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
     let share = match filter {
         Expr::Const(value) => f64::from(u8::from(*value == Datum::Bool(true))),
@@ -206,7 +207,7 @@ fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns
     }
 }
 
-/// The share of rows whose column has a value, one that is known or any.
+/// Estimates the selectivity of `column = value`, where the value may be unknown.
 fn equal(known: Option<Known<'_>>, value: Option<&Value>) -> f64 {
     let Some(known) = known else { return EQUAL };
     let any = 1.0 / known.distinct();
@@ -221,7 +222,7 @@ fn equal(known: Option<Known<'_>>, value: Option<&Value>) -> f64 {
     if others < 1.0 { rest.min(any) } else { rest / others }
 }
 
-/// The share of rows whose value lies below another.
+/// Estimates the fraction of rows whose value is less than `value`.
 fn below(known: &ColumnStatistics, value: &Value) -> Option<f64> {
     let order = |other: &Datum| value.order(other);
     let mut share = 0.0;
@@ -230,7 +231,7 @@ fn below(known: &ColumnStatistics, value: &Value) -> Option<f64> {
         common += rows;
         match order(other)? {
             Ordering::Less => share += rows,
-            // Whether the end belongs to the range hardly matters.
+            // Count half, because it hardly matters whether the bound is inclusive.
             Ordering::Equal => share += rows / 2.0,
             Ordering::Greater => {}
         }
@@ -249,7 +250,7 @@ fn below(known: &ColumnStatistics, value: &Value) -> Option<f64> {
     Some(share + (1.0 - known.nulls - common).max(0.0) * place / parts)
 }
 
-/// How far a value lies from one to another, from 0 to 1.
+/// Returns the relative position of `value` between `from` and `to`, from 0 to 1.
 fn between(from: &Datum, to: &Datum, value: &Datum) -> f64 {
     match (scalar(from), scalar(to), scalar(value)) {
         (Some(from), Some(to), Some(value)) if to > from => ((value - from) / (to - from)).clamp(0.0, 1.0),
@@ -257,7 +258,7 @@ fn between(from: &Datum, to: &Datum, value: &Datum) -> f64 {
     }
 }
 
-/// A value on a line.
+/// Converts a value to a number for histogram interpolation.
 fn scalar(value: &Datum) -> Option<f64> {
     const DAY: f64 = 86_400e6;
     Some(match value {
@@ -274,7 +275,8 @@ fn scalar(value: &Datum) -> Option<f64> {
     })
 }
 
-/// The share of the known values of one column that pass a condition on it alone: how common it is that a text contains another.
+/// Estimates the selectivity of a single-column condition, such as a substring match, by evaluating it on the most common values
+/// and histogram bounds.
 fn tried(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
     let mut asked = Vec::new();
     filter.columns(&mut asked);
@@ -302,7 +304,7 @@ fn tried(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
         for value in &known.histogram {
             passing += f64::from(u8::from(passes(value)?));
         }
-        // None of so few says little about one in a thousand.
+        // No match in such a small sample does not rule out rare matches, so apply a floor.
         share += rest.max(0.0) * (passing / others).max(0.25 / others);
     }
     Some(share)

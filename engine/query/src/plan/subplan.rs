@@ -1,5 +1,5 @@
-//! Sub-queries that look at the row around them. A condition that asks whether there is a row is a join where the sub-query looks out in
-//! its own conditions alone; any other is run for each row that has other values.
+//! Converts correlated subqueries to joins. EXISTS and ANY become semi or anti joins if the subquery has outer references only in
+//! its own conditions. Any other subquery is run once for each distinct set of outer values.
 
 use sextant_values::Datum;
 
@@ -7,14 +7,14 @@ use crate::bind::{JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
 
-/// A join that does what a condition does.
+/// A semi or anti join that replaces a subquery condition.
 pub(super) struct AsJoin {
     pub(super) kind: JoinKind,
     pub(super) right: Rel,
     pub(super) on: Expr,
 }
 
-/// The join for a condition on rows of `width` columns.
+/// Converts a condition over rows of `width` columns into a semi or anti join, if possible.
 pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     let (kind, plan, equal) = match condition {
         Expr::SubPlan(plan) => (JoinKind::Semi, plan, None),
@@ -22,7 +22,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
             Expr::SubPlan(plan) => (JoinKind::Anti, plan, None),
             _ => return None,
         },
-        // `x = ANY (SELECT ...)`: for a condition NULL is as good as FALSE.
+        // `x = ANY (SELECT ...)` can be a semi join, because a filter treats NULL like FALSE.
         Expr::Quantified(of) if !of.all && !of.left.has_subplan() && !of.left.is_volatile() => {
             match &of.array {
                 Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left, &of.test))),
@@ -55,7 +55,8 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     Some(AsJoin { kind, right, on: Expr::and(conditions)? })
 }
 
-/// The query without what does not matter for whether it has rows, and its first column if that is wanted.
+/// Strips the nodes that do not affect whether the query returns rows. Also returns its first output column, which `wants_column`
+/// makes mandatory.
 fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
     match rel {
         Rel::Project(input, exprs) => {
@@ -77,7 +78,7 @@ fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
     }
 }
 
-/// The relation below its filters, and these; `None` when it looks out itself.
+/// Splits off the top-level filters of `rel`. Returns `None` if the remaining relation has outer references.
 fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
     let mut conditions = Vec::new();
     while let Rel::Filter(input, condition) = rel {
@@ -91,19 +92,20 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
     Some((rel, conditions))
 }
 
-/// Whether an index leads from a row around to its rows of a join. A single table is looked up by the join itself.
+/// Whether `rel` is a join whose rows an outer value can find by index. A single table does not count, because the adaptive join
+/// does its own lookups.
 fn is_led_to(rel: &Rel, conditions: &[Expr]) -> bool {
     matches!(rel, Rel::Join { .. }) && is_led_to_any(rel, conditions)
 }
 
-/// Whether an expression looks at nothing but the row around.
+/// Whether `expr` has outer references and no references to the subquery's own columns.
 pub(super) fn is_outer(expr: &Expr) -> bool {
     let mut columns = Vec::new();
     expr.columns(&mut columns);
     columns.is_empty() && expr.any(&mut |part| matches!(part, Expr::Outer(_)))
 }
 
-/// The same for any relation.
+/// Whether one of `conditions` equates an outer value with an indexed column of `rel`.
 pub(super) fn is_led_to_any(rel: &Rel, conditions: &[Expr]) -> bool {
     let leads = |condition: &Expr| match condition {
         Expr::Compare(Comparison::Eq, _, pair) => match (&pair.0, &pair.1) {
@@ -115,7 +117,7 @@ pub(super) fn is_led_to_any(rel: &Rel, conditions: &[Expr]) -> bool {
     conditions.iter().any(leads)
 }
 
-/// Whether an index begins with a column of a join of tables.
+/// Whether `column` of a table or join is the leading column of an index.
 fn has_index(rel: &Rel, column: usize) -> bool {
     match rel {
         Rel::Table { table, .. } => table.indexes.iter().any(|index| {
@@ -128,7 +130,7 @@ fn has_index(rel: &Rel, column: usize) -> bool {
     }
 }
 
-/// Makes an expression of the sub-query one over both rows, the one around it first.
+/// Rewrites an expression of the subquery into one over the joined row, in which the outer columns come first.
 pub(super) fn around(expr: &mut Expr, width: usize, plan: &SubPlan) {
     match expr {
         Expr::Outer(n) => *expr = plan.args[*n].clone(),
@@ -137,7 +139,7 @@ pub(super) fn around(expr: &mut Expr, width: usize, plan: &SubPlan) {
     }
 }
 
-/// Puts the fields of rows that are made there in the place of `(row).field`.
+/// Simplifies `(ROW(...)).field` to the field's expression.
 fn take_fields(expr: &mut Expr) {
     if let Expr::Field(row, n) = expr
         && let Expr::Row(_, fields) = &mut **row

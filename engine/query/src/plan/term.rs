@@ -1,4 +1,4 @@
-//! Conditions that an index can answer.
+//! Extracts indexable conditions from filters.
 
 use sextant_catalog::{IndexColumn, KeySource};
 use sextant_values::{Datum, SqlType};
@@ -8,28 +8,28 @@ use crate::expr::immutable::tree_of;
 use crate::expr::{Comparison, Expr};
 use crate::functions::LIKE;
 
-/// Something about one column that a row must fulfil.
+/// An indexable condition on one column or expression.
 pub(super) struct Term<'a> {
-    /// A column, or another expression over the row.
+    /// The column or expression being tested.
     of: &'a Expr,
     pub(super) kind: TermKind<'a>,
-    /// `None` where that does not matter.
+    /// The comparison type, or `None` if the test does not depend on one.
     compared: Option<SqlType>,
 }
 
 pub(super) enum TermKind<'a> {
     Compare(Comparison, &'a Expr),
     In(&'a [Expr]),
-    /// It is an element of an array.
+    /// The value equals an element of this array.
     AnyOf(&'a Expr),
     NotNull,
-    /// It is one of what a sub-query gives, by its number.
+    /// The value is among the results of the subquery with this index.
     InSubquery(usize),
-    /// It lies in one of several ranges.
+    /// The value lies in one of these ranges.
     Ranges(Vec<Bounds>),
 }
 
-/// What a condition says of columns.
+/// Returns the indexable conditions that `filter` implies.
 pub(super) fn terms(filter: &Expr) -> Vec<Term<'_>> {
     match filter {
         Expr::Or(ways) => either(ways),
@@ -65,7 +65,7 @@ fn term(filter: &Expr) -> Option<Term<'_>> {
     }
 }
 
-/// `a LIKE 'abc%'`: it lies between `abc` and `abd`.
+/// Converts a LIKE prefix to a range: `a LIKE 'abc%'` implies that `a` lies between `abc` and `abd`.
 fn like(args: &[Expr]) -> Option<Term<'_>> {
     let [of, Expr::Const(Datum::Text(pattern))] = args else { return None };
     let (start, is_whole) = literal_start(pattern);
@@ -81,7 +81,7 @@ fn like(args: &[Expr]) -> Option<Term<'_>> {
     Some(Term { of, kind, compared: Some(SqlType::TEXT) })
 }
 
-/// The characters of a pattern before its first wildcard, and whether there is none.
+/// Returns the literal prefix of a LIKE pattern, and whether that is the whole pattern.
 fn literal_start(pattern: &str) -> (String, bool) {
     let (mut start, mut chars) = (String::new(), pattern.chars());
     while let Some(c) = chars.next() {
@@ -94,15 +94,15 @@ fn literal_start(pattern: &str) -> (String, bool) {
     (start, true)
 }
 
-/// The least string behind all that start with this one.
+/// Returns the smallest string that is greater than every string with this prefix.
 fn after(start: &str) -> Option<String> {
     let (n, last) = start.char_indices().rfind(|(_, c)| *c != char::MAX)?;
-    // Between the two lie no characters.
+    // Skip the surrogate code points, which are not characters.
     let next = if last == '\u{d7ff}' { Some('\u{e000}') } else { char::from_u32(u32::from(last) + 1) };
     Some(format!("{}{}", &start[..n], next?))
 }
 
-/// A comparison of something that changes from row to row with something that does not.
+/// A comparison of a row-dependent expression with a row-independent one.
 struct Compared<'a> {
     of: &'a Expr,
     op: Comparison,
@@ -129,7 +129,7 @@ fn comparisons(way: &Expr) -> impl Iterator<Item = Compared<'_>> {
     parts.iter().filter_map(comparison)
 }
 
-/// Columns that every one of several ways to fulfil a condition bounds.
+/// Returns range conditions for the columns that every branch of an OR bounds.
 fn either(ways: &[Expr]) -> Vec<Term<'_>> {
     let Some((first, _)) = ways.split_first() else { return Vec::new() };
     comparisons(first)
@@ -147,12 +147,12 @@ fn range_of(of: &Expr, ty: SqlType, way: &Expr) -> Option<Bounds> {
 }
 
 impl Term<'_> {
-    /// Whether the values of a column of an index decide it.
+    /// Whether this condition can be evaluated with the index column `part`.
     pub(super) fn is_of(&self, part: &IndexColumn) -> bool {
         let is_equality = match &self.kind {
             TermKind::Compare(op, _) => *op == Comparison::Eq,
             TermKind::In(_) | TermKind::AnyOf(_) | TermKind::InSubquery(_) => true,
-            // `a = 1 OR a = 2`
+            // Single-value ranges, as from `a = 1 OR a = 2`, count as equalities.
             TermKind::Ranges(ranges) => ranges.iter().all(|of| of.lower.is_some() && of.lower == of.upper),
             TermKind::NotNull => false,
         };
@@ -164,13 +164,13 @@ impl Term<'_> {
         is_value_of(part, self.of) && self.compared.is_none_or(fits)
     }
 
-    /// Whether a column of an index and what it is compared with are integers.
+    /// Whether both the index column and the comparison have integer types.
     pub(super) fn is_of_integers(&self, part: &IndexColumn) -> bool {
         is_integer(part.ty) && self.compared.is_some_and(is_integer)
     }
 }
 
-/// Whether an expression over the row is what a column of an index has.
+/// Whether `expr` is the column or expression that the index column `part` stores.
 pub(super) fn is_value_of(part: &IndexColumn, expr: &Expr) -> bool {
     match (&part.source, expr) {
         (KeySource::Column(n), Expr::Column(m)) => n == m,
@@ -184,7 +184,7 @@ fn is_integer(ty: SqlType) -> bool {
     matches!(ty.oid, INT2 | INT4 | INT8)
 }
 
-/// True when the column's keys are ordered as the comparison orders its values.
+/// Whether index keys of type `column` sort the same way as a comparison of type `compared`.
 fn comparable_as(column: SqlType, compared: SqlType) -> bool {
     column.oid == compared.oid
         || (is_integer(column) && is_integer(compared))

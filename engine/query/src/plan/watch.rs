@@ -1,4 +1,4 @@
-//! What EXPLAIN ANALYZE sees of a plan's run, by the place of each part of the plan.
+//! Run-time statistics for EXPLAIN ANALYZE, keyed by the identity of each plan node.
 
 use std::collections::HashMap;
 use std::fmt::Write;
@@ -11,7 +11,7 @@ use sextant_tables::spill::Spill;
 
 use super::explain::{Field, Value};
 
-/// See the module. Clones see the same.
+/// The collector of EXPLAIN ANALYZE statistics for one execution. Clones share the same counters.
 #[derive(Clone)]
 pub struct Watch {
     timing: bool,
@@ -19,14 +19,14 @@ pub struct Watch {
     seen: Arc<Mutex<HashMap<usize, Arc<Seen>>>>,
 }
 
-/// What was seen of one part.
+/// The run-time statistics of one plan node.
 pub struct Seen {
     timing: bool,
-    /// What it holds and writes.
+    /// The accounting of the node's memory use and temporary files.
     spill: Arc<Spill>,
     began: AtomicBool,
     rows: AtomicU64,
-    /// Nanoseconds until the first row, and all.
+    /// Nanoseconds until the first row. `all` is the total time.
     first: AtomicU64,
     all: AtomicU64,
 }
@@ -36,7 +36,7 @@ impl Watch {
         Watch { timing, spill: spill.clone(), seen: Arc::default() }
     }
 
-    /// What is seen at a place.
+    /// Returns the statistics of the node `place`, creating them on first use.
     pub fn of(&self, place: usize) -> Arc<Seen> {
         let new = || {
             Arc::new(Seen {
@@ -57,13 +57,13 @@ impl Seen {
         &self.spill
     }
 
-    /// It is asked for rows.
+    /// Records the start of a call that fetches rows from the node.
     pub fn begin(&self) -> Option<Instant> {
         self.began.store(true, Ordering::Relaxed);
         self.timing.then(Instant::now)
     }
 
-    /// It has given so many.
+    /// Records the end of a call that returned `rows` rows.
     pub fn end(&self, began: Option<Instant>, rows: usize) {
         let before = self.rows.fetch_add(rows as u64, Ordering::Relaxed);
         let Some(took) = began.map(|began| began.elapsed().as_nanos() as u64) else { return };
@@ -73,7 +73,7 @@ impl Seen {
         }
     }
 
-    /// Behind the operator's name.
+    /// Formats the `(actual ...)` suffix that follows the node's name.
     pub(super) fn actual(&self) -> String {
         if !self.began.load(Ordering::Relaxed) {
             return " (never executed)".to_owned();
@@ -88,7 +88,7 @@ impl Seen {
         text
     }
 
-    /// What it held at most, and wrote to the disk.
+    /// Formats the node's peak memory and disk usage, if it used any.
     pub(super) fn memory(&self) -> Option<String> {
         match self.kilobytes() {
             (0, 0) => None,
@@ -101,7 +101,7 @@ impl Seen {
         (self.spill.peak().div_ceil(1024), self.spill.bytes().div_ceil(1024))
     }
 
-    /// The same as [`Seen::memory`] in parts.
+    /// Returns the figures of [`Seen::memory`] as fields for the structured formats.
     pub(super) fn memory_fields(&self) -> Vec<Field> {
         let (held, written) = self.kilobytes();
         let mut fields = Vec::new();
@@ -114,7 +114,7 @@ impl Seen {
         fields
     }
 
-    /// All that was seen, in parts.
+    /// Returns all statistics as fields for the structured formats.
     pub(super) fn fields(&self) -> Vec<Field> {
         let mut fields = Vec::new();
         if self.timing {
@@ -130,7 +130,7 @@ impl Seen {
     }
 }
 
-/// Milliseconds, as PostgreSQL writes them.
+/// Formats a duration in milliseconds with three decimals, as PostgreSQL does.
 pub fn millis(time: Duration) -> String {
     format!("{:.3}", time.as_secs_f64() * 1000.0)
 }

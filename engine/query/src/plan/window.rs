@@ -1,4 +1,4 @@
-//! Window functions: what may be asked of the rows below them.
+//! Plans window functions and decides which conditions can be pushed below them.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ pub(super) fn build(input: Rel, mut windowing: Windowing, request: Request) -> P
     let exprs = windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut());
     let input = super::computed_before(input, exprs);
     if input.width() > width {
-        // What was computed before is behind the input's columns: the windows' come after them again.
+        // The precomputed columns follow the input's, so project them away to put the window results in their expected positions.
         let columns = (0..width).chain((0..windowing.calls.len()).map(|n| input.width() + n));
         let columns = columns.map(Expr::Column).collect();
         return super::project(Rel::Window { input: Box::new(input), windowing }, columns, request);
     }
-    // A condition on what partitions the rows takes whole partitions away; any other one would change windows.
+    // A condition on the partition keys removes whole partitions and can be pushed down. Any other would change the windows.
     let key_type = |n: usize| windowing.partition.iter().find(|(column, _)| *column == n).map(|(_, ty)| *ty);
     let is_of_partitions = |filter: &Expr| keeps_groups_whole(filter, &key_type);
     let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);

@@ -1,4 +1,4 @@
-//! Aggregates and operators in pg_aggregate and pg_operator.
+//! The `pg_aggregate` and `pg_operator` catalogs.
 
 use sextant_catalog::{
     AggregateInfo, Commented, PG_CATALOG, RoutineInfo, Steps, operators, rows, stored_expr,
@@ -30,7 +30,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// The function of a kept call, and how many arguments it has.
+/// Returns the function OID and the argument count of a stored call expression.
 pub(super) fn called(text: &str) -> (u32, usize) {
     let Ok(tree) = stored_expr::expression(text) else { return (0, 0) };
     let ExprKind::Call(call) = &tree.kind else { return (0, 0) };
@@ -38,7 +38,7 @@ pub(super) fn called(text: &str) -> (u32, usize) {
     (stored_expr::routine_of_name(&call.name).unwrap_or_else(systems), call.args.len())
 }
 
-/// An OID where there is something.
+/// Returns the function OID of a stored call, or 0 if there is none.
 fn function(text: Option<&String>) -> Datum {
     Datum::Oid(text.map_or(0, |text| called(text).0))
 }
@@ -65,7 +65,7 @@ fn of_aggregates(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Ve
 
 fn made_row(relation: &SystemRelation, routine: &RoutineInfo, of: &AggregateInfo) -> Vec<Datum> {
     let text = |text: &Option<String>| text.as_deref().map_or(Datum::Null, Datum::text);
-    // FINALFUNC_EXTRA is seen by the arguments behind the state.
+    // FINALFUNC_EXTRA is inferred from the final function having extra arguments after the state.
     let given = 1 + of.direct.map_or(0, |(count, _)| count);
     let sees_types = |steps: &Steps| steps.finish.as_ref().is_some_and(|call| called(call).1 > given);
     let sort_operator = of.sort_operator.as_ref().and_then(|symbol| {
@@ -165,7 +165,7 @@ fn of_operators(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
     Ok(systems.chain(made).collect())
 }
 
-/// Left and right; a prefix has nothing on the left.
+/// Returns an operator's left and right operand types. The left one is 0 for a prefix operator.
 fn sides(types: &[u32]) -> (Datum, Datum) {
     match types {
         [left, right] => (Datum::Oid(*left), Datum::Oid(*right)),

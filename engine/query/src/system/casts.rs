@@ -1,4 +1,4 @@
-//! Conversions between the built-in types, as expressions know them. None is a function here.
+//! The `pg_cast` catalog. Built-in casts are not implemented as SQL functions, so they have no `castfunc`.
 
 use sextant_catalog::CAST;
 use sextant_values::{Datum, SqlResult, SqlType, TypeClass, oids};
@@ -15,10 +15,10 @@ pub(super) const ALL: &[Definition] = &[(
     casts,
 )];
 
-/// The first OID of a conversion: they count as the system's own.
+/// The first OID of a built-in cast, which is in the range of system objects.
 const FIRST: u32 = 10_000;
 
-/// What is converted to itself, to change its length or precision.
+/// The types that have a cast to themselves, which applies a length or precision.
 const OF_LENGTH: [u32; 9] = [
     oids::BPCHAR,
     oids::VARCHAR,
@@ -31,7 +31,7 @@ const OF_LENGTH: [u32; 9] = [
     oids::INTERVAL,
 ];
 
-/// Every type is read from text and written as text, which PostgreSQL does not call a conversion; these pairs are more than that.
+/// Whether `pg_cast` lists this pair. As in PostgreSQL, casts that only use text input and output are not listed.
 fn is_listed(from: SqlType, to: SqlType) -> bool {
     let is_string = |ty: SqlType| ty.class() == TypeClass::String;
     let pair = (from.oid, to.oid);
@@ -48,7 +48,7 @@ fn is_listed(from: SqlType, to: SqlType) -> bool {
     }
 }
 
-/// Whether the type has conversions here: those of extensions once these were made, numbers of transactions and commands none.
+/// Whether casts are listed for a type. Extension types need their extension to be installed, and `xid` and `cid` have none.
 fn has_casts(ty: SqlType, seen: &Seen<'_>) -> bool {
     match ty.oid {
         oids::CITEXT => seen.view.has_extension("citext"),
@@ -58,7 +58,7 @@ fn has_casts(ty: SqlType, seen: &Seen<'_>) -> bool {
     }
 }
 
-/// Whether the value stays as it is.
+/// Whether the cast is binary-coercible, that is, leaves the value unchanged.
 fn is_same_value(from: SqlType, to: SqlType) -> bool {
     let is_text = |ty: SqlType| matches!(ty.oid, oids::TEXT | oids::VARCHAR);
     let is_number = |ty: SqlType| ty.is_oid() || ty.oid == oids::INT4;

@@ -1,4 +1,4 @@
-//! Databases, sessions, settings and access methods.
+//! System relations for databases, sessions, settings and access methods.
 
 use sextant_catalog::rows::OWNER;
 use sextant_catalog::{AccessMethod, Commented, DatabaseInfo};
@@ -140,7 +140,7 @@ fn seconds(offset: i32) -> Datum {
     Datum::Interval(Interval { months: 0, days: 0, micros: i64::from(offset) * 1_000_000 })
 }
 
-/// In the place of what others run.
+/// The text shown instead of a query that the role may not see.
 pub(super) const HIDDEN: &str = "<insufficient privilege>";
 
 fn databases(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {

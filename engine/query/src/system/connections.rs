@@ -1,4 +1,4 @@
-//! How the connections of sessions are protected.
+//! The `pg_stat_ssl` and `pg_stat_gssapi` views, which show how connections are encrypted.
 
 use sextant_catalog::rows::OWNER;
 use sextant_values::Datum;
@@ -24,7 +24,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// A row for each session that the role may watch: its number, and what `said` says of it.
+/// Returns one row for each session that the role may see: its process ID followed by the columns from `said`.
 fn of_sessions(
     relation: &SystemRelation,
     seen: &Seen<'_>,

@@ -1,4 +1,4 @@
-//! What depends on what: what orders a dump.
+//! The `pg_depend` catalog, which `pg_dump` uses to order objects.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use super::{Definition, Seen, SystemRelation, char};
 use crate::bind::{Binder, Scope};
 use crate::expr::Expr;
 
-/// The relations whose rows depend on others.
+/// The OIDs of the catalogs whose objects appear in `pg_depend`.
 const TYPE: u32 = 1247;
 const ROUTINE: u32 = 1255;
 const CLASS: u32 = 1259;
@@ -59,7 +59,7 @@ fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
                     sequences.into_iter().for_each(|sequence| depends(default, (CLASS, sequence, 0), "n"));
                 }
             }
-            // pg_restore attaches a partition's index once both are there.
+            // With these dependencies, `pg_restore` attaches a partition's index only after both indexes exist.
             Relation::Index(index) => {
                 if index.constraint {
                     depends((CLASS, index.oid), (CONSTRAINT, index.oid, 0), "i");
@@ -96,10 +96,11 @@ fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
     Ok(rows)
 }
 
-/// Adds that an object depends on another, or on a part of it, and how.
+/// A callback that records a dependency: the dependent object, the referenced object or column, and the `deptype`.
 type Depends<'a> = dyn FnMut((u32, u32), (u32, u32, usize), &str) + 'a;
 
-/// What a type is made of. A row's type comes behind its table, that of CREATE TYPE AS before the relation that has its attributes.
+/// Records the dependencies of types. A table's row type depends on the table, whereas the relation of a standalone composite type
+/// depends on the type.
 fn of_types(seen: &Seen<'_>, depends: &mut Depends<'_>) {
     let is_users = |oid: u32| oid >= FIRST_USER_OID;
     let declared = |column: &ColumnInfo| match &column.declared {
@@ -135,7 +136,7 @@ fn of_types(seen: &Seen<'_>, depends: &mut Depends<'_>) {
     }
 }
 
-/// The types that functions take and give, and the function of a conversion.
+/// Records the dependencies of routines on their parameter and result types, and of casts on their types and function.
 fn of_routines(seen: &Seen<'_>, depends: &mut Depends<'_>) {
     for routine in seen.view.routines() {
         if let Some(cast) = routine.cast() {
@@ -154,7 +155,7 @@ fn of_routines(seen: &Seen<'_>, depends: &mut Depends<'_>) {
     }
 }
 
-/// The sequences that a column's default draws from.
+/// Returns the sequences on which a column's default calls `nextval`.
 fn sequences_of(column: &ColumnInfo, table: &TableInfo, seen: &Seen<'_>) -> SqlResult<Vec<u32>> {
     let Some(text) = column.default.as_deref().filter(|text| text.contains("nextval")) else {
         return Ok(Vec::new());

@@ -1,6 +1,6 @@
-//! What PostgreSQL has and Sextant has not: clients read it, and find nothing.
+//! System relations for PostgreSQL features that Sextant lacks. They exist so that clients can query them, and are always empty.
 
-/// OID, name, columns.
+/// The OID, name and column list of each empty relation.
 pub(super) const ALL: &[(u32, &str, &str)] = &[
     (
         1417,

@@ -1,4 +1,4 @@
-//! Event triggers, and what they are told.
+//! The `pg_event_trigger` catalog, and the functions that report DDL commands and dropped objects to event triggers.
 
 use sextant_catalog::{CatalogEvent, Commented, EventObject, EventTrigger};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
@@ -75,7 +75,7 @@ fn texts(all: &[String]) -> Datum {
     Datum::array(Array::of(SqlType::TEXT, all.iter().map(|one| Datum::text(one.as_str())).collect()))
 }
 
-/// What the event trigger is called for that asks; 39P03 for anybody else.
+/// Returns the event that the running event trigger was fired for. Fails with 39P03 outside a trigger for the event `name`.
 fn event<'a>(seen: &Seen<'a>, name: &str, whom: &str, asked: &str) -> SqlResult<&'a CatalogEvent> {
     seen.cx
         .ctx

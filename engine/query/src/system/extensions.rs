@@ -1,4 +1,4 @@
-//! Extensions: those that were made, and those that can be.
+//! The `pg_extension` and `pg_available_extensions` relations.
 
 use sextant_catalog::rows::OWNER;
 use sextant_catalog::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};

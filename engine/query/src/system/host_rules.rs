@@ -1,36 +1,36 @@
-//! Who may log in from where: the file of rules, as it is now.
+//! The `pg_hba_file_rules` view, which shows the current contents of the client authentication file.
 
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Definition, Seen, SystemRelation};
 
-/// A line with the columns of `pg_hba_file_rules`.
+/// One line of the client authentication file, as shown in `pg_hba_file_rules`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HostRule {
-    /// `line_number`.
+    /// The `line_number` column.
     pub line: usize,
-    /// All others, unless the line is wrong.
+    /// The parsed rule, or `None` if the line is invalid.
     pub rule: Option<HostRuleColumns>,
-    /// `error`.
+    /// The `error` column, which explains why the line is invalid.
     pub error: Option<String>,
 }
 
-/// What a line says.
+/// The parsed fields of a client authentication rule.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HostRuleColumns {
-    /// `type`.
+    /// The connection type (the `type` column).
     pub kind: String,
-    /// `database`.
+    /// The databases that the rule matches (the `database` column).
     pub databases: Vec<String>,
-    /// `user_name`.
+    /// The users that the rule matches (the `user_name` column).
     pub users: Vec<String>,
-    /// `address`.
+    /// The client address that the rule matches.
     pub address: Option<String>,
-    /// `netmask`.
+    /// The netmask of `address`.
     pub netmask: Option<String>,
-    /// `auth_method`.
+    /// The authentication method (the `auth_method` column).
     pub method: String,
-    /// `options`.
+    /// The options of the authentication method.
     pub options: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Locks that are held and waited for, and what statements took.
+//! The `pg_locks` and `pg_stat_statements` views.
 
 use std::collections::HashMap;
 
@@ -29,7 +29,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// Rows of a table on one page, as the row's place is shown.
+/// The nominal number of rows per page, used to show a row ID as a page and tuple number.
 const ROWS: u64 = 1 << 15;
 
 fn locks(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {

@@ -1,28 +1,29 @@
-//! The system's relations as SQL shows them: PostgreSQL's tables and columns, made of the catalog's state when they are read.
+//! The system catalogs and views, with PostgreSQL's tables and columns. Their rows are computed from the catalog snapshot when
+//! they are read.
 //!
-//! What the catalog keeps on storage (`catalog::system`) is a format of its own, so both can change apart from each other, and a
-//! transaction sees what it has changed itself.
+//! The stored catalog (`catalog::system`) has its own format, so the two can change independently. A transaction sees its own
+//! catalog changes.
 //!
 //! | module | shows |
 //! | --- | --- |
 //! | `relations` | tables, columns, indexes, constraints |
-//! | `types` | types, their labels, operator classes |
-//! | `casts` | which type becomes which |
+//! | `types` | types, enum labels, operator classes |
+//! | `casts` | casts |
 //! | `procedures`, `aggregates` | functions, aggregates, operators |
-//! | `dependencies` | what depends on what |
+//! | `dependencies` | dependencies between objects |
 //! | `extensions` | extensions |
 //! | `cluster` | databases, sessions, settings |
-//! | `connections` | how sessions are protected |
-//! | `host_rules` | who may log in from where |
-//! | `roles`, `policies` | roles, and which rows they see |
-//! | `ownership` | who owns what, and what was given on it |
-//! | `replication` | who follows the engine that writes |
-//! | `locks` | locks, and what statements took |
-//! | `search` | what text search is made of |
-//! | `statistics` | what PostgreSQL counts of tables |
-//! | `views` | what PostgreSQL defines as views |
-//! | `typed_views`, `privilege_views`, `usage_views` | more of information_schema: data types, rights, what uses what |
-//! | `empty` | what PostgreSQL has and Sextant has not |
+//! | `connections` | connection encryption |
+//! | `host_rules` | client authentication rules |
+//! | `roles`, `policies` | roles and row security policies |
+//! | `ownership` | ownership and privileges |
+//! | `replication` | replicas and their lag |
+//! | `locks` | locks and statement statistics |
+//! | `search` | text search configurations and dictionaries |
+//! | `statistics` | table and index statistics |
+//! | `views` | the system views defined in SQL |
+//! | `typed_views`, `privilege_views`, `usage_views` | more `information_schema` views: data types, privileges, usage |
+//! | `empty` | empty relations for features that Sextant lacks |
 
 pub mod aggregates;
 mod casts;
@@ -57,25 +58,25 @@ use sextant_values::{Datum, Formatting, SqlResult, SqlType, decode_text, oids};
 
 use crate::expr::EvalCx;
 
-/// A relation whose rows are made when they are read.
+/// A system relation whose rows are computed when it is read.
 pub struct SystemRelation {
     pub oid: u32,
     pub name: &'static str,
-    /// Names and types.
+    /// The name and type of each column.
     pub columns: Vec<(&'static str, SqlType)>,
     rows: Rows,
 }
 
-/// Makes the rows of a relation.
+/// The function that computes the rows of a system relation.
 type Rows = fn(&SystemRelation, &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>>;
 
-/// What rows are made of.
+/// The catalog snapshot and evaluation context from which system rows are computed.
 pub struct Seen<'a> {
     view: Arc<CatalogView>,
     cx: &'a EvalCx<'a>,
 }
 
-/// OID, name, columns as `name type, name type`, rows.
+/// A system relation's OID, name, columns (as `name type, name type`) and row function.
 type Definition = (u32, &'static str, &'static str, Rows);
 
 static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| {
@@ -111,18 +112,18 @@ static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| 
 
 fn column(text: &'static str) -> (&'static str, SqlType) {
     let (name, ty) = text.split_once(' ').unwrap_or((text, "text"));
-    // Types that only the system's columns have are shown as text.
+    // Types that occur only in system columns are shown as text.
     let array = || if ty == "_regtype" { SqlType::of(2211) } else { SqlType::of(1009) };
     let other = || if ty.starts_with('_') { array() } else { SqlType::TEXT };
     (name, SqlType::from_name(ty).unwrap_or_else(other))
 }
 
-/// A system relation by its name.
+/// Looks up a system relation by name.
 pub fn find(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
     if matches!(schema, None | Some("pg_catalog")) { ALL.get(name) } else { None }
 }
 
-/// Functions whose rows are those of a relation.
+/// Set-returning functions that are implemented as scans of a system relation, as (function, relation) pairs.
 const AS_FUNCTIONS: [(&str, &str); 6] = [
     ("pg_event_trigger_ddl_commands", "pg_event_trigger_ddl_commands"),
     ("pg_event_trigger_dropped_objects", "pg_event_trigger_dropped_objects"),
@@ -132,13 +133,13 @@ const AS_FUNCTIONS: [(&str, &str); 6] = [
     ("pg_lock_status", "pg_locks"),
 ];
 
-/// The relation that has a function's rows.
+/// Returns the system relation that supplies the rows of the function `name`.
 pub(crate) fn of_function(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
     let (_, relation) = AS_FUNCTIONS.iter().find(|(function, _)| *function == name)?;
     find(schema, relation)
 }
 
-/// All of them.
+/// Returns all system relations.
 pub(crate) fn all() -> impl Iterator<Item = &'static SystemRelation> {
     ALL.values()
 }
@@ -150,12 +151,12 @@ impl std::fmt::Debug for SystemRelation {
 }
 
 impl SystemRelation {
-    /// All rows as of now.
+    /// Computes the current rows of the relation.
     pub fn read(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
         (self.rows)(self, &Seen { view: cx.view()?, cx })
     }
 
-    /// A row with the given columns; the others are what "nothing special" is for their type.
+    /// Builds a row from the given columns. The others get their type's neutral value: false, zero, an empty `"char"` or NULL.
     fn row(&self, set: &[(&str, Datum)]) -> Vec<Datum> {
         let value = |(name, ty): &(&str, SqlType)| {
             let given = set.iter().find(|(given, _)| given == name);
@@ -164,7 +165,7 @@ impl SystemRelation {
         self.columns.iter().map(value).collect()
     }
 
-    /// A row that the catalog keeps, with the columns that PostgreSQL shows.
+    /// Converts a stored catalog row to this relation's PostgreSQL columns.
     fn shown(&self, stored: &[(&str, SqlType)], row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let value = |(name, ty): &(&str, SqlType)| match stored.iter().position(|(stored, _)| stored == name)
         {
@@ -190,7 +191,7 @@ fn nothing(ty: SqlType) -> Datum {
     }
 }
 
-/// Lists are kept as text: numbers with blanks between them, or as an array's text.
+/// Converts a stored list to an array. Lists are stored as text, either space-separated numbers or an array literal.
 fn converted(datum: &Datum, ty: SqlType) -> SqlResult<Datum> {
     match datum {
         Datum::Text(text) if ty.is_array() && !text.starts_with('{') && ty.oid != oids::INT2VECTOR => {

@@ -1,4 +1,4 @@
-//! Who owns what, and what was given on it: what PostgreSQL has beside the objects themselves.
+//! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
 
 use sextant_catalog::{Commented, Kind, SUPERUSER};
 use sextant_values::{Datum, SqlResult};
@@ -6,9 +6,9 @@ use sextant_values::{Datum, SqlResult};
 use super::{Definition, Seen, SystemRelation, char};
 use crate::functions::shown_acl;
 
-/// The catalog's table of roles.
+/// The OID of `pg_authid`.
 const ROLES: u32 = 1260;
-/// The one of databases.
+/// The OID of `pg_database`.
 const DATABASES: u32 = 1262;
 
 pub(super) const ALL: &[Definition] = &[
@@ -33,24 +33,24 @@ pub(super) const ALL: &[Definition] = &[
 ];
 
 impl Seen<'_> {
-    /// Whether the session may know what another role runs.
+    /// Whether the current role may see the activity of sessions that belong to `role`.
     pub(super) fn may_watch(&self, role: u32) -> bool {
         const READ_ALL_STATS: u32 = 3375;
         let own = self.cx.ctx.role();
         self.view.inherits(own, role) || self.view.inherits(own, READ_ALL_STATS)
     }
 
-    /// What was given on an object; NULL for nothing but the usual.
+    /// Returns an object's ACL, or NULL if it has only the default privileges.
     pub(super) fn acl(&self, on: Commented) -> Datum {
         let acl = self.view.acl_kept(on.place());
         acl.map_or(Datum::Null, |acl| shown_acl(self.cx, &self.view, &acl))
     }
 }
 
-/// Objects that need a role: their owner, and each that was given something on them.
+/// Computes `pg_shdepend`: each object depends on its owner and on every role in its ACL.
 fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(class, oid, part): (u32, u32, i32), role: u32, kind: &str| {
-        // What all databases share is in none.
+        // Shared objects belong to no database.
         let database = if class == DATABASES { 0 } else { seen.view.own_database() };
         relation.row(&[
             ("dbid", Datum::Oid(database)),
@@ -79,7 +79,7 @@ fn dependencies(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec
 fn later(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |(n, ((role, schema, kind), acl)): (usize, (&(u32, u32, Kind), &std::sync::Arc<_>))| {
         relation.row(&[
-            // Nothing refers to it.
+            // This OID is arbitrary, because nothing refers to it.
             ("oid", Datum::Oid(n as u32 + 1)),
             ("defaclrole", Datum::Oid(*role)),
             ("defaclnamespace", Datum::Oid(*schema)),
@@ -90,7 +90,7 @@ fn later(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>
     Ok(seen.view.default_acls().enumerate().map(row).collect())
 }
 
-/// The rights that a new database has, which dumps leave out.
+/// Computes `pg_init_privs`: the privileges of a new database, which dumps omit.
 fn initial(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let initial = seen.view.initial_acls();
     let row = |(on, acl): (Commented, _)| {

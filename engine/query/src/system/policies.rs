@@ -1,4 +1,4 @@
-//! Policies of row-level security.
+//! The `pg_policy` catalog of row security policies.
 
 use std::sync::Arc;
 

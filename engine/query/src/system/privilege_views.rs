@@ -1,10 +1,10 @@
-//! What information_schema says about rights, as SQL over the other relations.
+//! The privilege views of `information_schema`, defined in SQL over the system catalogs.
 
 use super::views::SystemView;
 
 const STANDARD: &str = "information_schema";
 
-/// In the order in which they build on each other.
+/// The views in dependency order.
 pub(crate) const ALL: &[SystemView] = &[
     (
         13_400,

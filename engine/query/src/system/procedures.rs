@@ -1,4 +1,5 @@
-//! Functions in pg_proc, with OIDs that regproc finds. OIDs are given in the order of names: another version may have others.
+//! The `pg_proc` and `pg_trigger` catalogs. Built-in functions get their OIDs in name order, so the OIDs may differ between
+//! versions.
 
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
@@ -33,17 +34,17 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// The language of what is part of the engine, in pg_language.
+/// The OID of the `internal` language in `pg_language`.
 const INTERNAL: u32 = 12;
 
-/// The first OID of the system's functions.
+/// The first OID of a built-in function.
 const FIRST: u32 = 10_000;
 
-/// A function as the catalog shows it.
+/// A built-in function as `pg_proc` shows it.
 pub struct Procedure {
     pub oid: u32,
     pub name: String,
-    /// As `prokind` has it.
+    /// The value of `prokind`.
     pub kind: &'static str,
     args: Vec<SqlType>,
     result: SqlType,
@@ -52,7 +53,7 @@ pub struct Procedure {
     volatility: Volatility,
 }
 
-/// What a function of a type does with its values.
+/// The role of a type's I/O function: text or binary, input or output.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Direction {
     In,
@@ -147,22 +148,22 @@ static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static Procedure>>> = LazyL
     by_name
 });
 
-/// The functions of a name.
+/// Returns the built-in functions with this name.
 pub(crate) fn named(name: &str) -> &'static [&'static Procedure] {
     BY_NAME.get(name).map_or(&[], Vec::as_slice)
 }
 
-/// A function by its OID.
+/// Looks up a built-in function by OID.
 pub fn by_oid(oid: u32) -> Option<&'static Procedure> {
     KNOWN.get(oid.checked_sub(FIRST)? as usize)
 }
 
-/// All of them.
+/// Returns all built-in functions.
 pub(super) fn all() -> impl Iterator<Item = &'static Procedure> {
     KNOWN.iter()
 }
 
-/// The function of an operator, by its OID.
+/// Returns the OID of the function that implements a built-in operator.
 pub(super) fn of_operator(operator: &operators::Operator) -> u32 {
     let named = named(operator.function);
     let exact = named.iter().find(|known| known.args == operator.sides);
@@ -170,19 +171,19 @@ pub(super) fn of_operator(operator: &operators::Operator) -> u32 {
 }
 
 impl Procedure {
-    /// With the types of its arguments, as regprocedure shows it.
+    /// Returns the name with the argument types, as `regprocedure` prints it.
     pub fn signature(&self) -> String {
         let args: Vec<&str> = self.args.iter().map(|ty| ty.name()).collect();
         format!("{}({})", self.name, args.join(","))
     }
 }
 
-/// The function that reads or writes values of a type, by its OID.
+/// Returns the OID of a type's input, output, receive or send function.
 pub(super) fn of_type(ty: SqlType, kind: &str, direction: Direction) -> u32 {
     named(&io_name(ty, kind, direction)).first().map_or(0, |procedure| procedure.oid)
 }
 
-/// As PostgreSQL names it: most older types run their name and the word together.
+/// Returns PostgreSQL's name for a type's I/O function. Most older types have no underscore, as in `int4in`.
 fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
     let word = match direction {
         Direction::In => "in",
@@ -230,10 +231,10 @@ fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
     format!("{stem}{between}{word}")
 }
 
-/// The row of a routine that a user made.
+/// Builds the `pg_proc` row of a user-defined routine.
 fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) -> SqlResult<Vec<Datum>> {
     let (table, mut stored) = routines::of_routine(routine);
-    // Lists have another form here.
+    // These lists are stored in another format, so they are rebuilt below.
     for list in ["proargtypes", "proallargtypes", "proargmodes", "proargnames", "proargdefaults", "proconfig"]
     {
         stored[table.column(list)] = Datum::Null;
@@ -286,7 +287,7 @@ fn of_user(relation: &SystemRelation, seen: &Seen<'_>, routine: &RoutineInfo) ->
 fn triggers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let one = |trigger: &Arc<TriggerInfo>| {
         let (table, mut stored) = routines::of_trigger(trigger);
-        // Each argument ends with a zero byte there.
+        // In `tgargs`, each argument is terminated by a zero byte.
         let args: Vec<u8> = trigger.args.iter().flat_map(|arg| arg.bytes().chain([0])).collect();
         stored[table.column("tgargs")] = Datum::Bytea(args.into());
         relation.shown(table.columns, &stored)

@@ -1,4 +1,4 @@
-//! Tables, columns, indexes and constraints.
+//! The system catalogs for tables, columns, indexes and constraints.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -92,7 +92,7 @@ pub(super) const ALL: &[Definition] = &[
     }),
 ];
 
-/// The rows that describe the relations and types of users, as the catalog keeps them.
+/// Returns the stored catalog rows of all user-defined relations and types.
 fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
     let of = |relation: &Relation| match relation {
         Relation::Table(table) => {
@@ -105,7 +105,7 @@ fn described(seen: &Seen<'_>) -> impl Iterator<Item = Row> {
         Relation::Sequence(sequence) => rows::of_sequence(sequence),
         Relation::View(view) => rows::of_view(view),
     };
-    // The system's own tables are shown as PostgreSQL has them.
+    // The stored system tables are skipped, because they are shown with PostgreSQL's definitions instead.
     let is_own = |relation: &&Relation| match relation {
         Relation::Table(table) => table.namespace != PG_CATALOG,
         Relation::View(view) => view.oid >= FIRST_USER_OID,
@@ -129,16 +129,17 @@ fn stored(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum
     Ok(rows)
 }
 
-/// Those of some rows that are a relation's, as it shows them.
+/// Selects the stored rows that belong to `relation` and converts them to its columns.
 fn among(relation: &SystemRelation, rows: impl Iterator<Item = Row>) -> SqlResult<Vec<Vec<Datum>>> {
     rows.filter(|(table, _)| table.oid == relation.oid)
         .map(|(table, row)| relation.shown(table.columns, &row))
         .collect()
 }
 
-/// What a relation has about one of the system's views. They have more columns than many a database, and never change.
+/// Returns the rows of `relation` that describe a system view. They are cached, because system views never change and have more
+/// columns than many user databases.
 fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[Vec<Datum>]>> {
-    /// By the OIDs of the relation, the view and its schema.
+    /// The cache, keyed by the OIDs of the system relation, the view and the view's schema.
     type Made = BTreeMap<[u32; 3], Arc<[Vec<Datum>]>>;
     static MADE: Mutex<Made> = Mutex::new(BTreeMap::new());
     Ok(match MADE.lock().entry([relation.oid, view.oid, view.namespace]) {
@@ -149,14 +150,14 @@ fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[
     })
 }
 
-/// Changes a column of a row.
+/// Sets the column `name` of a row.
 fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
     if let Some(n) = relation.columns.iter().position(|(column, _)| *column == name) {
         row[n] = value;
     }
 }
 
-/// Those that make views, and those of users.
+/// Computes `pg_rewrite`: the rules that define views, and user-defined rules.
 fn rules(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for routine in seen.view.rules() {
@@ -211,7 +212,7 @@ fn classes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
             _ => put(relation, row, "relreplident", char("n")),
         }
     }
-    // A composite type has its attributes by a relation of its own.
+    // A composite type has its own `pg_class` entry, which holds its attributes.
     for info in seen.view.types().filter(|info| info.domain().is_none() && info.enum_type().is_none()) {
         rows.push(relation.row(&[
             ("oid", Datum::Oid(info.oid)),
@@ -298,12 +299,12 @@ fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
         if row[identity].as_str().is_some_and(|kind| !kind.is_empty()) {
             row[has_default] = Datum::Bool(false);
         }
-        // What is kept is 0 for the default.
+        // The default collation is stored as 0.
         if let (Some(of), Datum::Oid(0)) = (of, &row[collation]) {
             row[collation] = collation_of(of);
         }
     }
-    // An index has its columns' names and types.
+    // Indexes have `pg_attribute` rows for their columns too.
     for index in seen.view.relations().filter_map(|of| match of {
         Relation::Index(index) => Some(index),
         _ => None,
@@ -343,7 +344,7 @@ fn attributes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
     Ok(rows)
 }
 
-/// What the columns of an index are called, which is what a result's would be, and their types.
+/// Returns the names and types of an index's columns. Expressions are named as they would be in a select list.
 fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
     let mut columns: Vec<(String, SqlType)> = Vec::new();
     for part in &index.columns {
@@ -363,12 +364,13 @@ fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)>
     columns
 }
 
-/// An OID for a column's default: there is one for each column.
+/// Derives the `pg_attrdef` OID of a column's default from the relation and the column number.
 pub(super) fn default_oid(relation: u32, n: usize) -> u32 {
     relation.wrapping_mul(1600).wrapping_add(n as u32 + 1)
 }
 
-/// DEFAULTs and expressions of generated columns. An identity column has none, and a string has its column's type.
+/// Computes `pg_attrdef`: column defaults and generation expressions. Identity columns have no row, and a string literal gets a
+/// cast to its column's type.
 fn defaults(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = Vec::new();
     for of in seen.view.relations() {
@@ -388,7 +390,6 @@ fn defaults(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
                 None => text.clone(),
             };
             rows.push(relation.row(&[
-                // One for each column.
                 ("oid", Datum::Oid(default_oid(of.oid(), n))),
                 ("adrelid", Datum::Oid(of.oid())),
                 ("adnum", Datum::Int2(n as i16 + 1)),
@@ -399,7 +400,7 @@ fn defaults(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
     Ok(rows)
 }
 
-/// As the catalog keeps them, and the columns that conditions look at.
+/// Computes `pg_constraint` from the stored rows, adding derived columns such as those that a CHECK refers to.
 fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for trigger in seen.view.triggers().filter(|trigger| trigger.constraint.is_some()) {
@@ -422,12 +423,12 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
         if row[kind].as_str() == Some("f") {
-            // The columns that ON DELETE sets are kept there.
+            // For a foreign key, the stored `conbin` holds the columns that ON DELETE sets.
             if let Some(set) = std::mem::replace(&mut row[expression], Datum::Null).as_str() {
                 let numbers = set.split(' ').filter_map(|n| n.parse().ok()).map(Datum::Int2).collect();
                 put(relation, row, "confdelsetcols", Datum::array(Array::of(SqlType::INT2, numbers)));
             }
-            // A dump leaves out what a partition has from its table.
+            // Mark a foreign key that a partition inherits from its parent, so that dumps omit it.
             if let Datum::Oid(table) = row[on]
                 && let Some(above) = seen.view.key_above(table, oid)
             {
@@ -462,7 +463,7 @@ fn constraints(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
     Ok(rows)
 }
 
-/// The columns that a table's CHECK constraint looks at, if it has one with this OID.
+/// Returns the columns that a CHECK constraint refers to, or `None` if the table has no CHECK with this OID.
 fn checked_columns(table: &TableInfo, oid: u32, seen: &Seen<'_>) -> SqlResult<Option<Vec<usize>>> {
     let Some(check) = table.checks.iter().find(|check| check.oid == oid) else { return Ok(None) };
     let mut binder = Binder::detached(seen.cx.ctx, seen.view.clone());
@@ -493,14 +494,14 @@ fn indexes(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datu
         put(relation, row, "indclass", vector(SqlType::OID, &|part| Datum::Oid(class(part))));
         put(relation, row, "indcollation", vector(SqlType::OID, &|part| collation_of(part.ty)));
         if index.method == AccessMethod::Gin {
-            // What is kept there beside the order is of no use to others.
+            // For GIN, the stored `indoption` holds internal flags that mean nothing to clients.
             put(relation, row, "indoption", vector(SqlType::INT2, &|_| Datum::Int2(0)));
         }
     }
     Ok(rows)
 }
 
-/// Partitions, and their indexes, which go with those of their tables.
+/// Computes `pg_inherits`, including the indexes of partitions as children of their parent indexes.
 fn inheritance(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for of in seen.view.relations() {
@@ -515,7 +516,7 @@ fn inheritance(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<
     Ok(rows)
 }
 
-/// How tables are partitioned, and which partition takes what belongs to no other.
+/// Computes `pg_partitioned_table`, including each table's default partition.
 fn divisions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     for row in &mut rows {
@@ -530,14 +531,14 @@ fn divisions(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Da
     Ok(rows)
 }
 
-/// pg_proc, and what else routines are.
+/// The OID of `pg_proc`, followed by those of the other catalogs whose objects are stored as routines.
 const ROUTINES: u32 = 1255;
 const CASTS: u32 = 2605;
 const OPERATORS: u32 = 2617;
 const RULES: u32 = 2618;
 
 fn commented(relation: &SystemRelation, ((class, object, part), text): (&Place, &Arc<str>)) -> Vec<Datum> {
-    // Of an extension it is the schema.
+    // For an extension, the stored `objsubid` holds its schema.
     let part = if *class == PG_EXTENSION { &0 } else { part };
     relation.row(&[
         ("objoid", Datum::Oid(*object)),
@@ -558,7 +559,7 @@ fn comments(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
         let class = if *class == ROUTINES { table_of(*oid) } else { *class };
         commented(relation, (&(class, *oid, *part), text))
     };
-    // What is kept of statistics is nobody's comment.
+    // Extended statistics are stored in this table but are not comments.
     let is_own = |class: u32| !is_shared(class) && class != PG_STATISTIC_EXT;
     let own =
         seen.view.comments().filter(|(place, _)| is_own(place.0) && !is_kept(**place) && !is_state(**place));

@@ -1,4 +1,4 @@
-//! Who follows the engine that writes, and how far behind.
+//! The `pg_stat_replication` and `pg_stat_wal_receiver` views, which show replicas and their lag.
 
 use sextant_catalog::replication::{FollowerState, ReceiverState};
 use sextant_catalog::rows::OWNER;
@@ -31,7 +31,7 @@ fn lsn(lsn: Lsn) -> Datum {
     sextant_values::lsn::lsn(lsn.0)
 }
 
-/// Replicas have nothing to confirm: storage keeps the log.
+/// Computes `pg_stat_replication`. Replicas are always asynchronous, because the storage nodes make the log durable.
 fn followers(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let Some(others) = seen.cx.db()?.replication() else { return Ok(Vec::new()) };
     let (now, end) = (now_micros(), others.end());

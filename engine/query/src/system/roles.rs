@@ -1,4 +1,4 @@
-//! Roles, memberships and what sessions of each begin with.
+//! The catalogs of roles, role memberships and per-role settings.
 
 use sextant_catalog::RoleInfo;
 use sextant_values::{Array, Datum, SqlResult, SqlType};
@@ -32,7 +32,7 @@ pub(super) const ALL: &[Definition] = &[
 fn roles(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |role: &std::sync::Arc<RoleInfo>| {
         let mut columns = role.columns();
-        // This session may know the first superuser by another name.
+        // This session may know the bootstrap superuser under another name.
         if let Some(name) = seen.cx.ctx.role_name(&seen.view, role.oid) {
             columns[1].1 = Datum::text(name);
         }

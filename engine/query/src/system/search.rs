@@ -1,4 +1,4 @@
-//! Text search: its configurations and what they are made of.
+//! The text search catalogs: configurations, dictionaries, parsers and templates.
 
 use sextant_catalog::PG_CATALOG;
 use sextant_catalog::rows::OWNER;
@@ -84,7 +84,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// A row of which only the name is known.
+/// Builds a row with only an OID, a name and the `pg_catalog` namespace.
 fn named(relation: &SystemRelation, prefix: &str, oid: u32, name: &str) -> Vec<Datum> {
     relation.row(&[
         ("oid", Datum::Oid(oid)),

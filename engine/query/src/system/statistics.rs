@@ -1,5 +1,5 @@
-//! The views of PostgreSQL's statistics: every table and index is there, and the database. What Sextant does not count, or counts in
-//! its metrics alone, is NULL.
+//! PostgreSQL's statistics views, with a row for every table, index and database. Counters that Sextant does not track, or exposes
+//! only as metrics, are NULL.
 
 use sextant_catalog::{Commented, PG_CATALOG, PG_STATISTIC_EXT, Relation, Rights, Statistics};
 use sextant_values::{Array, Datum, Formatting, SqlResult, SqlType, decode_text, text_of};
@@ -103,7 +103,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// What CREATE STATISTICS made.
+/// Computes `pg_statistic_ext`, which lists the objects of CREATE STATISTICS.
 fn extended(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: Statistics| {
         let keys = of.columns.iter().map(i16::to_string).collect::<Vec<_>>().join(" ");
@@ -125,22 +125,22 @@ fn extended(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Dat
     seen.view.statistics().into_iter().map(row).collect()
 }
 
-/// One row that says nothing.
+/// Returns a single row of NULLs.
 fn uncounted(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     Ok(vec![known(relation, Vec::new())])
 }
 
-/// The system's relations are made when they are read: there is nothing to count.
+/// Returns no rows. System relations are computed when they are read, so they have no statistics.
 fn of_the_system(_: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     Ok(Vec::new())
 }
 
-/// A row with its known columns first; the rest is not counted.
+/// Builds a row from its leading `values`, and fills the remaining columns with NULL.
 pub(super) fn known(relation: &SystemRelation, values: Vec<Datum>) -> Vec<Datum> {
     values.into_iter().chain(std::iter::repeat(Datum::Null)).take(relation.columns.len()).collect()
 }
 
-/// What ANALYZE learned of the columns that the role may read.
+/// Computes `pg_stats`: the ANALYZE statistics of the columns that the role may read.
 fn columns(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let tables = seen.view.relations().filter_map(|of| match of {
         Relation::Table(table) => Some((table, table.analyzed()?)),

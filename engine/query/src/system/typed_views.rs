@@ -1,14 +1,14 @@
-//! The views of information_schema that describe a data type. The standard has the same columns for that in each, so they are made of
-//! the pieces here: `b` is the type's row of `pg_type`, and `nb` that of its schema.
+//! The `information_schema` views that describe data types. The standard gives them all the same type columns, so they are built
+//! from the SQL fragments here. In these, `b` is the type's `pg_type` row and `nb` is its schema's `pg_namespace` row.
 
 use super::views::{STANDARD, SystemView};
 
-/// Columns of one type that say nothing.
+/// Generates NULL columns of one type.
 macro_rules! nulls {
     ($type:literal: $($column:literal)+) => { concat!($("NULL::", $type, " AS ", $column, ", "),+) };
 }
 
-/// Columns that a function of information_schema makes of the type and a modifier.
+/// Generates columns that an `information_schema._pg_*` function computes from the type and its modifier.
 macro_rules! facts {
     ($modifier:expr; $($function:literal $column:literal),+) => {
         concat!($("information_schema._pg_", $function, "(b.oid, ", $modifier, ") AS ", $column, ", "),+)
@@ -39,7 +39,8 @@ macro_rules! precisions {
     };
 }
 
-/// The database's own collation (100) is not named. There are many, so they are read only where one is.
+/// Generates the collation columns, which are NULL for the default collation (OID 100). `pg_collation` is large, so it is read
+/// only for other collations.
 macro_rules! collation {
     ($oid:literal) => {
         concat!(
@@ -53,7 +54,7 @@ macro_rules! collation {
     };
 }
 
-/// Lengths, collation and precisions where there is no modifier, as of parameters and elements.
+/// Generates the length, collation and precision columns for types without a modifier, such as parameters and array elements.
 macro_rules! unmodified {
     ($($collation:expr),+) => {
         concat!(
@@ -72,7 +73,7 @@ macro_rules! unmodified {
     };
 }
 
-/// The type by its name.
+/// Generates the `udt_*` columns, which name the type.
 macro_rules! udt {
     ($prefix:literal) => {
         concat!(
@@ -84,14 +85,14 @@ macro_rules! udt {
     };
 }
 
-/// The modifier of column `a` of type `t`.
+/// The SQL for the type modifier of column `a`, whose type is `t`.
 macro_rules! of_column {
     () => {
         "CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE a.atttypmod END"
     };
 }
 
-/// All that has a data type, with the number that `dtd_identifier` has for it.
+/// The SQL for all objects that have a data type, each with its number for `dtd_identifier`.
 macro_rules! typed {
     () => {
         "(SELECT c.relnamespace, c.relname, CASE c.relkind WHEN 'c' THEN 'USER-DEFINED TYPE' ELSE 'TABLE' END, a.attnum::int4, \
@@ -107,7 +108,7 @@ macro_rules! typed {
     };
 }
 
-/// In the order in which they build on each other.
+/// The views in dependency order.
 pub(crate) const ALL: &[SystemView] = &[
     (
         13_250,

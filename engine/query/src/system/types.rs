@@ -1,4 +1,4 @@
-//! Types, labels of enums, and the operator classes that indexes use.
+//! The catalogs of types, enum labels, ranges, operator classes and collations.
 
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{AccessMethod, Commented, PG_CATALOG, Relation, is_name, rows};
@@ -46,12 +46,12 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-/// What differs between the kinds of types.
+/// The `pg_type` fields that differ between kinds of types.
 struct Shown {
     ty: SqlType,
     name: String,
     namespace: u32,
-    /// pg_type.typtype.
+    /// The value of `pg_type.typtype`.
     kind: &'static str,
     array: u32,
 }
@@ -172,7 +172,7 @@ fn labels(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<Datum
     Ok(all.flat_map(|(oid, of)| of.labels().iter().map(move |label| row(oid, label))).collect())
 }
 
-/// The B-tree operator class of a type: PostgreSQL's OID where that is a fixed one, else one that follows from the type's.
+/// Returns the OID of a type's B-tree operator class: PostgreSQL's if that is fixed, otherwise one derived from the type.
 pub(super) fn operator_class(ty: SqlType) -> u32 {
     const FIRST: u32 = 9000;
     let of = match ty.oid {
@@ -197,14 +197,14 @@ pub(super) fn operator_class(ty: SqlType) -> u32 {
     }
 }
 
-/// The operator classes of GIN indexes, with the types that they are for.
+/// The GIN operator classes with their input types.
 const INVERTED: [(InvertedClass, SqlType); 3] = [
     (InvertedClass::Array, SqlType::ANYARRAY),
     (InvertedClass::Document, SqlType::JSONB),
     (InvertedClass::Paths, SqlType::JSONB),
 ];
 
-/// The OID of one of them.
+/// Returns the OID of a GIN operator class.
 pub(super) fn inverted_class(class: InvertedClass) -> u32 {
     const FIRST: u32 = 9990;
     FIRST + INVERTED.iter().position(|(known, _)| *known == class).unwrap_or(0) as u32
@@ -286,7 +286,7 @@ fn collations(relation: &SystemRelation, seen: &Seen<'_>) -> SqlResult<Vec<Vec<D
     Ok(rows)
 }
 
-/// The collation of a type as the catalog shows it; 0 where there is no text.
+/// Returns the OID of a type's collation as the catalogs show it, or 0 if the type is not collatable.
 pub(super) fn collation_of(ty: SqlType) -> Datum {
     let oid = match ty.collation.oid {
         _ if !ty.is_collatable() => 0,
@@ -297,7 +297,7 @@ pub(super) fn collation_of(ty: SqlType) -> Datum {
     Datum::Oid(oid)
 }
 
-/// Each range type with the type of its bounds and its multirange type.
+/// Computes `pg_range`: each range type with its subtype and multirange type.
 fn ranges(relation: &SystemRelation, _: &Seen<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let types = [
         (3904, 23, 4451),

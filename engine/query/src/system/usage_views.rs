@@ -1,8 +1,8 @@
-//! The views of information_schema that say what uses what, and the small ones.
+//! The `*_usage` views of `information_schema`, and its other small views.
 
 use super::views::{STANDARD, SystemView};
 
-/// They build on those of [`super::typed_views`].
+/// These views depend on those of [`super::typed_views`].
 pub(crate) const ALL: &[SystemView] = &[
     (
         13_430,
@@ -98,7 +98,7 @@ pub(crate) const ALL: &[SystemView] = &[
          character_set_catalog, NULL::name AS character_set_schema, 'UTF8'::name AS character_set_name FROM pg_collation c JOIN \
          pg_namespace n ON n.oid = c.collnamespace",
     ),
-    // There is no foreign data.
+    // Sextant has no foreign data wrappers, so these views are empty.
     (
         13_441,
         STANDARD,

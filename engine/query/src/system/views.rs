@@ -1,4 +1,4 @@
-//! The system's views, as SQL over the other relations: pg_views and its kin, and the standard's information_schema.
+//! The system views that are defined in SQL: `pg_views` and similar views, and the core of `information_schema`.
 
 use sextant_catalog::query_layer::INFORMATION_SCHEMA;
 pub(super) use sextant_catalog::query_layer::SystemView;
@@ -6,7 +6,7 @@ pub(super) use sextant_catalog::query_layer::SystemView;
 const PG: &str = "pg_catalog";
 pub(super) const STANDARD: &str = INFORMATION_SCHEMA.0;
 
-/// In the order in which they build on each other.
+/// The views in dependency order.
 pub(crate) const ALL: &[SystemView] = &[
     (
         12_000,

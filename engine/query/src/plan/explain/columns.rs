@@ -1,16 +1,16 @@
-//! What EXPLAIN calls the columns of an operator's rows: by the tables that they come from.
+//! Names the columns of an operator's rows for EXPLAIN, by tracing them to their tables.
 
 use super::super::Plan;
 use crate::expr::Expr;
 
-/// Computed columns of queries within each other are written out so many times.
+/// The maximum nesting depth to which computed columns are expanded into their expressions.
 const COMPUTED_MAX: usize = 3;
 
-/// Says what the columns of a plan's rows are called.
+/// A resolver for the names of a plan's output columns.
 #[derive(Clone, Copy)]
 pub(super) struct Columns<'p> {
     plan: &'p Plan,
-    /// With the tables' names: there are several.
+    /// Whether names are qualified with their table, because the query reads several relations.
     by_table: bool,
 }
 
@@ -78,7 +78,7 @@ impl<'p> Columns<'p> {
     }
 }
 
-/// Whether rows of several relations are read.
+/// Whether the plan reads more than one relation.
 pub(super) fn has_several(plan: &Plan) -> bool {
     fn count(plan: &Plan) -> usize {
         match plan {

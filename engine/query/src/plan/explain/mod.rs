@@ -1,4 +1,4 @@
-//! Plans as EXPLAIN shows them.
+//! Formats plans for EXPLAIN.
 
 mod columns;
 mod structured;
@@ -15,7 +15,7 @@ use crate::bind::{JoinKind, SetOperation, SortKey};
 use crate::expr::Expr;
 use crate::expr::immutable::tree_of;
 
-/// An operator's name: as text has it, and in parts.
+/// A plan node's name, both as a line of the text format and as fields of the structured formats.
 struct Name {
     text: String,
     fields: Vec<Field>,
@@ -26,7 +26,7 @@ impl Name {
         Name { text: kind.to_owned(), fields: vec![("Node Type", Value::Text(kind.to_owned()))] }
     }
 
-    /// As text has it.
+    /// Sets the name used in the text format.
     fn spelled(self, text: String) -> Name {
         Name { text, ..self }
     }
@@ -37,34 +37,34 @@ impl Name {
     }
 }
 
-/// An operator.
+/// One plan node in the EXPLAIN output.
 struct Operator {
     depth: usize,
     name: Name,
     details: Vec<Field>,
-    /// What was expected of it, and how long its rows are.
+    /// The planner's estimate and the estimated row width.
     expected: Option<(Estimate, f64)>,
-    /// What was seen of it.
+    /// The statistics that EXPLAIN ANALYZE collected.
     seen: Option<Arc<Seen>>,
 }
 
-/// A plan, with its number if it is that of a sub-query, and what was seen of its values.
+/// One plan tree in the output. A subquery's tree also has its number and the statistics of its result set.
 #[derive(Default)]
 struct Part {
     subquery: Option<(usize, Option<Arc<Seen>>)>,
-    /// From the top down, each before those below it.
+    /// The plan nodes in pre-order.
     operators: Vec<Operator>,
 }
 
-/// What EXPLAIN shows, with what was seen if the plan was run.
+/// The output of EXPLAIN while it is built, including run-time statistics if the plan was executed.
 pub struct Shown<'w> {
     parts: Vec<Part>,
     watch: Option<&'w Watch>,
-    /// Estimates are shown.
+    /// Whether cost estimates are shown.
     costs: bool,
-    /// That of the next operator.
+    /// The estimate for the next node to be added.
     expected: Option<(Estimate, f64)>,
-    /// Columns are called by their tables, too.
+    /// Whether column names are qualified with their tables.
     by_table: bool,
 }
 
@@ -73,13 +73,13 @@ impl<'w> Shown<'w> {
         Shown { parts: vec![Part::default()], watch, costs, expected: None, by_table: false }
     }
 
-    /// A plan.
+    /// Adds the main plan of a query.
     pub fn plan(&mut self, plan: &Plan) {
         self.by_table = has_several(plan);
         show(plan, 0, self);
     }
 
-    /// A change of a table's rows, which are made or found by the plan below.
+    /// Adds a ModifyTable node for `table`, with `below` as the plan that supplies its rows.
     pub fn change(&mut self, verb: &str, table: &str, place: usize, below: &Plan) {
         self.by_table = has_several(below);
         self.expect(below);
@@ -88,7 +88,7 @@ impl<'w> Shown<'w> {
         show(below, 1, self);
     }
 
-    /// A sub-query that is run before the plan.
+    /// Adds the plan of an uncorrelated subquery, which runs before the main plan.
     pub fn subquery(&mut self, n: usize, place: usize, plan: &Plan) {
         let seen = self.watch.map(|watch| watch.of(place));
         self.by_table = has_several(plan);
@@ -96,12 +96,12 @@ impl<'w> Shown<'w> {
         show(plan, 1, self);
     }
 
-    /// The next operator is that of a plan.
+    /// Computes the estimate of `plan` for the next node to be added.
     fn expect(&mut self, plan: &Plan) {
         self.expected = self.costs.then(|| (estimate(plan), width(plan)));
     }
 
-    /// What the columns of a plan's rows are called.
+    /// Returns the resolver for the names of a plan's output columns.
     fn columns<'p>(&self, plan: &'p Plan) -> Columns<'p> {
         Columns::of(plan, self.by_table)
     }
@@ -114,21 +114,21 @@ impl<'w> Shown<'w> {
         }
     }
 
-    /// What an operator does on its way, of which nothing is seen apart.
+    /// Adds a node for an internal step of an operator, which has no estimate or statistics of its own.
     fn part(&mut self, depth: usize, name: Name) {
         if let Some(part) = self.parts.last_mut() {
             part.operators.push(Operator { depth, name, details: Vec::new(), expected: None, seen: None });
         }
     }
 
-    /// Of the last operator.
+    /// Adds a detail line to the most recently added node.
     fn detail(&mut self, name: &'static str, value: Value) {
         if let Some(operator) = self.parts.last_mut().and_then(|part| part.operators.last_mut()) {
             operator.details.push((name, value));
         }
     }
 
-    /// Lines of text.
+    /// Renders the output as lines in the text format.
     pub fn text(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for part in &self.parts {
@@ -145,7 +145,7 @@ impl<'w> Shown<'w> {
         lines
     }
 
-    /// All of it in another format, with what there is to say of the whole statement.
+    /// Renders the output as JSON, YAML or XML. `summary` holds the fields that describe the whole statement.
     pub fn structured(&self, format: Format, summary: Vec<Field>) -> String {
         let (whole, subqueries) = match self.parts.split_first() {
             Some((whole, subqueries)) => (tree(&whole.operators, None), subqueries),
@@ -184,7 +184,7 @@ impl Operator {
     }
 
     fn fields(&self, relationship: Option<&str>) -> Vec<Field> {
-        // In PostgreSQL's order.
+        // The fields are emitted in PostgreSQL's order.
         let comes_first =
             |(name, _): &Field| matches!(*name, "Node Type" | "Strategy" | "Partial Mode" | "Operation");
         let (mut fields, others): (Vec<Field>, Vec<Field>) =
@@ -219,7 +219,7 @@ impl Part {
     }
 }
 
-/// What a list of values held, beside what the plan that gave them did.
+/// Renames the memory fields of a subquery's value list, to distinguish them from those of its plan.
 fn of_list((name, value): Field) -> Field {
     match name {
         "Peak Memory Usage" => ("List Peak Memory Usage", value),
@@ -227,7 +227,7 @@ fn of_list((name, value): Field) -> Field {
     }
 }
 
-/// Operators of one depth, each with those below it.
+/// Converts a pre-order list of nodes into nested groups of fields.
 fn tree(operators: &[Operator], relationship: Option<&str>) -> Vec<Vec<Field>> {
     let mut plans: Vec<Vec<Field>> = Vec::new();
     let mut rest = operators;
@@ -257,7 +257,7 @@ fn add_plans(fields: &mut Vec<Field>, plans: Vec<Vec<Field>>) {
     }
 }
 
-/// A scan by an index of what is inside of values.
+/// Adds the nodes of an inverted (GIN) index scan.
 fn explain_inverted(scan: &Scan, access: &InvertedAccess, place: usize, depth: usize, shown: &mut Shown<'_>) {
     let names = |n: usize| scan.table.columns[n].name.clone();
     let alias = if scan.alias == scan.table.name { String::new() } else { format!(" {}", scan.alias) };
@@ -279,7 +279,7 @@ fn explain_inverted(scan: &Scan, access: &InvertedAccess, place: usize, depth: u
     shown.detail("Index Cond", Value::Text(asked));
 }
 
-/// A table's scan.
+/// Adds the node of a table scan.
 fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) {
     if let Access::Inverted(access) = &scan.access {
         return explain_inverted(scan, access, place, depth, shown);
@@ -306,7 +306,7 @@ fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) 
     if let Access::Few(_, otherwise) = &scan.access {
         shown.detail("Unless Few", Value::Text(self::way(otherwise)));
     }
-    // What the index answers is asked again of rows that changed meanwhile alone.
+    // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
     if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.answered) {
         shown.detail("Filter", Value::Text(filter.show(&names)));
     }
@@ -396,7 +396,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
             show(input, depth + 1, shown);
             show_subplans(std::slice::from_ref(filter), depth + 1, shown);
         }
-        // A projection costs nothing worth a line of its own.
+        // A projection is too cheap to get a line of its own.
         Plan::Project(input, exprs) => {
             show(input, depth, shown);
             show_subplans(exprs, depth + 1, shown);
@@ -492,7 +492,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut Shown<'_>) {
     }
 }
 
-/// The sub-queries that are run while expressions are evaluated.
+/// Adds the plans of the correlated subqueries in `exprs`.
 fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut Shown<'_>) {
     let mut found = Vec::new();
     for expr in exprs {

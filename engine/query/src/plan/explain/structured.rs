@@ -1,23 +1,23 @@
-//! EXPLAIN in JSON, YAML and XML: the same tree of named values, spelled as PostgreSQL spells them.
+//! The JSON, YAML and XML formats of EXPLAIN. All three render the same tree of named values, formatted as in PostgreSQL.
 
 use std::fmt::Write;
 
-/// A value with a name.
+/// A named value in structured EXPLAIN output.
 pub type Field = (&'static str, Value);
 
-/// A value.
+/// The value of a field in structured EXPLAIN output.
 #[derive(Clone)]
 pub enum Value {
     Text(String),
-    /// A number, or true or false.
+    /// A number or boolean, which is printed without quotes.
     Bare(String),
     Texts(Vec<String>),
     Group(Vec<Field>),
-    /// Several groups; each is called as said.
+    /// A list of groups, with the XML element name of each group.
     Groups(&'static str, Vec<Vec<Field>>),
 }
 
-/// How it is spelled.
+/// A structured output format of EXPLAIN.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
     Json,
@@ -25,7 +25,7 @@ pub enum Format {
     Xml,
 }
 
-/// What is said of one statement.
+/// Renders the fields of one statement in `format`.
 pub(super) fn render(format: Format, query: &[Field]) -> String {
     let mut out = String::new();
     match format {
@@ -99,7 +99,7 @@ fn json_value(value: &Value, depth: usize, out: &mut String) {
     }
 }
 
-/// The first line of a list's element stands behind its dash.
+/// Writes a YAML mapping. In a list element, the first field follows the dash on the same line.
 fn yaml_group(fields: &[Field], depth: usize, is_element: bool, out: &mut String) {
     for (n, (name, value)) in fields.iter().enumerate() {
         let lead = match (is_element, n) {

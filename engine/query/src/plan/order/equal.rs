@@ -1,5 +1,5 @@
-//! Columns of different relations that equal each other. What two conditions say of three columns ties each of them to both others, so
-//! any two may be joined first.
+//! Equivalence classes of join columns. From `a = b` and `b = c` follows `a = c`, so any two of the three relations may be joined
+//! first.
 
 use sextant_values::SqlType;
 
@@ -7,14 +7,14 @@ use super::Set;
 use crate::expr::{Comparison, Expr};
 use crate::plan::pushdown::implied;
 
-/// A column of the group, and its relation.
+/// A column of the join group: its relation (`leaf`) and its position among the group's columns.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Column {
     pub(super) leaf: usize,
     pub(super) place: usize,
 }
 
-/// See the module. All columns of a class are compared as one type.
+/// The equivalence classes of a join group. All columns of a class are compared as one type.
 #[derive(Debug, Default)]
 pub(super) struct Classes {
     classes: Vec<Vec<Column>>,
@@ -22,7 +22,8 @@ pub(super) struct Classes {
 }
 
 impl Classes {
-    /// Takes a condition that says that columns of two relations are equal; false for any other.
+    /// Adds an equality between columns of two relations. Returns false, and adds nothing, for any other condition or a
+    /// conflicting comparison type.
     pub(super) fn take(&mut self, condition: &Expr, leaf_of: &dyn Fn(usize) -> usize) -> bool {
         let Expr::Compare(Comparison::Eq, ty, pair) = condition else { return false };
         let (Expr::Column(a), Expr::Column(b)) = (&pair.0, &pair.1) else { return false };
@@ -56,7 +57,7 @@ impl Classes {
         true
     }
 
-    /// The class of a column.
+    /// Returns the equivalence class of a column.
     pub(super) fn of(&self, place: usize) -> Option<usize> {
         self.classes.iter().position(|class| class.iter().any(|column| column.place == place))
     }
@@ -74,7 +75,7 @@ impl Classes {
         Expr::Compare(Comparison::Eq, self.types[class], Box::new(pair))
     }
 
-    /// What follows for columns of one relation.
+    /// Returns the implied equalities between columns of the same relation.
     pub(super) fn within(&self) -> Vec<(usize, Expr)> {
         let mut found = Vec::new();
         for (n, class) in self.classes.iter().enumerate() {
@@ -86,7 +87,8 @@ impl Classes {
         found
     }
 
-    /// The values that follow for columns of the `wanted` relations, where a condition in `alone` fixes another column of their class.
+    /// Returns the implied `column = value` conditions for the `wanted` relations, where a condition in `alone` fixes another
+    /// column of the same class.
     pub(super) fn implied(&self, alone: &[Vec<Expr>], wanted: &dyn Fn(usize) -> bool) -> Vec<(usize, Expr)> {
         let mut found = Vec::new();
         for (class, ty) in self.classes.iter().zip(&self.types) {
@@ -104,7 +106,7 @@ impl Classes {
         found
     }
 
-    /// What ties two sets of relations together. Within each of them everything that follows was asked before.
+    /// Returns the join equalities between two sets of relations. The equalities within each set have already been applied.
     pub(super) fn between(&self, left: Set, right: Set) -> Vec<Expr> {
         let find =
             |class: &[Column], set: Set| class.iter().find(|column| set & 1 << column.leaf != 0).copied();
@@ -123,7 +125,7 @@ mod tests {
         Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(a), Expr::Column(b))))
     }
 
-    /// Relations of ten columns each.
+    /// Builds the classes for relations of ten columns each.
     fn classes(conditions: &[Expr]) -> (Classes, Vec<bool>) {
         let mut classes = Classes::default();
         let taken = conditions.iter().map(|on| classes.take(on, &|place| place / 10)).collect();

@@ -1,48 +1,48 @@
-//! Relations to be joined, and what ties them together: how many rows any of them give together. Pure.
+//! The join graph: relations, the conditions that connect them, and row count estimates for their joins. This module is pure.
 
-/// A set of relations, a bit each.
+/// A set of relations, as a bit mask.
 pub(super) type Set = u64;
 
-/// A relation.
+/// A base relation of the join graph.
 #[derive(Debug, Clone)]
 pub(super) struct Leaf {
-    /// Its rows that pass its own conditions, and what these cost.
+    /// The estimated row count after the relation's own conditions. `cost` is the cost of producing those rows.
     pub(super) rows: f64,
     pub(super) cost: f64,
-    /// Of a table: all of its rows.
+    /// The total row count, if the relation is a table.
     pub(super) of: Option<f64>,
-    /// What a unique key of it equals, class by class.
+    /// The relation's unique keys, each as the equivalence classes of its columns.
     pub(super) unique: Vec<Vec<usize>>,
-    /// Ways to look its rows up.
+    /// The indexes through which other relations can look up this one's rows.
     pub(super) lookups: Vec<Lookup>,
 }
 
-/// An index that leads into a table from other relations.
+/// An index lookup into a table with values from other relations.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lookup {
-    /// These have to be there.
+    /// The relations that must be joined first, because they supply the key values.
     pub(super) from: Set,
-    /// The share of the table's rows that one value leads to.
+    /// The fraction of the table's rows that one lookup returns.
     pub(super) share: f64,
 }
 
-/// Columns that equal each other.
+/// An equivalence class of columns.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Class {
-    /// Relations that have one, and how many values it has there.
+    /// The relations that have a column in the class, each with that column's number of distinct values.
     pub(super) members: Vec<(usize, f64)>,
 }
 
-/// Any other condition on several relations.
+/// A join condition that is not part of an equivalence class.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Edge {
     pub(super) on: Set,
     pub(super) share: f64,
-    /// It says that something of some equals something of the others: these relations are on its sides.
+    /// If the condition is an equality, the relations on each of its sides.
     pub(super) sides: Option<(Set, Set)>,
 }
 
-/// See the module.
+/// The relations of a join group and the conditions that connect them.
 #[derive(Debug, Default)]
 pub(super) struct Graph {
     pub(super) leaves: Vec<Leaf>,
@@ -50,13 +50,13 @@ pub(super) struct Graph {
     pub(super) edges: Vec<Edge>,
 }
 
-/// The relations of a set.
+/// Iterates over the relations in a set.
 pub(super) fn members(set: Set) -> impl Iterator<Item = usize> {
     (0..Set::BITS as usize).filter(move |n| set & 1 << n != 0)
 }
 
 impl Graph {
-    /// Whether something of `a` equals something of `b`.
+    /// Whether an equality connects the sets `a` and `b`.
     pub(super) fn is_equal(&self, a: Set, b: Set) -> bool {
         let has = |class: &Class, set: Set| class.members.iter().any(|(leaf, _)| set & 1 << leaf != 0);
         self.classes.iter().any(|class| has(class, a) && has(class, b))
@@ -66,15 +66,15 @@ impl Graph {
             })
     }
 
-    /// Whether a condition ties them together.
+    /// Whether any join condition connects the sets `a` and `b`.
     pub(super) fn is_tied(&self, a: Set, b: Set) -> bool {
         self.is_equal(a, b) || self.edges.iter().any(|edge| edge.on & a != 0 && edge.on & b != 0)
     }
 
-    /// Rows of `rest` joined with one more relation, when `rest` alone has so many.
+    /// Estimates the rows of the set `rest`, which has `rows` rows, joined with the relation `leaf`.
     pub(super) fn joined(&self, rest: Set, rows: f64, leaf: usize) -> f64 {
         let one = &self.leaves[leaf];
-        // A key leads to one row at most, however its columns depend on each other.
+        // A unique key matches at most one row, however its columns are correlated.
         let key = self.key(rest, leaf);
         let mut share = key.and(one.of).map_or(1.0, |all| 1.0 / all.max(1.0));
         let is_in_key = |class: usize| key.is_some_and(|key| key.contains(&class));
@@ -93,7 +93,7 @@ impl Graph {
         (rows * one.rows * share).max(1.0)
     }
 
-    /// Rows of two sets joined, when each has so many.
+    /// Estimates the rows of the join of two sets, given the row count of each.
     pub(super) fn together(&self, (a, rows_a): (Set, f64), (b, rows_b): (Set, f64)) -> f64 {
         for (one, rest, rows) in [(b, a, rows_a), (a, b, rows_b)] {
             if one.count_ones() == 1 {
@@ -115,14 +115,14 @@ impl Graph {
         (rows_a * rows_b * share).max(1.0)
     }
 
-    /// A unique key of a relation that equals columns of others.
+    /// Returns a unique key of `leaf` whose columns all equal columns of the set `rest`.
     fn key(&self, rest: Set, leaf: usize) -> Option<&Vec<usize>> {
         let is_there =
             |class: &usize| self.classes[*class].members.iter().any(|(other, _)| rest & 1 << other != 0);
         self.leaves[leaf].unique.iter().find(|key| key.iter().all(is_there))
     }
 
-    /// The relation by which the others' rows are counted on: best one that adds none.
+    /// Picks the relation to add last when estimating a set's rows, preferably one joined by a unique key, which adds no rows.
     pub(super) fn last(&self, set: Set) -> usize {
         let rest = |leaf: usize| set & !(1 << leaf);
         let by_key = members(set).find(|leaf| self.key(rest(*leaf), *leaf).is_some());

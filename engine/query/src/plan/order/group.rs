@@ -1,28 +1,28 @@
-//! Nested inner joins as one list of relations.
+//! Flattens nested inner joins into one list of relations.
 
 use super::Set;
 use crate::bind::{JoinKind, Rel};
 use crate::expr::Expr;
 
-/// Relations of one group at most: one bit of a set each.
+/// The maximum number of relations in a join group, because each takes one bit of a `Set`.
 const RELATIONS_MAX: usize = Set::BITS as usize;
-/// Computed columns of queries within each other are put into the place of their names so many times: each time they may double.
+/// The maximum number of nested projections whose expressions are inlined. Each level may double their size.
 const COMPUTED_MAX: usize = 2;
-/// Levels of such a column's expression.
+/// The maximum depth of an inlined expression.
 const DEPTH_MAX: usize = 4;
 
-/// See the module.
+/// A flattened tree of inner joins: its relations and all of their conditions.
 #[derive(Default)]
 pub(super) struct Group {
-    /// Each with the number of its first column.
+    /// The relations, each with the position of its first column.
     pub(super) leaves: Vec<(usize, Rel)>,
     pub(super) width: usize,
-    /// What WHERE and ON ask, over the columns of all.
+    /// The WHERE and ON conditions, over the concatenated columns of all relations.
     pub(super) conditions: Vec<Expr>,
 }
 
 impl Group {
-    /// The group of an inner join, and its columns over those of all relations.
+    /// Flattens an inner join. Also returns the join's output columns as expressions over the group's columns.
     pub(super) fn of(left: Rel, right: Rel, on: Option<Expr>) -> (Group, Vec<Expr>) {
         let mut group = Group::default();
         let has_room = count(&left) + count(&right) <= RELATIONS_MAX;
@@ -33,7 +33,8 @@ impl Group {
         (group, columns)
     }
 
-    /// Takes a relation apart. Its columns, over those of all; those above it were computed in `computed` queries.
+    /// Flattens `rel` into the group and returns its columns as expressions over the group's columns. `computed` is the number of
+    /// projections already inlined above it.
     fn collect(&mut self, rel: Rel, computed: usize) -> Vec<Expr> {
         let is_simple = |expr: &Expr| matches!(expr, Expr::Column(_));
         match rel {
@@ -77,7 +78,7 @@ impl Group {
     }
 }
 
-/// How many relations a relation would become.
+/// Returns the number of relations that `rel` would be flattened into.
 fn count(rel: &Rel) -> usize {
     match rel {
         Rel::Join { kind: JoinKind::Inner, left, right, .. } => count(left) + count(right),
@@ -86,7 +87,7 @@ fn count(rel: &Rel) -> usize {
     }
 }
 
-/// Whether it may be taken apart.
+/// Whether `rel` can be flattened into the group.
 fn is_open(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
@@ -102,7 +103,7 @@ fn is_movable_condition(condition: &Expr) -> bool {
     !condition.has_subplan() && !condition.is_volatile()
 }
 
-/// Whether an expression may be computed elsewhere, and more than once.
+/// Whether an expression can be inlined, and thus evaluated elsewhere and more than once.
 fn is_moved(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.has_subplan() && expr.depth() <= DEPTH_MAX
 }

@@ -1,12 +1,12 @@
-//! The order of inner joins. All relations that inner joins put together, across projections and filters between them, are one group: what
-//! WHERE and ON ask of one relation goes down to it, what ties several together decides the order.
+//! Join ordering. All relations connected by inner joins, even across projections and filters, form one group. Conditions on a
+//! single relation are pushed down to it, and conditions on several determine the order.
 //!
-//! | module | idea |
+//! | module | job |
 //! | --- | --- |
-//! | `group` | the relations of nested joins, and all conditions over them |
-//! | `equal` | columns that equal each other, however that was written |
-//! | `graph` | how many rows relations give together |
-//! | `search` | the cheapest order |
+//! | `group` | flattens nested joins into relations and conditions |
+//! | `equal` | equivalence classes of columns |
+//! | `graph` | row count estimates for joins |
+//! | `search` | finds the cheapest order |
 
 mod equal;
 mod graph;
@@ -28,26 +28,26 @@ use super::{Join, Plan, Request, filtered, join, lookup, selectivity};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
-/// A relation of the group, planned.
+/// A relation of the join group with its plan.
 struct Planned {
     rel: Rel,
-    /// Its first column among those of the group.
+    /// The position of the relation's first column among the group's columns.
     first: usize,
-    /// What is asked of it alone, over its own columns.
+    /// The conditions on this relation alone, over its own columns.
     filters: Vec<Expr>,
     needed: Vec<bool>,
     plan: Plan,
-    /// Where its columns are.
+    /// The width of the plan's output. `columns` maps the relation's columns to that output.
     width: usize,
     columns: Option<Vec<Expr>>,
 }
 
-/// A part of the join, and the columns of the group that its rows have.
+/// A partial join, with the group columns that its rows contain.
 struct Part {
     plan: Plan,
     columns: Vec<usize>,
     set: Set,
-    /// The relation, if it is one.
+    /// The relation's index, if this part is a single relation.
     leaf: Option<usize>,
 }
 
@@ -60,7 +60,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     }
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
     conditions.extend(shared);
-    // What has to be waited for is asked last.
+    // Conditions that can suspend are evaluated last, above the joins.
     let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::has_subplan);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
@@ -83,7 +83,8 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
             several.push((set, condition));
         }
     }
-    // A table is looked up by the join itself. Any other relation would compute rows that nobody asks for, and might fail on them.
+    // Implied conditions go only to non-tables, which would otherwise compute unneeded rows and might fail on them. The join
+    // itself looks up a table.
     let implied = classes.implied(&alone, &|leaf| table_of(&group.leaves[leaf].1).is_none());
     for (leaf, condition) in classes.within().into_iter().chain(implied) {
         alone[leaf].push(condition);
@@ -108,7 +109,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     });
     let leaves: Vec<Planned> = leaves.collect();
     let graph = graph(&leaves, &classes, &several);
-    // Programs that read the catalog rely on the order in which PostgreSQL happens to give its rows.
+    // Catalog queries keep their written order, because clients rely on the row order that PostgreSQL happens to produce.
     let is_of_catalog = leaves.iter().any(|leaf| matches!(leaf.rel, Rel::System(_)));
     let tree = if is_of_catalog { as_written(&graph) } else { search(&graph) };
     let width = needed.len();
@@ -126,7 +127,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     Moved { plan, width: part.columns.len(), columns: Some(columns) }
 }
 
-/// What every way to fulfil a condition asks: `a = b AND c OR a = b AND d` ties a to b.
+/// Returns the conjuncts common to all branches of an OR. For example, `a = b AND c OR a = b AND d` implies `a = b`.
 fn shared(condition: &Expr) -> Vec<Expr> {
     let Expr::Or(ways) = condition else { return Vec::new() };
     let mut parts = ways.iter().map(|way| {
@@ -140,8 +141,8 @@ fn shared(condition: &Expr) -> Vec<Expr> {
     shared
 }
 
-/// What the ways to fulfil a condition ask of each relation alone: `a.x = 1 AND b.y = 2 OR a.x = 3 AND b.y = 4` asks for 1 or 3 of `a`, and for
-/// 2 or 4 of `b`.
+/// Derives single-relation conditions from an OR. For example, `a.x = 1 AND b.y = 2 OR a.x = 3 AND b.y = 4` implies `a.x = 1 OR
+/// a.x = 3` and `b.y = 2 OR b.y = 4`.
 fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
     let Expr::Or(ways) = condition else { return Vec::new() };
     let set = set_of(condition);
@@ -165,7 +166,7 @@ fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
     graph::members(set).filter_map(of_leaf).collect()
 }
 
-/// What is known of the relations and of what ties them together.
+/// Builds the join graph with its row count and selectivity estimates.
 fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Graph {
     let known = |column: usize| {
         let leaf = &leaves[leaves.partition_point(|leaf| leaf.first <= column) - 1];
@@ -191,7 +192,7 @@ fn graph(leaves: &[Planned], classes: &Classes, several: &[(Set, Expr)]) -> Grap
             }
             _ => None,
         };
-        // What follows from it was asked before, and counts once.
+        // The conditions derived from this one were already applied, so do not count their selectivity twice.
         let before =
             shared(condition).iter().chain(&alternatives(condition, &set)).map(share).product::<f64>();
         Edge { on: *on, share: (share(condition) / before).min(1.0), sides }
@@ -221,7 +222,7 @@ pub(super) fn table_of(rel: &Rel) -> Option<&sextant_catalog::TableInfo> {
     }
 }
 
-/// The unique keys of a table that are equal to something of others, and the indexes that lead into it from there.
+/// Returns a table's unique keys that are equated with other relations' columns, and the index lookups that those columns allow.
 fn ways(
     leaf: usize,
     planned: &Planned,
@@ -242,7 +243,7 @@ fn ways(
     for index in table.indexes.iter().filter(|index| index.is_read() && index.predicate.is_none()) {
         let class = |column: usize| classes.of(planned.first + column);
         let (mut key, mut shares) = (Vec::new(), 1.0);
-        // Relations that the values may come from: one for each column.
+        // The sets of relations that can supply the key values, with one relation for each column.
         let mut from: Vec<Set> = vec![0];
         let mut is_whole = true;
         for part in &index.columns {
@@ -271,12 +272,12 @@ fn ways(
     (unique, lookups)
 }
 
-/// Joins being put together.
+/// The state for building the plan of a chosen join tree.
 struct Assembly {
     leaves: Vec<Option<Planned>>,
     classes: Classes,
     several: Vec<(Set, Expr)>,
-    /// Where the columns of the group are, of the parts at hand.
+    /// The position of each group column in the rows of the parts being joined.
     places: Vec<usize>,
 }
 
@@ -292,7 +293,7 @@ impl Assembly {
         };
         let set = left.set | right.set;
         let is_last = set.count_ones() as usize == self.leaves.len();
-        // What can be asked now, and could not before.
+        // Select the conditions whose relations have all become available with this join.
         let (now, later): (Vec<_>, Vec<_>) = std::mem::take(&mut self.several)
             .into_iter()
             .partition(|(on, _)| on & !set == 0 && (is_last || *on != 0));
@@ -312,7 +313,7 @@ impl Assembly {
         Part { plan, columns: [left.columns, right.columns].concat(), set, leaf: None }
     }
 
-    /// How few left rows find those of a table.
+    /// Plans the index lookup into the table `leaf`, used when there are few left rows.
     fn lookup(&mut self, leaf: usize, here: &[Expr], left_width: usize) -> Option<super::Lookup> {
         let Planned { rel, first, filters, needed, .. } = self.leaves[leaf].take()?;
         (first..first + rel.width()).for_each(|n| self.places[n] = left_width + n - first);
@@ -326,7 +327,7 @@ impl Assembly {
         lookup::build(JoinKind::Inner, &rel, &conditions, (left_width, &needed), has_keys)
     }
 
-    /// A relation with the columns that are needed of it.
+    /// Returns the plan of one relation, reduced to its needed columns.
     fn leaf(&mut self, n: usize) -> Part {
         let set = 1 << n;
         let none = Part { plan: Plan::One, columns: Vec::new(), set, leaf: None };
@@ -334,7 +335,7 @@ impl Assembly {
         let plan = std::mem::replace(&mut planned.plan, Plan::One);
         let first = planned.first;
         let (plan, columns) = match planned.columns.take() {
-            // As `lookup` has them.
+            // This must produce the same columns as `lookup`.
             None => match kept(&planned.needed) {
                 Some(kept) => (with_columns(plan, &kept), kept),
                 None => (plan, (0..planned.width).collect()),

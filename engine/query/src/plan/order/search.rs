@@ -1,27 +1,27 @@
-//! The cheapest order of joins. Up to ten relations all ways are compared, smaller sets first; of more, the pair that leaves the fewest
-//! rows is joined again and again. Pure.
+//! Finds the cheapest join order. Up to ten relations are searched exhaustively by dynamic programming. Larger joins greedily join
+//! the pair with the fewest result rows. This module is pure.
 
 use std::collections::HashMap;
 
 use super::super::estimate::{BUILD, COMPARE, EMIT, LOOKUP, PROBE, few};
 use super::graph::{Graph, Set, members};
 
-/// So many relations are compared in all ways.
+/// The maximum number of relations for an exhaustive search.
 const ALL_WAYS: usize = 10;
 
-/// Which relations are joined with which; the rows of the second side are looked up by those of the first.
+/// A join tree. In each join, rows of the first side probe or look up the second side.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Tree {
     Leaf(usize),
     Join(Box<Tree>, Box<Tree>),
 }
 
-/// The best way to join a set.
+/// The cheapest known join of a set of relations.
 #[derive(Debug, Clone, Copy)]
 struct Best {
     rows: f64,
     cost: f64,
-    /// Both sides; none for a relation.
+    /// The two inputs of the join, both empty for a single relation.
     sides: (Set, Set),
 }
 
@@ -31,7 +31,7 @@ struct Search<'g> {
     best: HashMap<Set, Best>,
 }
 
-/// The order for all relations of a graph, of which there is one at least.
+/// Returns the best join tree for a graph, which must have at least one relation.
 pub(super) fn search(graph: &Graph) -> Tree {
     let count = graph.leaves.len();
     let mut search = Search { graph, rows: HashMap::new(), best: HashMap::new() };
@@ -47,7 +47,8 @@ pub(super) fn search(graph: &Graph) -> Tree {
     search.tree(all)
 }
 
-/// The order in which the relations were written; what nothing ties to those in front of it waits for one that does.
+/// Returns the join tree in the written order. A relation with no condition on the earlier ones is postponed to avoid a cross
+/// join.
 pub(super) fn as_written(graph: &Graph) -> Tree {
     let mut rest: Vec<usize> = (1..graph.leaves.len()).collect();
     let (mut tree, mut set): (Tree, Set) = (Tree::Leaf(0), 1);
@@ -80,14 +81,14 @@ impl Search<'_> {
 
     fn all_ways(&mut self, all: Set) {
         for set in (1..=all).filter(|set| set.count_ones() > 1) {
-            // What nothing ties together is only put together where there is no other way.
+            // Cross joins are used only if there is no other way.
             if !self.split(set) && set == all {
                 self.components(all);
             }
         }
     }
 
-    /// Finds the best way to join a set; false if none of its parts are tied together.
+    /// Finds the cheapest join for a set. Returns false if the set cannot be split into two connected parts.
     fn split(&mut self, set: Set) -> bool {
         let mut left = (set - 1) & set;
         while left > 0 {
@@ -106,7 +107,7 @@ impl Search<'_> {
         self.best.contains_key(&set)
     }
 
-    /// Joins parts that nothing ties together, the smallest first.
+    /// Cross-joins the connected components of the graph, smallest first.
     fn components(&mut self, all: Set) {
         let mut parts: Vec<Set> = Vec::new();
         for leaf in members(all) {
@@ -125,7 +126,7 @@ impl Search<'_> {
         }
     }
 
-    /// Joins two sets in the better of both ways.
+    /// Joins two sets, choosing the cheaper of the two input orders.
     fn join(&mut self, a: Set, b: Set, rows: f64) {
         for (left, right) in [(a, b), (b, a)] {
             let cost = self.cost((left, self.best[&left]), (right, self.best[&right]), rows);
@@ -159,7 +160,7 @@ impl Search<'_> {
         }
     }
 
-    /// What it costs to join two sets; see `exec/join` for how it is done.
+    /// Returns the cost of joining two sets. See `exec/join` for the algorithms.
     fn cost(&self, (left, a): (Set, Best), (right, b): (Set, Best), rows: f64) -> f64 {
         let out = rows * EMIT;
         if right.count_ones() == 1 {
@@ -198,7 +199,7 @@ mod tests {
         Leaf { rows, cost: of * 0.02, of: Some(of), unique: Vec::new(), lookups: Vec::new() }
     }
 
-    /// Relation n is tied to relation n + 1.
+    /// Builds a graph in which relation `n` joins relation `n + 1`.
     fn chain(rows: &[f64]) -> Graph {
         let classes = (1..rows.len()).map(|n| Class { members: vec![(n - 1, rows[n - 1]), (n, rows[n])] });
         Graph {
@@ -247,7 +248,7 @@ mod tests {
         graph.leaves[1].unique = vec![vec![0]];
         graph.classes[1].members = vec![(1, 25.0), (2, 25.0)];
         graph.leaves[2].rows = 2.0;
-        // Whichever comes last.
+        // The estimate is the same whichever relation is joined last.
         let apart = graph.joined(0b001, 100_000.0, 2);
         assert_eq!(apart, 200_000.0);
         assert_eq!(graph.joined(0b101, apart, 1).round(), 8_000.0);
@@ -257,7 +258,7 @@ mod tests {
     #[test]
     fn the_written_order_gives_way_to_ties_alone() {
         let mut graph = chain(&[10.0, 10.0, 10.0, 10.0]);
-        // 0 is tied to 1, 2 to 3, and 3 to 0.
+        // Relation 0 joins 1, 2 joins 3, and 3 joins 0.
         graph.classes[1].members = vec![(0, 10.0), (3, 10.0)];
         let mut found = Vec::new();
         leaves(&as_written(&graph), &mut found);
@@ -268,7 +269,7 @@ mod tests {
     fn every_relation_is_joined_once_however_many_there_are() {
         for count in [1usize, 2, 7, 10, 11, 30, 64] {
             let mut graph = chain(&(0..count).map(|n| 10.0 + n as f64).collect::<Vec<_>>());
-            // One that nothing is tied to.
+            // Leave one relation without any join condition.
             graph.classes.truncate(count.saturating_sub(2));
             let mut found = Vec::new();
             leaves(&search(&graph), &mut found);
