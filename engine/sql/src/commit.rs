@@ -1,4 +1,4 @@
-//! What SQL does before COMMIT, and SET CONSTRAINTS: both run the deferred constraint checks that are due.
+//! Pre-commit processing and SET CONSTRAINTS. Both run the deferred constraint checks that are due.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use sextant_volume::BoxFuture;
 use crate::ddl::before_commit;
 use crate::routines::plain_cx;
 
-/// Asks everything that waits for COMMIT, and does to temporary tables what ON COMMIT says. To be called before the
-/// transaction commits; after an error it can only be rolled back.
+/// Runs all deferred constraint checks and triggers, and applies the ON COMMIT actions of temporary tables. Call this before the
+/// transaction commits. After an error the transaction can only be rolled back.
 pub fn settle<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -27,7 +27,7 @@ pub fn settle<'a>(
     })
 }
 
-/// SET CONSTRAINTS.
+/// Executes SET CONSTRAINTS.
 pub fn set_constraints<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -68,7 +68,7 @@ async fn ask_due(
     txn: &mut Transaction,
     at_commit: bool,
 ) -> SqlResult<()> {
-    // Triggers may change what is to be asked about then.
+    // Loop, because deferred triggers may queue further checks.
     while let Some(deferred) = txn.attached_mut::<Deferred>() {
         let checks = deferred.due(at_commit);
         if checks.is_empty() {
@@ -81,7 +81,7 @@ async fn ask_due(
     Ok(())
 }
 
-/// The constraints of a name, and whether each is deferrable: those of the first schema of the path that has any.
+/// Returns the OID and deferrability of each constraint with this name, from the first schema on the search path that has any.
 fn named(
     view: &CatalogView,
     ctx: &SessionContext,

@@ -1,4 +1,4 @@
-//! COPY FROM STDIN: rows come as fields and go to the table in batches.
+//! COPY FROM STDIN: converts incoming fields to rows and inserts them in batches.
 
 use std::sync::Arc;
 
@@ -23,66 +23,67 @@ use sextant_volume::BoxFuture;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 
-/// Rows written at a time, and bytes of strings that are enough for it.
+/// A batch is flushed when it reaches `BATCH` rows or `BATCH_BYTES` bytes of string data.
 const BATCH: usize = 1024;
 const BATCH_BYTES: usize = 1 << 20;
 
-/// What an error of COPY FROM is about.
+/// The part of the input that a COPY FROM error refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CopyPlace {
-    /// A value of the row at hand: which of [`CopyIn::columns`].
+    /// A value of the current row, as an index into [`CopyIn::columns`].
     Column(usize),
-    /// The row at hand.
+    /// The current row.
     Row,
-    /// A row that came before, by the number that it began with.
+    /// An earlier row, identified by the number that was passed to [`CopyIn::begin_row`].
     Written(u64),
-    /// No row: foreign keys are asked of all together.
+    /// No particular row: foreign keys are checked for all rows together.
     Statement,
 }
 
-/// Rows of one table, and the numbers that they began with.
+/// Buffered rows for one table, with their input row numbers.
 struct Batch {
     rows: RowBatch,
     numbers: Vec<u64>,
 }
 
-/// Takes the rows of COPY FROM STDIN. Rows are checked as they come; duplicates are found a batch later.
+/// The receiver of the rows of COPY FROM STDIN. Rows are validated on arrival; duplicate keys are detected when a batch is
+/// flushed.
 pub struct CopyIn {
     db: Arc<OpenDatabase>,
     ctx: SessionContext,
     table: Arc<TableInfo>,
     targets: Vec<usize>,
     columns: Vec<Column>,
-    /// What users made of their types.
+    /// The user-defined types of the copied columns.
     user_types: UserTypes,
-    /// What the columns that are not copied get.
+    /// Default expressions for the columns that are not copied.
     defaults: Vec<(usize, Expr)>,
-    /// WHERE.
+    /// The WHERE condition.
     filter: Option<Expr>,
-    /// What stands for NULL; which columns have a NULL from it although it was quoted, and which have none.
+    /// The string that represents NULL. The next two fields hold the FORCE_NULL and FORCE_NOT_NULL options for each column.
     null: String,
     force_null: Vec<bool>,
     force_not_null: Vec<bool>,
     rules: Rules,
     leaves: Leaves,
     referential: Referential,
-    /// Nothing is asked of a row but that some columns are not NULL: these.
+    /// The NOT NULL columns, if rows need no other check. `Some` enables the fast path.
     plain: Option<Vec<usize>>,
     keys: Changes,
-    /// Rows to be written, by the table that they belong to.
+    /// Buffered rows, one batch per target table or partition.
     batches: Vec<Batch>,
-    /// Rows in them.
+    /// The number of buffered rows.
     waiting: usize,
-    /// The number of the row at hand.
+    /// The number of the current row.
     number: u64,
     place: CopyPlace,
-    /// Bytes of the strings in them.
+    /// The bytes of string data in the buffered rows.
     bytes: usize,
     count: u64,
 }
 
 impl CopyIn {
-    /// Starts; locks the table. The caller has begun a statement.
+    /// Locks the table and starts the COPY. The caller must have begun a statement.
     pub fn start<'a>(
         db: &'a Arc<OpenDatabase>,
         ctx: &'a SessionContext,
@@ -107,7 +108,7 @@ impl CopyIn {
                 ctx.refuse_if_read_only("COPY FROM")?;
             }
             lock_tables(txn, &[(table.oid, TableLock::RowExclusive)]).await?;
-            // Whoever changed the table before the lock was had has committed by now.
+            // Any DDL that changed the table before the lock was granted has committed by now.
             if db.catalog.version(Some(txn)) != version {
                 continue;
             }
@@ -176,37 +177,37 @@ impl CopyIn {
         }
     }
 
-    /// The columns that each row brings.
+    /// Returns the columns that each input row supplies.
     #[must_use]
     pub fn columns(&self) -> &[Column] {
         &self.columns
     }
 
-    /// The table's name.
+    /// Returns the name of the target table.
     #[must_use]
     pub fn table(&self) -> &str {
         &self.table.name
     }
 
-    /// What stands for NULL.
+    /// Returns the string that represents NULL.
     #[must_use]
     pub fn null(&self) -> &str {
         &self.null
     }
 
-    /// What the last error is about.
+    /// Returns the part of the input that the last error refers to.
     #[must_use]
     pub fn place(&self) -> CopyPlace {
         self.place
     }
 
-    /// A row begins, whose errors are told with this number.
+    /// Starts a new input row. Its errors are reported with `number`.
     pub fn begin_row(&mut self, number: u64) {
         self.number = number;
         self.place = CopyPlace::Row;
     }
 
-    /// Reads a row given as text, `None` for NULL, one field for each of [`CopyIn::columns`]; for [`CopyIn::push_row`].
+    /// Parses a text-format row for [`CopyIn::push_row`]. Expects one field for each of [`CopyIn::columns`], with `None` for NULL.
     pub fn read_text<'f>(
         &mut self,
         fields: impl ExactSizeIterator<Item = Option<&'f str>>,
@@ -215,8 +216,8 @@ impl CopyIn {
         self.read_fields(fields, &mut row).map(|()| row)
     }
 
-    /// Reads and adds such a row without waiting for anything; false, and nothing is done, where that takes more than reading the
-    /// fields. Whoever adds rows so asks [`CopyIn::is_full`] after each.
+    /// Parses and buffers a text-format row synchronously. Returns false, and does nothing, if rows need more than parsing and NOT
+    /// NULL checks. The caller must check [`CopyIn::is_full`] after each row.
     pub fn add_text<'f>(
         &mut self,
         fields: impl ExactSizeIterator<Item = Option<&'f str>>,
@@ -245,14 +246,14 @@ impl CopyIn {
         Ok(true)
     }
 
-    /// Whether it is time for [`CopyIn::flush`].
+    /// Whether the caller should now call [`CopyIn::flush`].
     #[must_use]
     pub fn is_full(&self) -> bool {
-        // A trigger sees the rows before its own.
+        // With triggers, flush every row: a trigger must see the rows that precede its own.
         self.waiting >= BATCH || self.bytes >= BATCH_BYTES || !self.referential.triggers.is_empty()
     }
 
-    /// Reads a row's fields into the columns that are copied.
+    /// Parses a row's fields into the copied columns of `row`.
     fn read_fields<'f>(
         &mut self,
         mut fields: impl ExactSizeIterator<Item = Option<&'f str>>,
@@ -260,7 +261,7 @@ impl CopyIn {
     ) -> SqlResult<()> {
         self.place = CopyPlace::Row;
         let has_extra = match self.columns.len() {
-            // An empty line is split into one empty field, also where no column is copied.
+            // An empty line is split into one empty field, even if no column is copied.
             0 => fields.len() > 1 || !fields.all(|field| field.is_none_or(str::is_empty)),
             columns => fields.len() > columns,
         };
@@ -286,7 +287,7 @@ impl CopyIn {
         Ok(())
     }
 
-    /// Reads a value of one of [`CopyIn::columns`] from its binary form.
+    /// Decodes a binary-format value of one of [`CopyIn::columns`].
     pub fn decode_binary(&self, bytes: &[u8], column: &Column) -> SqlResult<Datum> {
         decode_binary(bytes, column.ty, &self.formatting())
     }
@@ -295,13 +296,13 @@ impl CopyIn {
         self.ctx.formatting(&self.user_types)
     }
 
-    /// Reads the row's value of the `n`th of [`CopyIn::columns`] from its binary form.
+    /// Decodes the current row's binary-format value for the `n`th of [`CopyIn::columns`].
     pub fn decode_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> {
         self.place = CopyPlace::Column(n);
         decode_binary(bytes, self.columns[n].ty, &self.formatting())
     }
 
-    /// Adds a row of values of the columns' types (binary format).
+    /// Adds a row of already decoded values (binary format).
     pub async fn push(&mut self, txn: &mut Transaction, values: Vec<Datum>) -> SqlResult<()> {
         self.place = CopyPlace::Row;
         if values.len() != self.targets.len() {
@@ -315,7 +316,7 @@ impl CopyIn {
         self.push_row(txn, row).await
     }
 
-    /// Adds a row that was read.
+    /// Adds a parsed row, and flushes the batch if it is full.
     pub async fn push_row(&mut self, txn: &mut Transaction, row: Vec<Datum>) -> SqlResult<()> {
         self.place = CopyPlace::Row;
         let Some((leaf, row)) = self.make_whole(txn, row).await? else { return Ok(()) };
@@ -327,7 +328,8 @@ impl CopyIn {
         if self.is_full() { self.flush(txn).await } else { Ok(()) }
     }
 
-    /// Fills in what was not copied, and asks the rules of the table that the row belongs to; `None` when it does not pass WHERE.
+    /// Fills in defaults, routes the row to its partition and checks that table's constraints. Returns `None` if WHERE or a BEFORE
+    /// trigger skips the row.
     async fn make_whole(
         &mut self,
         txn: &mut Transaction,
@@ -366,7 +368,7 @@ impl CopyIn {
         self.leaves.finish(row, None, &[], &mut cx).await.map(Some)
     }
 
-    /// Writes the rows that were added.
+    /// Inserts the buffered rows.
     pub fn flush<'a>(&'a mut self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(self.write_rows(txn))
     }
@@ -399,7 +401,8 @@ impl CopyIn {
         Ok(())
     }
 
-    /// All rows were added, or the last one failed: what the copy comes to. Rows that were written before that one count first.
+    /// Returns the outcome of the COPY after the last row was added or failed. An error in a previously written row takes
+    /// precedence over `result`.
     pub fn close<'a>(
         &'a mut self,
         txn: &'a mut Transaction,
@@ -414,7 +417,7 @@ impl CopyIn {
         })
     }
 
-    /// Ends; the number of rows. The command tag is "COPY n".
+    /// Completes the COPY and returns the row count for the command tag "COPY n".
     pub fn finish<'a>(self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<u64>> {
         Box::pin(self.end(txn))
     }
@@ -436,7 +439,7 @@ impl CopyIn {
     }
 }
 
-/// The columns that must not be NULL, where nothing else is asked of a row, and nothing computed.
+/// Returns the NOT NULL columns if rows need no other check and no computed value.
 fn plain(leaves: &Leaves, rules: &Rules, referential: &Referential, is_whole: bool) -> Option<Vec<usize>> {
     let leaf = leaves.get(0);
     let asks_nothing = |rules: &Rules| {
@@ -463,7 +466,7 @@ fn empty(leaves: &Leaves) -> Vec<Batch> {
     leaves.all().iter().map(batch).collect()
 }
 
-/// The columns to copy: those that are named, or all whose values are not made here.
+/// Returns the columns to copy: the listed ones, or by default all that are not generated.
 fn targets(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
     let mut targets = columns_named(table, named)?;
     if let Some(n) = targets.iter().find(|n| table.columns[**n].generated && !named.is_empty()) {
@@ -475,7 +478,7 @@ fn targets(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
     Ok(targets)
 }
 
-/// The columns that an option names, among those that are copied.
+/// Returns, for each copied column, whether `option` (FORCE_NULL or FORCE_NOT_NULL) lists it.
 fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str) -> SqlResult<Vec<bool>> {
     columns_named(table, named)?;
     if let Some(name) = named.iter().find(|name| !columns.iter().any(|column| column.name == **name)) {
@@ -485,7 +488,7 @@ fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str)
     Ok(columns.iter().map(|column| named.contains(&column.name)).collect())
 }
 
-/// WHERE, over the table's row.
+/// Binds the WHERE condition against the table's columns.
 fn condition(binder: &mut Binder<'_>, table: &TableInfo, filter: &CopyFilter) -> SqlResult<Expr> {
     let (condition, ty) = binder.over_row(&filter.0, &Scope::of_table(table, &table.name))?;
     if !binder.subqueries.is_empty() {

@@ -1,5 +1,5 @@
-//! Cursors that routines open. They belong to the transaction, not to the call: who is given one's name reads on where the routine
-//! stopped, by FETCH or in a routine of its own.
+//! Cursors opened by routines. They belong to the transaction, not to the call, so a client or another routine that knows a
+//! cursor's name can continue fetching where the routine stopped.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,32 +15,32 @@ use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
 use crate::Prepared;
 use crate::prepare::Execution;
 
-/// One of them.
+/// A cursor opened by a routine.
 pub struct RoutineCursor {
-    /// What runs its query; `None` when all rows have come.
+    /// The running query, or `None` once it has returned all rows.
     pub execution: Option<Execution>,
-    /// Its query.
+    /// The cursor's query.
     pub prepared: Arc<Prepared>,
-    /// Only whether it scrolls is ever said.
+    /// The cursor options. Only `scroll` is ever set.
     pub options: CursorOptions,
-    /// When it was opened, microseconds since 2000-01-01 UTC.
+    /// The time the cursor was opened, in microseconds since 2000-01-01 UTC.
     pub created: i64,
-    /// The rows that have come.
+    /// The rows fetched so far.
     pub rows: KeptRows,
-    /// The row that it is on, from 1; 0 before the first.
+    /// The 1-based number of the current row, or 0 before the first row.
     pub at: u64,
-    /// Where that row comes from.
+    /// The table rows that the current row came from, for WHERE CURRENT OF.
     pub places: Option<Vec<RowPlace>>,
-    /// The variable that it was opened by, which WHERE CURRENT OF may name.
+    /// The variable through which the cursor was opened. WHERE CURRENT OF may use this name.
     variable: Box<str>,
-    /// How many had been opened before.
+    /// The number of cursors that the transaction had opened before this one.
     serial: usize,
 }
 
-/// Those of a transaction, by their names.
+/// A transaction's open routine cursors, by name.
 #[derive(Default)]
 struct Open {
-    // Its lock is for what it holds to be shared at all: whoever changes it has the transaction.
+    // The mutex only makes the contents `Sync`. Code that modifies them has exclusive access to the transaction.
     all: Mutex<BTreeMap<Box<str>, RoutineCursor>>,
     opened: usize,
 }
@@ -57,7 +57,7 @@ impl Attached for Open {
     }
 }
 
-/// The error of a cursor that goes back and may not.
+/// Returns the error for a backward fetch on a cursor that cannot scroll.
 #[must_use]
 pub fn only_forward() -> SqlError {
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, "cursor can only scan forward")
@@ -65,7 +65,7 @@ pub fn only_forward() -> SqlError {
 }
 
 impl RoutineCursor {
-    /// Before its first row.
+    /// Creates a cursor positioned before its first row.
     pub(crate) fn new(
         (db, ctx): (&Arc<OpenDatabase>, &SessionContext),
         (prepared, execution): (Arc<Prepared>, Execution),
@@ -90,7 +90,7 @@ impl RoutineCursor {
         }
     }
 
-    /// Lets rows come until there are so many; false when there are fewer.
+    /// Fetches until `count` rows have been read. Returns false if the query has fewer.
     async fn reach(&mut self, count: u64, txn: &mut Transaction) -> SqlResult<bool> {
         while self.rows.count() < count {
             let Some(execution) = &mut self.execution else { return Ok(false) };
@@ -102,7 +102,7 @@ impl RoutineCursor {
         Ok(true)
     }
 
-    /// Goes somewhere: how many rows it passed, and the one that it is on.
+    /// Moves the cursor. Returns the number of rows moved over and the new current row.
     pub(crate) async fn go(&mut self, to: To, txn: &mut Transaction) -> SqlResult<(u64, Option<Vec<Datum>>)> {
         let (before, steps) = (self.at, |count: Option<i64>| count.unwrap_or(i64::MAX));
         let target = match to {
@@ -138,7 +138,7 @@ impl RoutineCursor {
         Ok((passed, Some(row[..self.prepared.columns.len()].to_vec())))
     }
 
-    /// As `pg_cursors` shows it.
+    /// Returns the cursor's row for `pg_cursors`.
     fn info(&self, name: &str) -> CursorInfo {
         CursorInfo {
             name: name.to_owned(),
@@ -152,7 +152,7 @@ impl RoutineCursor {
     }
 }
 
-/// Gives the transaction a new one.
+/// Registers a new cursor with the transaction.
 pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     if txn.attached::<Open>().is_none() {
         txn.attach(Box::new(Open::default()));
@@ -164,45 +164,46 @@ pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     }
 }
 
-/// Brings back one that was taken.
+/// Returns a cursor that [`take_cursor`] removed to the transaction.
 pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     if let Some(open) = txn.attached_mut::<Open>() {
         open.all.get_mut().insert(name.into(), cursor);
     }
 }
 
-/// Whether there is one of this name.
+/// Whether a routine cursor with this name is open.
 #[must_use]
 pub fn has_cursor(txn: &Transaction, name: &str) -> bool {
     txn.attached::<Open>().is_some_and(|open| open.all.lock().contains_key(name))
 }
 
-/// What a cursor of a routine gives, if there is one of this name.
+/// Returns the query of the routine cursor with this name, if there is one.
 #[must_use]
 pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<Prepared>> {
     txn.attached::<Open>()?.all.lock().get(name).map(|cursor| cursor.prepared.clone())
 }
 
-/// Takes a cursor of a routine out of the transaction.
+/// Removes a routine cursor from the transaction and returns it.
 pub fn take_cursor(txn: &mut Transaction, name: &str) -> Option<RoutineCursor> {
     txn.attached_mut::<Open>()?.all.get_mut().remove(name)
 }
 
-/// Closes all that routines have opened.
+/// Closes all cursors that routines have opened.
 pub fn close_cursors(txn: &mut Transaction) {
     if let Some(open) = txn.attached_mut::<Open>() {
         open.all.get_mut().clear();
     }
 }
 
-/// All of them, as `pg_cursors` shows them.
+/// Returns the `pg_cursors` rows of all routine cursors.
 #[must_use]
 pub fn routine_cursors(txn: &Transaction) -> Vec<CursorInfo> {
     let Some(open) = txn.attached::<Open>() else { return Vec::new() };
     open.all.lock().iter().map(|(name, cursor)| cursor.info(name)).collect()
 }
 
-/// The one that WHERE CURRENT OF means by a name: a cursor's, or that of the variable by which a routine opened its newest.
+/// Resolves a name in WHERE CURRENT OF: the cursor with that name, or else the newest cursor opened through a variable with that
+/// name.
 pub(crate) fn named(txn: &Transaction, name: &str) -> Option<CursorInfo> {
     let all = txn.attached::<Open>()?.all.lock();
     let of_variable = || {

@@ -1,4 +1,4 @@
-//! Functions that clients call by their OIDs, with the protocol's message for that: what libpq does with large objects.
+//! Support for the protocol's FunctionCall (fast-path) message, which calls a function by OID. libpq uses it for large objects.
 
 use std::sync::Arc;
 
@@ -8,10 +8,10 @@ use sextant_query::system::procedures;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// A statement that calls a function, whose arguments are its parameters; and their types.
+/// Returns a SELECT statement that calls the function with parameters as its arguments, and the OIDs of their types.
 ///
 /// # Errors
-/// 42883 where there is no function of that OID.
+/// 42883 if no function has this OID.
 pub fn call_of(
     db: &Arc<OpenDatabase>,
     txn: Option<&mut Transaction>,

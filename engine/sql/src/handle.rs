@@ -14,7 +14,7 @@ use sextant_volume::{BoxFuture, LogStore};
 
 use crate::ddl::drop_leftovers;
 
-/// A handle of an open database. It dereferences to the database's state, so it can be passed to every function of this crate.
+/// A handle to an open database. It dereferences to the database's state, so it can be passed to every function of this crate.
 pub struct Database(Arc<OpenDatabase>);
 
 impl Deref for Database {
@@ -35,8 +35,8 @@ fn on_open(database: &Arc<OpenDatabase>) -> BoxFuture<'_, SqlResult<()>> {
 }
 
 impl Database {
-    /// Opens the database on a volume; formats a new one. `cache_bytes` bounds the page cache.
-    /// Temporary files are made where the system has them.
+    /// Opens the database on a volume, formatting the volume if it is new. `cache_bytes` limits the page cache. Temporary files go
+    /// to the system's temporary directory.
     pub fn open(
         store: Arc<dyn LogStore>,
         cache_bytes: usize,
@@ -44,7 +44,7 @@ impl Database {
         Database::open_with(store, cache_bytes, std::env::temp_dir())
     }
 
-    /// The same with temporary files in `temp_dir`.
+    /// Like [`Database::open`], but creates temporary files in `temp_dir`.
     pub fn open_with(
         store: Arc<dyn LogStore>,
         cache_bytes: usize,
@@ -56,7 +56,7 @@ impl Database {
         })
     }
 
-    /// Opens the database over an existing page cache.
+    /// Opens the database with an existing page cache.
     pub fn open_over(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
@@ -64,7 +64,7 @@ impl Database {
         Box::pin(async move { Ok(Arc::new(Database(OpenDatabase::start(pool, temp_dir, on_open).await?))) })
     }
 
-    /// Opens the database of a replica. `pool` has the writer's log up to `at`, and continues to receive it.
+    /// Opens the database on a read replica. `pool` has applied the writer's log up to `at`, and continues to receive it.
     pub fn follow(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
@@ -75,8 +75,8 @@ impl Database {
         )
     }
 
-    /// Opens the database that a client asks for and counts the client as one of its sessions. While a volume's only database has no
-    /// name, every name means that database.
+    /// Opens the database that a client requests and registers the client as one of its sessions. While a volume's only database
+    /// has no name, every name refers to that database.
     ///
     /// # Errors
     /// 3D000 for an unknown name, 55000 if the database accepts no connections, 53300 at its connection limit.

@@ -1,19 +1,19 @@
-//! The SQL engine's interface, and the statements that drive the executor: DDL, COPY, VACUUM and routines.
+//! The SQL engine's public interface, and the statements that drive the executor: DDL, COPY, VACUUM and routines.
 //!
 //! | job | module |
 //! | --- | --- |
 //! | opening a database and connecting to it | `handle` |
 //! | preparing and executing a statement | `prepare`; deferred checks before COMMIT: `commit` |
-//! | changes of the catalog | `ddl` |
+//! | catalog changes | `ddl` |
 //! | functions, procedures and triggers | `routines`; the cursors that they open: `cursors` |
 //! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
 //!
-//! The layers below are the crates `sextant-executor`, `sextant-query` and `sextant-catalog`. This crate re-exports the part of them that
-//! a server needs; their other public items are internal to the SQL engine.
+//! The layers below are the crates `sextant-executor`, `sextant-query` and `sextant-catalog`. This crate re-exports the part of
+//! them that a server needs; their other public items are internal to the SQL engine.
 //!
-//! Invariants: a prepared plan is immutable and shared. It records the catalog version that it was planned for and is planned again when
-//! that version changes. A statement sees one snapshot, and either all of it takes effect or its transaction fails.
+//! Invariants: a prepared plan is immutable and shared. It records the catalog version that it was planned for and is replanned
+//! when that version changes. A statement sees one snapshot, and either all of it takes effect or its transaction fails.
 
 mod check;
 mod commit;
@@ -29,7 +29,7 @@ mod routines;
 mod tests;
 mod vacuum;
 
-/// The catalog: descriptions of tables, indexes and the other objects of a database.
+/// The catalog: definitions of tables, indexes and the other objects of a database.
 pub mod catalog {
     pub use sextant_catalog::*;
     pub use sextant_query::BoundCatalog as Catalog;

@@ -1,4 +1,4 @@
-//! The superuser's first password.
+//! Sets the initial password of the bootstrap superuser.
 
 use sextant_catalog::{RoleInfo, SUPERUSER};
 use sextant_query::OpenDatabase;
@@ -6,7 +6,7 @@ use sextant_tables::txn::Isolation;
 use sextant_values::SqlResult;
 use sextant_values::password::Verifier;
 
-/// Gives the first superuser a password, unless some superuser has one already; whether it did.
+/// Sets the bootstrap superuser's password, unless any superuser already has one. Returns whether the password was set.
 ///
 /// # Errors
 /// The catalog cannot be written.

@@ -1,4 +1,4 @@
-//! VACUUM and ANALYZE.
+//! The VACUUM and ANALYZE statements.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,11 +11,11 @@ use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError}
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
-/// How long ANALYZE waits for others that are changing a table's definition.
+/// How long ANALYZE waits for a table lock held by concurrent DDL.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Runs VACUUM or ANALYZE; the command tag. Each table has transactions of its own, but for ANALYZE in one that has written something:
-/// what it made and filled counts.
+/// Runs VACUUM or ANALYZE and returns the command tag. Each table is processed in its own transactions. The exception is ANALYZE
+/// in a transaction that has written, which runs in that transaction so that it sees the uncommitted tables and rows.
 pub fn vacuum<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -58,7 +58,7 @@ async fn run(
     for table in tables {
         let on = Commented::Relation(table.oid, 0);
         if !view.owns(ctx.role(), on) && !view.owns(ctx.role(), view.this_database()) {
-            // Nobody expects to be told of the system's.
+            // Skip system tables silently when no table was named.
             if all && table.is_system() {
                 continue;
             }
@@ -86,7 +86,7 @@ async fn run(
     Ok(tag)
 }
 
-/// Learns about a table, and keeps it. False when others kept it from that.
+/// Collects and stores statistics for a table. Returns false if the table lock was not available.
 async fn analyzed(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<bool> {
     let patience = if skip_locked { Duration::from_millis(1) } else { PATIENCE };
     match learn(db, table.oid, Some(patience)).await? {
@@ -95,7 +95,7 @@ async fn analyzed(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) 
     }
 }
 
-/// Vacuums a table by its newest description. When all are vacuumed, one that is locked is left out.
+/// Vacuums one table, using its latest definition. With `skip_locked`, skips the table if it is locked.
 async fn one(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> SqlResult<()> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     let wait = if skip_locked { LockWait::NoWait } else { LockWait::Block };
@@ -103,7 +103,7 @@ async fn one(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bool) -> Sq
         Err(TxnError::LockNotAvailable) if skip_locked => return Ok(()),
         other => other?,
     }
-    // Dropped, or truncated, while the lock was waited for.
+    // The table may have been dropped or truncated during the lock wait.
     let view = db.catalog.view(None);
     if let Some(table) = view.table(table.oid) {
         table.store.vacuum(&table.indexes_to_vacuum()).await?;

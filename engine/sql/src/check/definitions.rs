@@ -85,7 +85,7 @@ impl Checker<'_> {
                 }
                 self.table(table, &name);
             }
-            // The loader has bound all that these have.
+            // The catalog loader has already bound all expressions of the other kinds of relation.
             _ => self.checked += 1,
         }
         let view = self.view.clone();
@@ -169,7 +169,7 @@ impl Checker<'_> {
         }
     }
 
-    /// `body` is the outcome of binding an SQL-standard body.
+    /// Checks a routine or rule. `body` is the result of binding its SQL-standard body.
     fn routine(&mut self, routine: &Arc<RoutineInfo>, body: SqlResult<()>) {
         let view = self.view.clone();
         if let Some(rule) = routine.rule() {

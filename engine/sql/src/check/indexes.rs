@@ -1,6 +1,6 @@
-//! Checks a row against the indexes of its table: each of its keys must be found by a search, and be unique where the index says so.
+//! Checks a row against the indexes of its table: a search must find each of its keys, and keys of unique indexes must be unique.
 //!
-//! An entry without a row is no damage. Entries are hints that readers verify, and vacuum removes them later.
+//! An index entry without a row is not corruption. Entries are hints that readers verify, and vacuum removes stale ones later.
 
 use std::ops::Bound;
 
@@ -70,7 +70,7 @@ pub(super) async fn check(
     Ok(())
 }
 
-/// The name of a unique index of `table` in which another row has the key of this one.
+/// Returns the name of a unique index of `table` that already contains the key of `row`, if there is one.
 pub(super) async fn would_duplicate<'t>(
     table: &'t TableInfo,
     row: &[Datum],
@@ -94,7 +94,7 @@ pub(super) async fn would_duplicate<'t>(
     Ok(None)
 }
 
-/// The rows of all entries that begin with `prefix`.
+/// Returns the row IDs of all index entries that begin with `prefix`.
 async fn entries(
     table: &TableInfo,
     index: &IndexInfo,
@@ -121,7 +121,7 @@ async fn has_entry(
     Ok(entries(table, index, key, snapshot).await?.contains(&row))
 }
 
-/// The rows that the snapshot sees with exactly this key.
+/// Returns the rows visible to `snapshot` that have exactly this key.
 async fn rows_with_key(
     table: &TableInfo,
     index: &IndexInfo,

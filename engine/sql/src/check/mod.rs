@@ -1,4 +1,4 @@
-//! The SQL functions behind `sextant check`, which looks for logical damage in a running database.
+//! The SQL functions that implement `sextant check`, which looks for logical corruption in a running database.
 //!
 //! | module | checks |
 //! | --- | --- |
@@ -6,8 +6,9 @@
 //! | `rows` | a table's rows against its partition bound, generated columns and constraints |
 //! | `indexes` | a row against the table's indexes |
 //!
-//! What must hold: a check changes nothing, blocks no reader or writer, and reports nothing that concurrent transactions could explain.
-//! Code of the table's owner runs with the owner's privileges, never with those of the superuser who runs the check.
+//! Invariants: a check changes nothing, blocks no reader or writer, and reports nothing that concurrent transactions could
+//! explain. Code written by the table's owner runs with the owner's privileges, never with those of the superuser who runs the
+//! check.
 
 mod definitions;
 mod indexes;
@@ -20,14 +21,14 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 /// One problem that a check found.
 struct Finding {
-    /// The kind of problem, for programs: `missing_index_entry`.
+    /// A machine-readable problem code, such as `missing_index_entry`.
     kind: &'static str,
     /// The kind and the qualified name of the object.
     object: String,
-    /// The `ctid` of the row, if the problem is one of a row.
+    /// The `ctid` of the affected row, if the problem concerns a single row.
     row: Option<String>,
     problem: String,
-    /// The statement that repairs it.
+    /// The SQL statement that repairs the problem.
     repair: String,
 }
 
@@ -41,7 +42,7 @@ pub(crate) fn implements(routine: &RoutineInfo) -> bool {
     matches!(routine.oid, CHECK_DEFINITIONS | CHECK_ROWS)
 }
 
-/// Runs one of the functions, and returns its single row.
+/// Runs one of the check functions and returns its single result row.
 pub(crate) async fn run(routine: &RoutineInfo, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<ReturnedRows> {
     if !cx.db.catalog.view(Some(cx.txn)).is_superuser(cx.ctx.role()) {
         let message = format!("must be superuser to call {}", routine.name);
@@ -62,7 +63,7 @@ pub(crate) async fn run(routine: &RoutineInfo, args: &[Datum], cx: &mut Cx<'_>) 
     result.finish().await
 }
 
-/// An error's message with its detail, as one text.
+/// Returns an error's message and detail as one string.
 fn describe(error: &SqlError) -> String {
     match &error.detail {
         Some(detail) => format!("{}. {detail}", error.message),

@@ -34,7 +34,8 @@ pub(super) fn ctid(id: RowId) -> String {
     text_of(&Datum::Int8(id.0 as i64), SqlType::TID, &Formatting::default())
 }
 
-/// Checks at most `limit` rows from row ID `first` on. Returns how many it checked, the ID to continue at or NULL, and the findings.
+/// Checks at most `limit` rows, starting at row ID `first`. Returns the number checked, the ID to continue at or NULL, and the
+/// findings.
 pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
     let (Ok(first), 1..) = (u64::try_from(first), limit) else {
         let message = "first_row must not be negative, and max_rows must be positive";
@@ -74,11 +75,11 @@ pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlErro
 }
 
 impl CheckedTable {
-    /// Locks a table and those that it refers to against DDL, binds its rules, and takes the snapshot.
+    /// Locks a table and the tables it references against DDL, binds its constraints, and takes the snapshot.
     async fn lock(oid: u32, cx: &mut Cx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
         loop {
             let view = match cx.db.is_replica() {
-                // Only the calling statement has a catalog and a snapshot of the same moment.
+                // On a replica, only the calling statement has a catalog snapshot and a data snapshot from the same moment.
                 true => cx.ctx.view().cloned().unwrap_or_else(|| cx.db.catalog.view(None)),
                 false => cx.db.catalog.view(Some(cx.txn)),
             };
@@ -109,7 +110,7 @@ impl CheckedTable {
         }
     }
 
-    /// The session as the table's owner, who cannot switch back.
+    /// Returns a session context that runs as the table's owner and cannot switch back to the caller's role.
     fn as_owner(&self, ctx: &SessionContext) -> SqlResult<SessionContext> {
         let mut owner = ctx.deeper()?;
         owner.let_end(false);
@@ -131,14 +132,14 @@ impl CheckedTable {
         }
     }
 
-    /// A finding whose repair is to delete the row.
+    /// Builds a finding whose repair is to delete the row.
     pub(super) fn bad_row(&self, kind: &'static str, id: RowId, problem: String) -> Finding {
         let name = self.table.qualified_name();
         let delete = format!("DELETE FROM ONLY {name} WHERE ctid = '{}';", ctid(id));
         let repair = match self.table.materialized {
             Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
             None if self.view.referring(self.table.oid).is_empty() => delete,
-            // ON DELETE actions would also take the rows that refer to another row with the same key.
+            // Disable ON DELETE actions, which would also affect rows that reference another row with the same key.
             None => format!("BEGIN; SET LOCAL session_replication_role = replica; {delete} COMMIT;"),
         };
         self.finding(kind, id, problem, repair)
@@ -166,7 +167,7 @@ impl CheckedTable {
         }
         for (kind, outcome) in outcomes {
             if let Err(error) = violation(outcome)? {
-                // The messages are those of INSERT.
+                // The constraint errors are worded for INSERT, so reword them for an existing row.
                 let problem = describe(&error).replacen("new row", "row", 1).replacen(
                     "insert or update on",
                     "row of",
@@ -209,7 +210,7 @@ impl CheckedTable {
         Ok(())
     }
 
-    /// A row that lies outside the bound of its partition. Where a bound is unreadable, nothing can be said.
+    /// Reports a row that lies outside the bound of its partition. Reports nothing if a bound is unreadable.
     async fn partition(&self, row: Row<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Finding>> {
         const KIND: &str = "wrong_partition";
         let Some((root, ..)) = self.rules.top(|_| true) else { return Ok(None) };

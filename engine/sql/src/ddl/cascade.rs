@@ -1,11 +1,11 @@
-//! What keeps something from being dropped without CASCADE, and what goes along with it.
+//! Errors and notices about dependent objects in DROP, with and without CASCADE.
 
 use sextant_query::Notice;
 use sextant_values::{SqlError, sqlstate};
 
 use super::Ddl;
 
-/// 2BP01: `what` stays, for each of `lines` says what depends on what.
+/// Returns error 2BP01: `what` cannot be dropped. Each of `lines` describes one dependency.
 pub(super) fn others_depend(what: &str, lines: impl IntoIterator<Item = String>) -> SqlError {
     let message = format!("cannot drop {what} because other objects depend on it");
     SqlError::new(sqlstate::DEPENDENT_OBJECTS, message)
@@ -13,14 +13,14 @@ pub(super) fn others_depend(what: &str, lines: impl IntoIterator<Item = String>)
         .hint("Use DROP ... CASCADE to drop the dependent objects too.")
 }
 
-/// What a notice says that something cascades to.
+/// Extracts the object descriptions from a "drop cascades to" notice.
 pub(super) fn cascades(notice: Notice) -> Vec<String> {
     let lines = notice.fields.detail.as_deref().unwrap_or(&notice.fields.message);
     lines.lines().filter_map(|line| line.strip_prefix("drop cascades to ")).map(str::to_owned).collect()
 }
 
 impl Ddl<'_> {
-    /// Says what else goes.
+    /// Emits the "drop cascades to" notice for `objects`.
     pub(super) fn note_cascade(&mut self, objects: &[String]) {
         match objects {
             [] => {}

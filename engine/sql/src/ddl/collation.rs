@@ -1,4 +1,4 @@
-//! CREATE, ALTER and DROP COLLATION, and what COLLATE says of a column.
+//! CREATE, ALTER and DROP COLLATION, and the COLLATE clause of a column.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use super::Ddl;
 use super::cascade::others_depend;
 use super::types::drop::{Need, of_tables};
 
-/// What the options of CREATE COLLATION say.
+/// The parsed options of CREATE COLLATION.
 #[derive(Default)]
 struct Options<'a> {
     locale: Option<&'a str>,
@@ -70,7 +70,7 @@ impl<'a> Options<'a> {
         Ok(options)
     }
 
-    /// ICU's locale, `None` for the order of bytes.
+    /// Returns the ICU locale, or `None` for bytewise ordering.
     fn locale(&self) -> SqlResult<Option<String>> {
         let wrong = |message: String| SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
         let missing = |name: &str| wrong(format!("parameter \"{name}\" must be specified"));
@@ -86,7 +86,7 @@ impl<'a> Options<'a> {
                 if is_by_bytes(collate) {
                     return Ok(None);
                 }
-                // The rules of both are one here, for the locales that are known by the C library's names.
+                // Known libc locale names are mapped to ICU locales, so both providers sort identically.
                 let unknown = || {
                     let message = format!("could not create locale \"{collate}\": No such file or directory");
                     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).detail(format!(
@@ -129,7 +129,7 @@ impl Ddl<'_> {
         self.db.catalog.create_collation(self.txn, &made).await
     }
 
-    /// FROM: what there is of another one.
+    /// Returns the locale, determinism flag and version of the collation named in CREATE COLLATION ... FROM.
     fn copied_collation(&mut self, from: &ObjectName) -> SqlResult<(Option<String>, bool, Option<String>)> {
         let view = self.view();
         let found = find_collation(&view, self.ctx, from)?;
@@ -145,7 +145,7 @@ impl Ddl<'_> {
         Ok((made.locale, made.deterministic, made.version))
     }
 
-    /// A collation that a user made, by its name, for its owner to change. `None` for one that there is not.
+    /// Looks up a user-defined collation and checks that the current role owns it. Returns `None` if it does not exist.
     pub(super) fn own_collation(&mut self, name: &ObjectName) -> SqlResult<Option<CollationInfo>> {
         let view = self.view();
         let found = match find_collation(&view, self.ctx, name) {
@@ -168,7 +168,7 @@ impl Ddl<'_> {
         self.own_collation(name)?.ok_or_else(|| undefined_collation(&shown(name)))
     }
 
-    /// RENAME and SET SCHEMA.
+    /// Executes ALTER COLLATION ... RENAME and SET SCHEMA.
     pub(super) async fn move_collation(
         &mut self,
         name: &ObjectName,
@@ -193,7 +193,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_collation(self.txn, &old, &new).await
     }
 
-    /// ALTER COLLATION ... REFRESH VERSION.
+    /// Executes ALTER COLLATION ... REFRESH VERSION.
     pub(super) async fn refresh_collation(&mut self, name: &ObjectName) -> SqlResult<()> {
         let old = self.collation_there(name)?;
         match &old.version {
@@ -221,9 +221,9 @@ impl Ddl<'_> {
         Ok("DROP COLLATION")
     }
 
-    /// Drops a collation; what is ordered by it goes along, or is 2BP01.
+    /// Drops a collation. Dependent objects are dropped with `cascade`, and cause error 2BP01 without it.
     pub(super) async fn drop_collation(&mut self, made: &CollationInfo, cascade: bool) -> SqlResult<()> {
-        // Whoever is about to use it has a lock on it until that can be seen.
+        // A transaction that creates a dependency on the collation holds a lock on it until the dependency is visible.
         self.lock_oid(made.oid, TableLock::AccessExclusive).await?;
         let view = self.view();
         let what = format!("collation {}", made.name);
@@ -245,7 +245,7 @@ impl Ddl<'_> {
             self.release_need(table.oid, &need).await?;
         }
         for info in types {
-            // It may have gone with another one.
+            // An earlier cascade may already have dropped this type.
             if let Some(info) = self.view().type_info(info.oid).cloned() {
                 self.drop_type(&info, true).await?;
             }
@@ -253,7 +253,7 @@ impl Ddl<'_> {
         self.db.catalog.drop_collation(self.txn, made).await
     }
 
-    /// A type as a column has it: with the collation of its COLLATE clause, or the database's.
+    /// Returns `ty` with the collation of the column's COLLATE clause, or else the database's collation.
     pub(super) fn with_collation(&mut self, ty: SqlType, given: Option<&ObjectName>) -> SqlResult<SqlType> {
         let view = self.view();
         let Some(name) = given else { return view.collated(ty, ty.collation.oid) };
@@ -270,7 +270,7 @@ impl Ddl<'_> {
         Ok(ty.with_collation(found))
     }
 
-    /// Keeps a collation that something is about to be ordered by; 42704 when it is gone.
+    /// Locks a collation that a new object will use, so that it cannot be dropped. Fails with 42704 if it no longer exists.
     pub(super) async fn hold_collation(&mut self, ty: SqlType) -> SqlResult<()> {
         let oid = ty.collation.oid;
         if oid < FIRST_USER_OID || ty.collation == Collation::INDETERMINATE {
@@ -284,7 +284,7 @@ impl Ddl<'_> {
     }
 }
 
-/// 42P22 for a column of a query whose collation nothing says.
+/// Fails with 42P22 if no collation could be derived for a query's output column.
 pub(super) fn refuse_indeterminate(name: &str, ty: SqlType) -> SqlResult<()> {
     if ty.collation != Collation::INDETERMINATE {
         return Ok(());
@@ -294,18 +294,18 @@ pub(super) fn refuse_indeterminate(name: &str, ty: SqlType) -> SqlResult<()> {
     Err(SqlError::new("42P22", message).hint("Use the COLLATE clause to set the collation explicitly."))
 }
 
-/// How a name that stands for an OID is written where a name is wanted.
+/// Encodes a collation OID as an object name, for code that expects a name.
 pub(super) fn by_oid(oid: u32) -> ObjectName {
     ObjectName { parts: vec!["pg_collation".to_owned(), oid.to_string()], at: At(0) }
 }
 
-/// The order that an operator class gives: `text_pattern_ops` and its kin go by bytes.
+/// Returns the collation that an operator class implies: the `*_pattern_ops` classes compare bytewise.
 pub(super) fn of_class(class: Option<&ObjectName>) -> Option<Collation> {
     let is_of_patterns = class.is_some_and(|class| class.name().ends_with("_pattern_ops"));
     is_of_patterns.then_some(Collation { order: TextOrder::BYTES, ..Collation::C })
 }
 
-/// The types that users made with a collation, the youngest first.
+/// Returns the user-defined types that use a collation, newest first.
 fn types_of(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
     let has = |column: &ColumnInfo| column.ty.collation.oid == oid;
     let uses = |info: &&Arc<TypeInfo>| match &info.kind {
@@ -320,7 +320,7 @@ fn types_of(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
     types
 }
 
-/// What of tables is ordered by a collation, but for columns of types that are.
+/// Returns the parts of tables that depend on a collation, except columns that get the collation from their domain.
 fn needs(view: &CatalogView, oid: u32) -> Vec<(Arc<sextant_catalog::TableInfo>, Need)> {
     let of_type =
         |column: &ColumnInfo| column.domain().is_some_and(|domain| domain.base.collation.oid == oid);

@@ -1,4 +1,4 @@
-//! COMMENT ON.
+//! The COMMENT ON statement.
 
 use sextant_catalog::{Commented, Extension, Relation};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
@@ -10,7 +10,7 @@ use super::Ddl;
 
 impl Ddl<'_> {
     pub(super) async fn comment(&mut self, comment: &Comment) -> SqlResult<()> {
-        // A dump that is loaded under another name says something of the old one.
+        // Only warn: a dump restored into a database with another name still comments on the original name.
         if let (ObjectReference::Name(name), ObjectKind::Database) = (&comment.object, comment.kind)
             && let Err(missing) = self.database_named(name.name())
         {
@@ -60,11 +60,11 @@ impl Ddl<'_> {
             (ObjectReference::Name(name), kind) => self.named_commented(name, kind)?,
             (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.words()))),
         };
-        // Roles have no owner, and that of a large object was looked up.
+        // Roles have no owner, and the ownership of a large object was checked above.
         if !matches!(on, Commented::Role(_) | Commented::Extension(..) | Commented::LargeObject(_)) {
             self.must_own(on)?;
         }
-        // An empty comment is none.
+        // An empty string removes the comment.
         let text = comment.text.as_deref().filter(|text| !text.is_empty());
         self.db.catalog.comment(self.txn, on, text).await
     }

@@ -1,4 +1,4 @@
-//! CREATE, DROP and ALTER DATABASE. The first two, and RENAME, have transactions of their own.
+//! CREATE, DROP and ALTER DATABASE. CREATE, DROP and RENAME run in their own transactions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,10 +21,10 @@ use super::Ddl;
 use super::privileges::role::denied;
 
 const DUPLICATE_DATABASE: &str = "42P04";
-/// The template of databases for which none is named.
+/// The default template database.
 const TEMPLATE: &str = "template1";
 
-/// An error about something in the statement's text.
+/// Attaches a position in the statement text to an error.
 fn place(error: SqlError, source: &str, at: At) -> SqlError {
     match position(source, at.0 as usize) {
         Some(at) => error.position(at),
@@ -32,7 +32,7 @@ fn place(error: SqlError, source: &str, at: At) -> SqlError {
     }
 }
 
-/// What the options of CREATE and ALTER DATABASE say.
+/// The parsed options of CREATE and ALTER DATABASE.
 #[derive(Default)]
 struct Options<'a> {
     owner: Option<&'a str>,
@@ -99,7 +99,7 @@ impl<'a> Options<'a> {
         Ok(options)
     }
 
-    /// What a new database orders text by: what its template does, as far as nothing else is said.
+    /// Returns the locale of a new database: the template's locale, overridden by the specified options.
     fn locale_after(&self, template: &DatabaseLocale) -> SqlResult<DatabaseLocale> {
         let invalid = |message: &str| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message);
         let provider = match self.provider.map(str::to_ascii_lowercase).as_deref() {
@@ -156,10 +156,10 @@ fn refuse_tablespace(name: Option<&str>) -> SqlResult<()> {
     }
 }
 
-/// Text is UTF-8 in every database.
+/// Rejects any encoding other than UTF-8, which every database uses.
 fn refuse_encoding(name: Option<&str>, source: &str, at: At) -> SqlResult<()> {
     let Some(name) = name else { return Ok(()) };
-    // Numbers are PostgreSQL's; -1 is the template's.
+    // 6 is PostgreSQL's ID for UTF8, and -1 means the template's encoding.
     if matches!(name, "6" | "-1") || CopyEncoding::named(name) == Some(CopyEncoding::Utf8) {
         return Ok(());
     }
@@ -202,11 +202,11 @@ pub(crate) async fn change_databases(
                 Ok(())
             }
         },
-        _ => Err(SqlError::internal("this statement makes and drops no database")),
+        _ => Err(SqlError::internal("expected CREATE DATABASE or DROP DATABASE")),
     }
 }
 
-/// ALTER DATABASE RENAME. The only database of a volume may be renamed by those who are in it.
+/// Runs ALTER DATABASE RENAME. If a volume has only one database, a session connected to it may rename it.
 pub(crate) async fn rename_database(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -229,7 +229,7 @@ pub(crate) async fn rename_database(
 }
 
 impl Ddl<'_> {
-    /// Locks the list of databases, which is there from now on.
+    /// Locks the volume's list of databases, creating the list if it does not exist yet.
     async fn lock_databases(&mut self) -> SqlResult<()> {
         if !self.view().has_several_databases() {
             self.db.may_list_databases().await?;
@@ -239,13 +239,13 @@ impl Ddl<'_> {
         self.db.catalog.lock_databases(self.txn, &name).await
     }
 
-    /// CREATEDB.
+    /// Whether the current role is a superuser or has the CREATEDB attribute.
     pub(super) fn creates_databases(&mut self) -> bool {
         let role = self.ctx.role();
         self.limited().is_none_or(|view| view.role(role).is_some_and(|role| role.create_db))
     }
 
-    /// 42501 unless the role owns the database and may make others.
+    /// Fails with 42501 unless the current role owns the database and may create databases.
     fn may_make(&mut self, verb: &str, database: u32) -> SqlResult<()> {
         self.must_own(Commented::Database(database))?;
         match self.creates_databases() {
@@ -261,7 +261,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// The sessions of its template stay out until the copy is committed.
+    /// Creates a database. The returned guard keeps sessions out of the template until the copy has committed.
     async fn create_database(&mut self, create: &CreateDatabase) -> SqlResult<KeptOut> {
         let options = Options::of(&create.options, self, true)?;
         let owner = match options.owner {
@@ -273,7 +273,8 @@ impl Ddl<'_> {
         }
         self.must_be_member(owner)?;
         if !self.view().has_several_databases() {
-            // Templates that this transaction makes could not be read yet.
+            // Create the templates in a separate transaction first, because this one could not read templates that it had created
+            // itself.
             self.db.list_databases(&self.ctx.session().database).await?;
         }
         self.lock_databases().await?;
@@ -328,7 +329,7 @@ impl Ddl<'_> {
         Ok(kept_out)
     }
 
-    /// What is dropped once the transaction commits, with its sessions kept out.
+    /// Returns the database that will be dropped at commit, and a guard that keeps sessions out of it.
     async fn drop_database(
         &mut self,
         drop: &DropDatabase,
@@ -367,7 +368,7 @@ impl Ddl<'_> {
         Ok(Some((dropped, kept_out)))
     }
 
-    /// WITH (FORCE): ends whoever is in a database, if the role may do that to all of them.
+    /// Terminates all sessions in a database for WITH (FORCE), provided that the role may terminate every one of them.
     fn end_sessions(&mut self, database: &str) -> SqlResult<()> {
         let Some(sessions) = self.ctx.sessions() else { return Ok(()) };
         let there: Vec<_> =

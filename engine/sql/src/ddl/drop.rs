@@ -1,4 +1,4 @@
-//! DROP.
+//! The DROP statement: dispatch by object kind, and dropping of relations and schemas.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::view::refuse_system_view;
 use super::{Ddl, refuse_pending, refuse_system};
 
 impl Ddl<'_> {
-    /// DROP; the command tag.
+    /// Executes DROP and returns the command tag.
     pub(super) async fn drop(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         let (tag, word, code) = match drop.kind {
             ObjectKind::Table => ("DROP TABLE", "table", sqlstate::UNDEFINED_TABLE),
@@ -51,7 +51,7 @@ impl Ddl<'_> {
                 _ => None,
             })
             .collect();
-        // What goes together may refer to each other.
+        // Relations that are dropped together may reference each other.
         let mut along = Vec::new();
         for name in names.iter().filter(|_| drop.kind != ObjectKind::Schema) {
             along.extend(self.find(name)?.map(|relation| relation.oid()));
@@ -75,7 +75,7 @@ impl Ddl<'_> {
                 }
                 kind => self.drop_relation(kind, name, &along, drop.cascade).await?,
             };
-            // It may have gone with its table.
+            // The relation may already have been dropped together with its table.
             if !dropped && known.is_none() {
                 self.is_missing(word, code, name, drop.if_exists)?;
             }
@@ -83,7 +83,7 @@ impl Ddl<'_> {
         Ok(tag)
     }
 
-    /// Says that something does not exist: in a notice when that is all right.
+    /// Reports that an object does not exist: as a notice with IF EXISTS, otherwise as an error.
     fn is_missing(
         &mut self,
         word: &str,
@@ -96,8 +96,8 @@ impl Ddl<'_> {
         self.skip_or(SqlError::new(code, message), if_exists)
     }
 
-    /// An index to be dropped while others use its table, which is locked so that its definition stays; `None` when it is not
-    /// there and that is all right. It may not be needed by anything.
+    /// Resolves the index for DROP INDEX CONCURRENTLY and locks its table against other DDL. Returns `None` if the index is
+    /// missing and `if_exists` is set. Fails if anything depends on the index.
     pub(super) async fn index_to_drop(
         &mut self,
         name: &ObjectName,
@@ -115,7 +115,7 @@ impl Ddl<'_> {
             self.must_own_or_schema(Commented::Relation(index.oid, 0), index.namespace)?;
             let lock = TableLock::ShareUpdateExclusive;
             self.lock_oid(index.table, lock).await?;
-            // As it is now that the lock is had.
+            // Look the index up again now that the lock is held.
             match self.find(name)? {
                 Some(Relation::Index(again)) if again.oid == index.oid => {
                     if self.view().is_divided(again.oid) {
@@ -132,7 +132,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// Nothing needs the index; with `cascade` the foreign keys that do go.
+    /// Checks that nothing depends on the index. With `cascade`, drops the foreign keys that do.
     async fn check_index_goes(&mut self, index: &IndexInfo, along: &[u32], cascade: bool) -> SqlResult<()> {
         if let Some(above) = self.view().needs_index(index) {
             let message =
@@ -151,7 +151,7 @@ impl Ddl<'_> {
         self.release_referrers(index.table, Some(index.oid), along, concerned, cascade).await
     }
 
-    /// False when there is no such relation.
+    /// Drops a relation. Returns false if it does not exist.
     pub(super) async fn drop_relation(
         &mut self,
         kind: ObjectKind,
@@ -179,7 +179,7 @@ impl Ddl<'_> {
             self.lock_parent_of(&found).await?;
             self.lock_oid(locked, TableLock::AccessExclusive).await?;
             self.must_own_or_schema(own, found.name().0)?;
-            // As it is now that the lock is had.
+            // Look the relation up again now that the lock is held.
             match self.find(name)? {
                 Some(Relation::Table(table)) if table.oid == found.oid() => {
                     refuse_pending("DROP TABLE", &table, self.txn)?;
@@ -212,7 +212,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks the table that is about to lose a partition, before the partition as queries do, and its default partition.
+    /// Locks the parent of a partition that is about to be dropped, and the parent's default partition. The parent is locked
+    /// before the partition, in the same order as queries use.
     async fn lock_parent_of(&mut self, relation: &Relation) -> SqlResult<()> {
         let Relation::Table(table) = relation else { return Ok(()) };
         let Some(of) = &table.partition_of else { return Ok(()) };
@@ -220,7 +221,7 @@ impl Ddl<'_> {
         self.lock_default_partition(of.parent).await.map(|_| ())
     }
 
-    /// Drops what is in a schema, and the foreign keys of others that refer to it.
+    /// Drops the relations of a schema, and the foreign keys in other schemas that reference them.
     async fn drop_objects(&mut self, objects: Vec<(Relation, String)>) -> SqlResult<()> {
         let along: Vec<u32> = objects.iter().map(|(relation, _)| relation.oid()).collect();
         let mut told: Vec<String> = objects.iter().map(|(_, one)| one.clone()).collect();
@@ -234,7 +235,7 @@ impl Ddl<'_> {
             let before = self.notices.len();
             self.release_views(oid, None, shown, &along, true).await?;
             told.extend(self.notices.drain(before..).flat_map(cascades));
-            // As it is now that the lock is had.
+            // Look the relation up again now that the lock is held.
             match self.view().relation(oid) {
                 Some(Relation::Table(table)) => {
                     refuse_pending("DROP TABLE", table, self.txn)?;
@@ -266,8 +267,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Takes away, with CASCADE, the DEFAULTs that draw from a sequence which goes; 2BP01 without. Tables that go `along` are not
-    /// asked.
+    /// Drops the column defaults that use a sequence being dropped, or fails with 2BP01 without `cascade`. Ignores the tables in
+    /// `along`, which the same statement drops.
     async fn release_defaults(
         &mut self,
         sequence: &SequenceInfo,
@@ -298,7 +299,7 @@ impl Ddl<'_> {
         self.note_cascade(&shown);
         for (table, n) in drawing {
             self.lock_oid(table.oid, TableLock::AccessExclusive).await?;
-            // As it is now that the lock is had.
+            // Look the table up again now that the lock is held.
             if let Some(table) = self.view().table(table.oid).cloned() {
                 self.db.catalog.set_default(self.txn, &table, n, None).await?;
             }
@@ -321,7 +322,7 @@ impl Ddl<'_> {
         let view = self.view();
         let objects = objects_in(&view, oid, name);
         let mut types: Vec<_> = view.types().filter(|info| info.namespace == oid).cloned().collect();
-        // Domains before what they are over.
+        // Drop the newest first, so that domains go before their base types.
         types.sort_by_key(|info| std::cmp::Reverse(info.oid));
         let routines: Vec<_> = view.routines().filter(|one| one.namespace == oid).cloned().collect();
         let collations: Vec<_> = view.collations().filter(|one| one.namespace == oid).collect();
@@ -339,7 +340,7 @@ impl Ddl<'_> {
         }
         self.drop_objects(objects).await?;
         for routine in routines {
-            // It may have gone with what it used.
+            // The routine may already have been dropped by a cascade from an object that it used.
             if self.view().routine(routine.oid).is_some() {
                 self.drop_routine(&routine, true).await?;
             }
@@ -358,7 +359,7 @@ impl Ddl<'_> {
     }
 }
 
-/// What a schema has of its own, the oldest first, each as it is called: tables, views and the sequences that go with no column.
+/// Returns a schema's tables, views and sequences not owned by a column, oldest first, each with its description for messages.
 fn objects_in(view: &CatalogView, namespace: u32, schema: &str) -> Vec<(Relation, String)> {
     let inside = view.relations().filter(|relation| relation.name().0 == namespace);
     let mut objects: Vec<(Relation, String)> = inside
@@ -379,7 +380,7 @@ fn objects_in(view: &CatalogView, namespace: u32, schema: &str) -> Vec<(Relation
     objects
 }
 
-/// What a statement calls a table, or what is stored as one.
+/// Returns whether a stored relation is a table or a materialized view.
 fn stored_kind(table: &TableInfo) -> ObjectKind {
     if table.materialized.is_some() { ObjectKind::MaterializedView } else { ObjectKind::Table }
 }

@@ -1,4 +1,4 @@
-//! CREATE, ALTER and DROP EVENT TRIGGER, and calling them around the statements that they watch.
+//! CREATE, ALTER and DROP EVENT TRIGGER, and the firing of event triggers around DDL statements.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ const START: &str = "ddl_command_start";
 const END: &str = "ddl_command_end";
 const DROP: &str = "sql_drop";
 
-/// Commands that are watched and are not CREATE, ALTER or DROP of a kind of objects.
+/// Command tags that fire event triggers but are not of the form CREATE, ALTER or DROP plus an object kind.
 const OTHERS: [&str; 8] = [
     "ALTER DEFAULT PRIVILEGES",
     "COMMENT",
@@ -29,7 +29,7 @@ const OTHERS: [&str; 8] = [
     "REVOKE",
     "SELECT INTO",
 ];
-/// What all databases share, and event triggers themselves, are not watched.
+/// Tag suffixes that never fire event triggers: objects shared by all databases, and event triggers themselves.
 const APART: [&str; 5] = [" DATABASE", " ROLE", " TABLESPACE", " EVENT TRIGGER", " SUBSCRIPTION"];
 
 fn missing(name: &str) -> SqlError {
@@ -84,7 +84,7 @@ impl Ddl<'_> {
         self.db.catalog.comment(self.txn, changed.place(), Some(&changed.text())).await
     }
 
-    /// ENABLE and DISABLE.
+    /// Executes ALTER EVENT TRIGGER ... ENABLE and DISABLE.
     pub(super) async fn alter_event_trigger(&mut self, alter: &AlterEventTrigger) -> SqlResult<()> {
         let mut found = self.event_trigger(&alter.name)?;
         found.state = match alter.state {
@@ -138,7 +138,7 @@ impl Ddl<'_> {
     }
 }
 
-/// WHEN TAG IN.
+/// Validates and returns the command tags of the WHEN TAG IN clause.
 fn tags_of(create: &CreateEventTrigger) -> SqlResult<Vec<String>> {
     let mut tags = Vec::new();
     for (n, (variable, values)) in create.conditions.iter().enumerate() {
@@ -164,14 +164,14 @@ fn tags_of(create: &CreateEventTrigger) -> SqlResult<Vec<String>> {
     Ok(tags)
 }
 
-/// A statement that event triggers watch.
+/// The event trigger state of one running DDL statement.
 pub(super) struct Watched {
     triggers: Vec<EventTrigger>,
     tag: String,
     before: Arc<CatalogView>,
 }
 
-/// Calls those that are for the beginning of a statement; `None` where nothing watches it.
+/// Fires the `ddl_command_start` triggers. Returns `None` if event triggers do not apply to the statement.
 pub(super) async fn begin(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -189,7 +189,7 @@ pub(super) async fn begin(
 }
 
 impl Watched {
-    /// Calls those that are for what the statement dropped, and for its end.
+    /// Fires the `sql_drop` and `ddl_command_end` triggers.
     pub(super) async fn end(
         &self,
         db: &Arc<OpenDatabase>,
@@ -217,7 +217,7 @@ impl Watched {
         Ok(())
     }
 
-    /// What the statement made; of one that made nothing, what it changed of the kind that it names.
+    /// Returns the objects that the statement created or, if it created none, the changed objects of the kind in its command tag.
     fn changed(&self, now: &CatalogView) -> Vec<(String, sextant_catalog::EventObject)> {
         let (made, changed): (Vec<_>, Vec<_>) =
             now.beyond(&self.before).into_iter().partition(|(is_new, _)| *is_new);
@@ -259,13 +259,13 @@ impl Watched {
     }
 }
 
-/// The tag of a statement that is watched.
+/// Returns the command tag of a statement that can fire event triggers.
 fn watched_tag(statement: &Statement) -> Option<String> {
     let is_watched = |tag: &String| is_known(tag) && !APART.iter().any(|kind| tag.ends_with(kind));
     sextant_query::parse::tag::of_definition(statement).filter(is_watched)
 }
 
-/// Whether WHEN TAG IN may name it.
+/// Whether `tag` is a command tag that WHEN TAG IN recognizes.
 fn is_known(tag: &str) -> bool {
     let of_kind = match tag.split_once(' ') {
         Some(("CREATE" | "ALTER" | "DROP", kind)) => ObjectKind::all().any(|of| of.words() == kind),

@@ -38,7 +38,7 @@ impl Ddl<'_> {
         self.db.catalog.comment(self.txn, on, Some(extension.about)).await
     }
 
-    /// There is one version of each, and what is in them is built in.
+    /// Executes ALTER EXTENSION, which changes nothing: each extension has one version, and its contents are built in.
     pub(super) fn alter_extension(&mut self, alter: &AlterExtension) -> SqlResult<()> {
         let version = match Extension::named(&alter.name) {
             Some(extension) if self.view().extension_schema(extension).is_some() => extension.version,

@@ -32,7 +32,7 @@ impl Ddl<'_> {
         large_objects::put(&self.view(), self.txn, &Object { owner, acl, ..object }).await
     }
 
-    /// GRANT and REVOKE.
+    /// Executes GRANT or REVOKE on large objects.
     pub(super) async fn grant_on_large_objects(
         &mut self,
         grant: &Grant,
@@ -62,7 +62,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// What a comment is on.
+    /// Resolves the target of COMMENT ON LARGE OBJECT and checks ownership.
     pub(super) async fn large_object_commented(&mut self, object: &ObjectReference) -> SqlResult<Commented> {
         let object = self.large_object(object).await?;
         large_objects::refuse_owner(&self.view(), self.ctx, &object)?;

@@ -1,11 +1,12 @@
-//! The locks of DDL, and running a statement again when other DDL has committed while it waited.
+//! Locking for DDL, and retrying a statement when other DDL commits while it waits.
 //!
-//! A DDL statement reads the catalog, then locks what it found. If the catalog changes in between, what it read may be wrong: a table has
-//! one more partition, a schema one more table. So the statement is rolled back, keeps its locks, and starts again. Each new attempt holds
-//! more locks than the one before, so the attempts come to an end.
+//! A DDL statement reads the catalog and then locks what it found. If the catalog changes in between, what it read may be stale: a
+//! table may have gained a partition, or a schema a table. The statement is then rolled back, keeps its locks, and starts again.
+//! Each attempt holds more locks than the previous one, so the retries terminate.
 //!
-//! At its end a statement locks every object that it has made something depend on, and every object that it has removed, in conflicting
-//! modes. So of a CREATE and a DROP of something that it needs, the second one waits and then sees the first.
+//! Finally, a statement locks every object on which it created a dependency and every object that it removed, in modes that
+//! conflict. So if a CREATE races with a DROP of an object that it needs, the later one waits and then sees the earlier one's
+//! result.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -19,19 +20,20 @@ use sextant_values::SqlResult;
 
 use super::{Ddl, Given};
 
-/// A role is locked as a row of `pg_authid`, whose locks all databases share, under a number that no real row has.
+/// A role is locked as a row of `pg_authid`, whose locks all databases share. This bit keeps the lock key distinct from real row
+/// IDs.
 const ROLE_ROWS: u64 = 1 << 62;
 
-/// The catalog when an attempt to run a statement began.
+/// The state of the catalog at the start of one attempt to run a DDL statement.
 #[derive(Clone, Copy)]
 pub(super) struct Attempt {
-    /// The version of the committed state.
+    /// The version of the committed catalog.
     version: u64,
-    /// How many changes the transaction had made.
+    /// The number of catalog changes that the transaction had already made.
     changes: usize,
 }
 
-/// Runs a statement until an attempt does not lose a race with other DDL. Returns the command tag.
+/// Runs a DDL statement, retrying whenever it loses a race with other DDL. Returns the command tag.
 pub(super) async fn run_attempts(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -79,7 +81,7 @@ impl Ddl<'_> {
             }
             taken => taken.map(|()| false),
         }?;
-        // Work that is done is not thrown away for DDL that held no lock in its way.
+        // Do not discard completed work because of concurrent DDL that held no conflicting lock.
         let is_unchanged =
             self.attempt.is_some_and(|at| at.changes == self.db.catalog.changes_made(self.txn));
         if self.txn.locks_taken() > held && (has_waited || is_unchanged) && self.is_overtaken() {
@@ -89,7 +91,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Locks a table with its partitions or heirs at every level. A statement that names one of these locks nothing above it.
+    /// Locks a table and all its partitions and child tables, recursively. A statement that names one of those directly does not
+    /// lock its ancestors.
     pub(super) async fn lock_tree(&mut self, table: u32, lock: TableLock) -> SqlResult<()> {
         self.lock_oid(table, lock).await?;
         let mut locked = vec![table];
@@ -105,7 +108,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks a table with its partitions, which hold its rows, but not with its heirs.
+    /// Locks a table and its partitions, which hold its rows, but not its inheritance children.
     pub(super) async fn lock_with_partitions(&mut self, table: u32, lock: TableLock) -> SqlResult<()> {
         match self.view().is_divided(table) {
             true => self.lock_tree(table, lock).await,
@@ -113,7 +116,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks the default partition of a locked table and returns it. Its bound changes whenever another partition comes or goes.
+    /// Locks and returns the default partition of an already locked table. Its bound changes whenever another partition is added
+    /// or removed.
     pub(super) async fn lock_default_partition(&mut self, table: u32) -> SqlResult<Option<Arc<TableInfo>>> {
         let is_default = |part: &Arc<TableInfo>| {
             part.partition_of.as_ref().is_some_and(|of| of.bound == PartitionBound::Default)
@@ -123,7 +127,7 @@ impl Ddl<'_> {
         Ok(self.view().table(part.oid).cloned())
     }
 
-    /// Locks an object to remove it, or to keep it from being removed.
+    /// Locks an object exclusively to remove it, or in a shared mode to prevent its removal.
     async fn lock_object(&mut self, object: Object, to_remove: bool) -> SqlResult<()> {
         match object {
             Object::Local(oid) if to_remove => self.lock_oid(oid, TableLock::AccessExclusive).await,
@@ -136,14 +140,14 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks an object that is about to be removed, before its dependents are looked for.
+    /// Locks an object that is about to be removed. Call this before searching for its dependents.
     pub(super) async fn lock_to_remove(&mut self, object: Object) -> SqlResult<()> {
         let held = self.txn.locks_taken();
         self.lock_object(object, true).await?;
         if self.txn.locks_taken() > held && self.is_overtaken() { Err(concurrent_ddl()) } else { Ok(()) }
     }
 
-    /// Takes the locks that end an attempt.
+    /// Locks the objects that the attempt removed or now depends on. This is the last step of an attempt.
     async fn lock_concerned(&mut self, attempt: Attempt, before: &CatalogView) -> SqlResult<()> {
         let concerned = self.db.catalog.concerned(self.txn, attempt.changes, before);
         let held = self.txn.locks_taken();

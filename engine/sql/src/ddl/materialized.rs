@@ -1,4 +1,4 @@
-//! Materialized views: tables whose rows are those that a query gave when it was last asked.
+//! Materialized views, which are stored as tables holding the result of their query as of the last refresh.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ fn unsupported(message: &str) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// The query of a new materialized view, to run now and to keep.
+    /// Binds the query of a new materialized view. Returns it in executable form and as the definition to store.
     pub(super) async fn source_of_view(
         &mut self,
         create: &CreateTableAs,
@@ -46,7 +46,7 @@ impl Ddl<'_> {
         Ok((source, Materialized { definition: Arc::new(definition), populated: create.with_data }))
     }
 
-    /// REFRESH MATERIALIZED VIEW. With CONCURRENTLY others go on reading it, and rows that are the same stay as they are.
+    /// Executes REFRESH MATERIALIZED VIEW. With CONCURRENTLY, readers are not blocked and unchanged rows are not rewritten.
     pub(super) async fn refresh(&mut self, refresh: &RefreshMaterializedView) -> SqlResult<()> {
         if refresh.concurrently && !refresh.with_data {
             let message = "CONCURRENTLY and WITH NO DATA options cannot be used together";
@@ -62,7 +62,7 @@ impl Ddl<'_> {
         }
         let lock = if refresh.concurrently { TableLock::Exclusive } else { TableLock::AccessExclusive };
         let table = self.lock(&refresh.name, lock).await?;
-        // What its query calls has no more rights than its owner.
+        // Run as the view's owner, so that functions called by its query get only the owner's privileges.
         let mut ctx = self.ctx.clone();
         let owner = self.view().owner_of(Commented::Relation(table.oid, 0));
         ctx.change(|session| session.role = owner);
@@ -118,7 +118,7 @@ impl Ddl<'_> {
     }
 }
 
-/// The index by which a new row finds the one that it replaces.
+/// Returns the unique index that a concurrent refresh uses to match new rows with old ones.
 fn key_to_refresh_by(table: &TableInfo, populated: bool) -> SqlResult<Arc<IndexInfo>> {
     if !populated {
         return Err(unsupported("CONCURRENTLY cannot be used when the materialized view is not populated"));

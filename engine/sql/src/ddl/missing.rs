@@ -1,4 +1,5 @@
-//! DROP of what there is none of here: functions, triggers, extensions and the like. Scripts drop them to be sure, with IF EXISTS.
+//! Errors and notices for objects that do not exist, including DROP of unsupported object kinds, which scripts issue with IF
+//! EXISTS.
 
 use sextant_catalog::identifiers;
 use sextant_parser::ast::{Drop, FunctionSignature, ObjectKind, ObjectName, ObjectReference, TypeName};
@@ -8,7 +9,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 
-/// What an object of a kind is called in messages.
+/// Returns the name of an object kind as used in messages.
 fn word(kind: ObjectKind) -> String {
     match kind {
         ObjectKind::ForeignDataWrapper => "foreign-data wrapper".to_owned(),
@@ -18,7 +19,7 @@ fn word(kind: ObjectKind) -> String {
 }
 
 impl Ddl<'_> {
-    /// Says of each that it does not exist: in a notice where that is all right. The command tag.
+    /// Reports each object as missing, in a notice with IF EXISTS. Returns the command tag.
     pub(super) fn drop_missing(&mut self, drop: &Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let error = self.missing(drop.kind, object)?;
@@ -27,7 +28,7 @@ impl Ddl<'_> {
         Ok(tag(drop.kind))
     }
 
-    /// What does not exist is an error, or a notice where that is all right.
+    /// Returns `error`, or turns it into a "skipping" notice if `skip` is set.
     pub(super) fn skip_or(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
         if !skip {
             return Err(error);
@@ -36,7 +37,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// The same of something on a relation, which may be missing itself.
+    /// Like `skip_or`, for an object that belongs to a relation. Also skips if the relation itself is missing.
     pub(super) fn skip_missing_on(&mut self, error: SqlError, skip: bool) -> SqlResult<()> {
         let is_missing = matches!(error.sqlstate, sqlstate::UNDEFINED_OBJECT | sqlstate::UNDEFINED_TABLE);
         if !(skip && is_missing) {
@@ -110,7 +111,7 @@ impl Ddl<'_> {
     }
 }
 
-/// `DROP FUNCTION`.
+/// Returns the command tag for dropping an object of this kind, such as `DROP FUNCTION`.
 fn tag(kind: ObjectKind) -> &'static str {
     use ObjectKind as K;
     match kind {

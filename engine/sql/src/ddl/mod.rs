@@ -1,32 +1,23 @@
-//! DDL: names resolved, locks taken, the catalog changed.
+//! Execution of DDL statements: resolves names, takes locks and changes the catalog.
 //!
-//! | module | statements |
+//! | module | contents |
 //! | --- | --- |
-//! | `create_table`, `like`, `create_as`, `index`, `view`, `sequence`, `schema` | CREATE of these |
-//! | `partition`, `partition_index` | partitioned tables, and their indexes |
-//! | `locks` | locks, and starting again after other DDL has committed |
-//! | `inherit`, `alter_below`, `drop_below` | tables that inherit others; what becomes of the tables below one |
-//! | `materialized` | materialized views |
-//! | `temporary` | what lasts as long as its session |
-//! | `options`, `view_options`, `operator_class` | what is said about storage, views and indexes |
-//! | `alter`, `column`, `identity`, `column_type`, `retype`, `drop_column`, `check`, `foreign_key`, `constraint`, `rename` | ALTER TABLE |
-//! | `type_enum`, `type_label`, `composite`, `domain`, `type_drop` | types |
-//! | `routine`, `aggregate`, `operator`, `cast` | functions, procedures, aggregates, operators, conversions |
-//! | `trigger`, `rule` | triggers, rules |
-//! | `definition` | the functions and types that these name |
-//! | `grant`, `grant_later`, `owner`, `owned` | rights, and whose everything is |
-//! | `allowed` | what the session's role may do |
-//! | `object`, `comment` | RENAME, SET SCHEMA, OWNER TO, COMMENT of everything |
-//! | `drop`, `missing`, `truncate` | DROP, TRUNCATE |
-//! | `role`, `membership`, `role_setting` | roles, who is in which, what their sessions begin with |
-//! | `database` | databases |
+//! | `table` | CREATE and ALTER TABLE, constraints, partitions, inheritance, temporary tables, TRUNCATE, CLUSTER |
+//! | `index` | CREATE INDEX, REINDEX, concurrent builds and drops, operator classes |
+//! | `view`, `view_options`, `materialized` | views, their options, materialized views |
+//! | `sequence`, `schema`, `database` | sequences, schemas, databases |
+//! | `types` | enums, composite types, domains |
+//! | `routine` | functions, procedures, aggregates, operators, casts |
+//! | `trigger`, `trigger_state`, `event_trigger`, `rule` | triggers, ENABLE and DISABLE TRIGGER, event triggers, rules |
+//! | `privileges` | roles, ownership, GRANT and REVOKE, privilege checks for other DDL |
 //! | `policy` | row-level security |
-//! | `extension`, `statistics` | extensions, extended statistics |
-//! | `collation` | collations, and what COLLATE says |
-//! | `concurrent`, `reindex`, `reindex_beside` | what has transactions of its own, or no plan |
+//! | `collation` | collations and the COLLATE clause |
+//! | `extension`, `statistics`, `large_object` | extensions, extended statistics, large objects |
+//! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
+//! | `drop`, `cascade`, `missing` | DROP, messages about dependent objects, IF EXISTS |
+//! | `locks` | locking, and retrying after concurrent DDL has committed |
 //!
-//! What must hold: a relation is described anew after its lock was had, because whoever held it before may have
-//! changed it.
+//! Invariant: a relation is looked up again after its lock is granted, because the previous lock holder may have changed it.
 
 mod cascade;
 mod collation;
@@ -79,25 +70,25 @@ pub use table::temporary::{drop_temporary, has_temporary};
 
 use self::locks::{Attempt, run_attempts};
 
-/// A DDL statement being run.
+/// The execution context of one DDL statement.
 struct Ddl<'a> {
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
     notices: &'a mut Vec<Notice>,
-    /// The text that the places in the statement refer to.
+    /// The SQL text that positions in the statement refer to.
     source: &'a str,
     params: Params<'a>,
-    /// ONLY: the table's partitions stay as they are.
+    /// Whether ONLY was specified, which leaves the table's partitions unchanged.
     alone: bool,
-    /// How the dates and times in `source` were read.
+    /// The interpretation of the date and time literals in `source`.
     spellings: Spellings,
-    /// `None` where the statement cannot start again.
+    /// The current attempt, or `None` if the statement cannot be retried.
     attempt: Option<Attempt>,
 }
 
 impl<'a> Ddl<'a> {
-    /// One without a text.
+    /// Creates a context without source text or parameters.
     fn new(
         db: &'a Arc<OpenDatabase>,
         ctx: &'a SessionContext,
@@ -118,7 +109,7 @@ impl<'a> Ddl<'a> {
     }
 }
 
-/// A statement with the text that its places refer to, and its parameters.
+/// A DDL statement with its source text and parameters.
 #[derive(Clone, Copy)]
 pub(crate) struct Given<'a> {
     pub(crate) statement: &'a Statement,
@@ -133,11 +124,11 @@ pub(crate) struct Params<'a> {
     pub(crate) values: &'a [Datum],
     /// The variables of the routine that runs the statement.
     pub(crate) variables: Option<&'a Arc<Variables>>,
-    /// The variable that each parameter stands for.
+    /// The routine variable that each parameter refers to.
     pub(crate) used: &'a [Use],
 }
 
-/// Runs a DDL statement; its command tag.
+/// Runs a DDL statement and returns its command tag.
 pub(crate) fn run<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -145,7 +136,7 @@ pub(crate) fn run<'a>(
     given: Given<'a>,
     notices: &'a mut Vec<Notice>,
 ) -> BoxFuture<'a, SqlResult<Cow<'static, str>>> {
-    // A statement may have others in it.
+    // The future is boxed because DDL statements can contain other statements.
     Box::pin(async move {
         let noted = audit::begin(db, ctx, txn, given.statement);
         let done = run_watched(db, ctx, txn, given, notices).await;
@@ -156,7 +147,7 @@ pub(crate) fn run<'a>(
     })
 }
 
-/// The same as part of another statement, which event triggers see as one.
+/// Runs a subcommand of another DDL statement, without firing event triggers for it separately.
 fn run_part<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -183,7 +174,7 @@ async fn run_watched(
 }
 
 impl Ddl<'_> {
-    /// Runs a statement; its command tag.
+    /// Dispatches a statement and returns its command tag.
     async fn run(&mut self, statement: &Statement) -> SqlResult<Cow<'static, str>> {
         self.alone = match statement {
             Statement::AlterTable(alter) => alter.table.only,
@@ -287,7 +278,7 @@ impl Ddl<'_> {
         find_relation(&self.view(), self.ctx, name.schema(), name.name())
     }
 
-    /// A binder for the expressions of a definition.
+    /// Returns a binder for the expressions in a definition.
     fn binder(&mut self) -> SqlResult<Binder<'_>> {
         let view = self.view();
         let mut binder = Binder::new(self.db, self.ctx, view, &[])?.of_text(self.source);
@@ -296,7 +287,8 @@ impl Ddl<'_> {
         Ok(binder)
     }
 
-    /// The schema to create something in, and the name there.
+    /// Resolves the schema in which to create an object and checks the CREATE privilege. Returns the schema's OID and the
+    /// unqualified name.
     fn place(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
         let view = self.view();
         let (schema, name) = (name.schema(), name.name());
@@ -321,7 +313,8 @@ impl Ddl<'_> {
         Ok((namespace, name.to_owned()))
     }
 
-    /// True when the name is taken and that is all right, said in a notice; 42P07 when it is not all right.
+    /// Checks whether a relation name is in use. If so, emits a notice and returns true with `if_not_exists`, or else fails with
+    /// 42P07.
     fn is_taken(&mut self, namespace: u32, name: &str, if_not_exists: bool) -> SqlResult<bool> {
         if self.view().find(namespace, name).is_none() {
             return Ok(false);
@@ -334,12 +327,12 @@ impl Ddl<'_> {
         Ok(true)
     }
 
-    /// Locks a table to change it, which is for its owner, and describes it as it is then.
+    /// Locks a table that the current role must own, and returns its definition as of after the lock was granted.
     async fn lock(&mut self, name: &ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
         self.lock_if(name, lock, |ddl, table| ddl.must_own(Commented::Relation(table.oid, 0))).await
     }
 
-    /// The same where another question says whether it may be locked; it is asked before and after.
+    /// Locks a table and returns its current definition. The permission check `ask` runs both before and after locking.
     async fn lock_if(
         &mut self,
         name: &ObjectName,
@@ -358,7 +351,7 @@ impl Ddl<'_> {
             refuse_system(&table)?;
             ask(self, &table)?;
             self.lock_oid(table.oid, lock).await?;
-            // The name may stand for another table now, or for none.
+            // The name may now refer to another table, or to none.
             match self.find(name)? {
                 Some(Relation::Table(again)) if again.oid == table.oid => {
                     ask(self, &again)?;
@@ -369,14 +362,14 @@ impl Ddl<'_> {
         }
     }
 
-    /// A name for an index, constraint or sequence that is not taken: `t_a_key`, `t_a_key1` ...
+    /// Generates an unused name for an index, constraint or sequence: `t_a_key`, `t_a_key1` and so on.
     fn free_name(&mut self, namespace: u32, table: &str, columns: &str, label: &str) -> String {
         let view = self.view();
         let mut names = identifiers::made_up(table, columns, label);
         names.find(|name| view.find(namespace, name).is_none()).unwrap_or_default()
     }
 
-    /// The same for the index of a constraint, which has its name: no other constraint of the table may have that.
+    /// Like `free_name`, but also avoids the table's constraint names, because a constraint shares the name of its index.
     fn free_key_name(&mut self, table: &TableInfo, columns: &str, label: &str) -> String {
         let view = self.view();
         let is_free =
@@ -385,7 +378,7 @@ impl Ddl<'_> {
     }
 }
 
-/// A table of which something is still to be asked is not changed.
+/// Rejects a change to a table that has pending deferred checks or trigger events.
 fn refuse_pending(what: &str, table: &TableInfo, txn: &Transaction) -> SqlResult<()> {
     match txn.attached::<Deferred>() {
         Some(deferred) if deferred.concerns(table.oid) => {
@@ -396,7 +389,7 @@ fn refuse_pending(what: &str, table: &TableInfo, txn: &Transaction) -> SqlResult
     }
 }
 
-/// A materialized view is stored as a table is, and none.
+/// Rejects a materialized view, which is stored like a table but is not one.
 fn refuse_materialized(table: &TableInfo) -> SqlResult<()> {
     if table.materialized.is_none() {
         return Ok(());

@@ -1,4 +1,4 @@
-//! RENAME and SET SCHEMA, which objects of all kinds have.
+//! ALTER ... RENAME and ALTER ... SET SCHEMA for all kinds of object.
 
 use sextant_catalog::Relation;
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, Rename, SetSchema};
@@ -8,7 +8,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};
 
-/// The command tag of ALTER; 0A000 for a kind of which nothing can be altered here.
+/// Returns the ALTER command tag for an object kind, or error 0A000 if that kind cannot be altered.
 pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
     Ok(match kind {
         ObjectKind::Table => "ALTER TABLE",
@@ -34,7 +34,7 @@ pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
     })
 }
 
-/// The name of what these statements are about.
+/// Returns the name in an object reference.
 pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
     match object {
         ObjectReference::Name(name) => Ok(name),
@@ -43,14 +43,14 @@ pub(super) fn name_of(object: &ObjectReference) -> SqlResult<&ObjectName> {
     }
 }
 
-/// `"t" is not an index`.
+/// Returns a wrong-object-type error such as `"t" is not an index`.
 pub(super) fn not_a(relation: &Relation, kind: ObjectKind) -> SqlError {
     let article = if kind == ObjectKind::Index { "an" } else { "a" };
     let message = format!("\"{}\" is not {article} {}", relation.name().1, kind.words().to_lowercase());
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
 }
 
-/// Whether a statement about a kind takes a relation: TABLE takes them all.
+/// Whether an ALTER statement for `kind` accepts this relation. ALTER TABLE accepts every relation.
 pub(super) fn takes(kind: ObjectKind, relation: &Relation) -> bool {
     if let Relation::Table(table) = relation {
         return match kind {
@@ -68,7 +68,7 @@ pub(super) fn takes(kind: ObjectKind, relation: &Relation) -> bool {
 }
 
 impl Ddl<'_> {
-    /// The relation that a statement about a kind means; `None` when it is not there and that is all right.
+    /// Resolves the relation that an ALTER statement names. Returns `None` if it is missing and `if_exists` is set.
     pub(super) fn meant(
         &mut self,
         kind: ObjectKind,
@@ -86,7 +86,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// ALTER ... RENAME; the command tag.
+    /// Executes ALTER ... RENAME and returns the command tag.
     pub(super) async fn rename(&mut self, rename: &Rename) -> SqlResult<&'static str> {
         let tag = tag(rename.of)?;
         match &rename.object {
@@ -155,7 +155,7 @@ impl Ddl<'_> {
         Ok(tag)
     }
 
-    /// ALTER ... SET SCHEMA; the command tag.
+    /// Executes ALTER ... SET SCHEMA and returns the command tag.
     pub(super) async fn set_schema(&mut self, set: &SetSchema) -> SqlResult<&'static str> {
         let tag = tag(set.kind)?;
         let routine = match &set.object {

@@ -1,4 +1,4 @@
-//! CREATE, ALTER and DROP POLICY, and the ROW LEVEL SECURITY of tables.
+//! CREATE, ALTER and DROP POLICY, and the ROW LEVEL SECURITY settings of tables.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ fn missing(name: &str, table: &str) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// Whom a policy is for: everybody, or some.
+    /// Returns the OIDs of the roles that a policy applies to. PUBLIC is OID 0.
     fn policy_roles(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         if !roles.contains(&RoleName::Public) {
             let mut oids = self.roles_meant(roles)?;
@@ -75,7 +75,7 @@ impl Ddl<'_> {
         self.db.catalog.put_policy(self.txn, new).await
     }
 
-    /// Locks a table; one of its policies.
+    /// Locks a table, and returns it with its policy called `name`.
     async fn policy_on(
         &mut self,
         name: &str,
@@ -125,7 +125,7 @@ impl Ddl<'_> {
         for object in &drop.objects {
             let ObjectReference::On { name, relation } = object else { continue };
             if let Some(found) = self.find(relation)? {
-                // Said as of a part of it.
+                // A nonzero column number makes the error say "relation" instead of "table".
                 self.must_own(Commented::Relation(found.oid(), 1))?;
             }
             match self.policy_on(name, relation).await {
@@ -136,7 +136,7 @@ impl Ddl<'_> {
         Ok("DROP POLICY")
     }
 
-    /// What COMMENT ON POLICY is about.
+    /// Resolves the target of COMMENT ON POLICY.
     pub(super) fn policy_commented(&mut self, name: &str, on: &ObjectName) -> SqlResult<Commented> {
         let found = self.find(on)?.ok_or_else(|| sextant_query::bind::undefined_table(on))?;
         let view = self.view();
@@ -144,7 +144,7 @@ impl Ddl<'_> {
         policy.map(|policy| Commented::Policy(policy.oid)).ok_or_else(|| missing(name, found.name().1))
     }
 
-    /// ENABLE, DISABLE, FORCE and NO FORCE ROW LEVEL SECURITY.
+    /// Executes ENABLE, DISABLE, FORCE and NO FORCE ROW LEVEL SECURITY.
     pub(super) async fn set_row_security(
         &mut self,
         on: &ObjectName,
@@ -159,8 +159,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Takes away, with CASCADE, the policies of other tables that look at a relation, and those that look at a column of it (from 0);
-    /// 2BP01 without. `what` is what goes; the policies of tables that go `along` are not asked.
+    /// Drops the policies that depend on a dropped relation or column (0-based), or fails with 2BP01 without `cascade`. `what`
+    /// describes the dropped object. Ignores the policies of tables that are dropped too, including those in `along`.
     pub(super) async fn release_policies(
         &mut self,
         (oid, column): (u32, Option<usize>),
@@ -184,7 +184,7 @@ impl Ddl<'_> {
         self.note_cascade(&shown);
         for policy in found {
             self.lock_oid(policy.table, TableLock::AccessExclusive).await?;
-            // It may be gone now that the lock is had.
+            // The policy may have been dropped before the lock was granted.
             if self.view().policies_on(policy.table).iter().any(|other| other.oid == policy.oid) {
                 self.db.catalog.drop_policy(self.txn, policy.oid).await?;
             }
@@ -192,7 +192,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Takes a role from the policies that are for it; one that is for nobody else goes.
+    /// Removes a role from all policies, and drops any policy that is left with no role.
     pub(super) async fn release_role(&mut self, role: u32) -> SqlResult<()> {
         let view = self.view();
         for policy in view.policies().filter(|policy| policy.roles.contains(&role)) {

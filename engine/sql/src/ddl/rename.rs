@@ -1,5 +1,7 @@
-//! RENAME of tables, their columns and constraints. The catalog keeps expressions as text, so a new name is written into them, and then they must mean what
-//! they meant.
+//! RENAME and SET SCHEMA for relations, columns and constraints.
+//!
+//! The catalog stores expressions as text, so a rename rewrites that text and then verifies that each expression still has the
+//! same meaning.
 
 use std::sync::Arc;
 
@@ -17,7 +19,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::{Ddl, undefined_schema};
 
 impl Ddl<'_> {
-    /// RENAME COLUMN, in the partitions and heirs of the table, too.
+    /// Renames a column in a table and in its partitions and child tables.
     pub(super) async fn rename_column(
         &mut self,
         table: &ObjectName,
@@ -42,7 +44,7 @@ impl Ddl<'_> {
                     continue;
                 }
                 self.lock_oid(follower.oid, TableLock::AccessExclusive).await?;
-                // As it is now that the lock is had.
+                // Look the table up again now that the lock is held.
                 tables.extend(self.view().table(follower.oid).cloned());
             }
             next += 1;
@@ -85,12 +87,12 @@ impl Ddl<'_> {
         self.db.catalog.alter_sequence(self.txn, &sequence, changed).await
     }
 
-    /// An index gets another name, and with it its constraint.
+    /// Renames an index, and with it the constraint that it backs.
     pub(super) async fn rename_index(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {
         loop {
             let Some(Relation::Index(index)) = self.find(name)? else { return Err(undefined_table(name)) };
             self.lock_oid(index.table, TableLock::ShareUpdateExclusive).await?;
-            // As it is now that the lock is had.
+            // Look the table up again now that the lock is held.
             let Some(table) = self.view().table(index.table).cloned() else { continue };
             super::refuse_system(&table)?;
             self.must_own(Commented::Relation(index.oid, 0))?;
@@ -103,7 +105,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// SET SCHEMA: a table takes its indexes and the sequences of its columns along.
+    /// Executes SET SCHEMA for a relation. A table's indexes and owned sequences move with it.
     pub(super) async fn move_relation(
         &mut self,
         name: &ObjectName,
@@ -192,7 +194,7 @@ impl Ddl<'_> {
             let message = format!("cannot rename inherited constraint \"{from}\"");
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        // A condition has one name in all tables that have it.
+        // An inherited CHECK constraint has the same name in every table that has it.
         let mut below = if gives(&table) { view.followers_of(table.oid) } else { Vec::new() };
         self.rename_own_constraint(&table, from, to).await?;
         while let Some(follower) = below.pop() {
@@ -225,7 +227,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Writes a new name into all expressions of a table.
+    /// Substitutes a new table or column name in all stored expressions of a table.
     fn write_names(&mut self, old: &TableInfo, changed: &mut TableInfo, what: Renaming<'_>) -> SqlResult<()> {
         let (before, after) = (Scope::of_table(old, &old.name), Scope::of_table(changed, &changed.name));
         let view = self.view();
@@ -234,7 +236,7 @@ impl Ddl<'_> {
             let new = rename(text, what)?;
             let was = binder.over_row(&stored_expr::expression(text)?, &before)?;
             if new != *text && binder.over_row(&stored_expr::expression(&new)?, &after).ok() != Some(was) {
-                return Err(SqlError::unsupported(format!("a new name inside the expression {text}")));
+                return Err(SqlError::unsupported(format!("renaming an object used in the expression {text}")));
             }
             *text = new;
             Ok(())
@@ -255,7 +257,7 @@ impl Ddl<'_> {
         for index in &mut changed.indexes {
             let again = index.rebound(&changed.name, &changed.columns, &view, &|text| rename(text, what))?;
             if !same_expressions(index, &again) {
-                let message = format!("a new name inside an expression of index \"{}\"", index.name);
+                let message = format!("renaming an object used in an expression of index \"{}\"", index.name);
                 return Err(SqlError::unsupported(message));
             }
             *index = again;

@@ -26,7 +26,7 @@ fn unsupported(message: &str) -> SqlError {
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
 }
 
-/// An action with another name for a column of a table, where it is clear that the column is meant.
+/// Renames a column of `table` in a rule action, wherever a reference unambiguously refers to that column.
 fn renamed(mut action: Statement, table: u32, from: &str, to: &str) -> Statement {
     let is_it = |name: &ObjectName| name.schema().and_then(stored_expr::relation_of_schema) == Some(table);
     let (mut called, mut relations) = (Vec::new(), 0);
@@ -76,7 +76,8 @@ fn renamed(mut action: Statement, table: u32, from: &str, to: &str) -> Statement
     action
 }
 
-/// Says of which row the columns are that a condition names alone: there is one row only, except of UPDATE.
+/// Qualifies bare column names in a rule condition with `new` or `old`. In an UPDATE rule both rows exist, so bare names are
+/// ambiguous.
 fn of_row(condition: &mut Expr, event: Events, known: &[String]) -> SqlResult<()> {
     let row = if event == Events::INSERT { "new" } else { "old" };
     let mut ambiguous = None;
@@ -98,7 +99,7 @@ fn of_row(condition: &mut Expr, event: Events, known: &[String]) -> SqlResult<()
 }
 
 impl Ddl<'_> {
-    /// Gives a column its new name in the actions of rules; 0A000 where that cannot be told.
+    /// Renames a column in the actions of all rules. Fails with 0A000 if a reference cannot be rewritten reliably.
     pub(super) async fn follow_rules(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
         let view = self.view();
         for routine in view.rules() {
@@ -112,7 +113,7 @@ impl Ddl<'_> {
                 let action = renamed(action, table, from, to);
                 if self.binder()?.check_action(&action, rule_variables(rule, &view)).is_err() {
                     let name = routine.rule_name();
-                    let message = format!("another name for column \"{from}\", which rule \"{name}\" uses,");
+                    let message = format!("renaming column \"{from}\", which rule \"{name}\" uses,");
                     return Err(SqlError::unsupported(message));
                 }
                 *text = action.to_string();
@@ -224,7 +225,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// A rule of a relation; 42704 when there is none.
+    /// Returns the named rule of a relation. Fails with 42704 if it does not exist.
     pub(super) async fn rule_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<RoutineInfo>> {
         let relation = self.triggered(on, false).await?;
         let found = self.view().rules_on(relation.oid()).iter().find(|one| one.rule_name() == name).cloned();
@@ -262,7 +263,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_routine(self.txn, RoutineInfo { name, ..RoutineInfo::clone(&old) }).await
     }
 
-    /// ENABLE and DISABLE RULE.
+    /// Executes ENABLE and DISABLE RULE.
     pub(super) async fn set_rule(
         &mut self,
         on: &ObjectName,
@@ -277,7 +278,7 @@ impl Ddl<'_> {
     }
 }
 
-/// An INSERT has no old rows, a DELETE no new ones.
+/// Rejects references to OLD in an INSERT rule and to NEW in a DELETE rule.
 fn refuse_rows(event: Events, visit: impl FnOnce(&mut dyn FnMut(Node<'_>))) -> SqlResult<()> {
     let missing = match event {
         Events::INSERT => "old",
@@ -296,7 +297,7 @@ fn refuse_rows(event: Events, visit: impl FnOnce(&mut dyn FnMut(Node<'_>))) -> S
     }
 }
 
-/// RETURNING of an action stands for a row of the relation.
+/// Checks the RETURNING list of a rule action, which must match the row type of the relation.
 fn check_returning(
     create: &CreateRule,
     count: usize,

@@ -13,7 +13,7 @@ impl Ddl<'_> {
             Some(owner) => self.role(owner)?,
             None => self.ctx.role(),
         };
-        // A schema that is not named is called as its owner.
+        // Without a name, the schema is named after its owner.
         let view = self.view();
         let name = create.name.clone().unwrap_or_else(|| self.ctx.role_shown(&view, owner).into_owned());
         self.must_have(self.db.catalog.this_database(), Rights::CREATE)?;
@@ -27,7 +27,7 @@ impl Ddl<'_> {
             self.notices.push(Notice::note(format!("{message}, skipping")));
             return Ok(());
         }
-        // It is its owner who makes what is in it.
+        // The schema and its elements are created as the schema's owner.
         let mut ctx = self.ctx.clone();
         ctx.change(|session| session.role = owner);
         self.db.catalog.make_as(self.txn, owner);
@@ -35,7 +35,7 @@ impl Ddl<'_> {
         if create.elements.is_empty() {
             return Ok(());
         }
-        // What is made in it is looked for there first.
+        // Names in the schema elements resolve to the new schema first.
         ctx.change(|session| session.search_path.insert(0, name.clone()));
         for element in &create.elements {
             if let Some(other) = made(element).and_then(ObjectName::schema).filter(|other| *other != name) {
@@ -50,7 +50,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// ALTER SCHEMA ... RENAME.
+    /// Executes ALTER SCHEMA ... RENAME.
     pub(super) async fn rename_schema(&mut self, name: &str, to: &str) -> SqlResult<()> {
         let view = self.view();
         let oid = view.namespace(name).ok_or_else(|| undefined_schema(name))?;
@@ -83,7 +83,7 @@ fn refuse_name(name: &str) -> SqlResult<()> {
         .detail("The prefix \"pg_\" is reserved for system schemas."))
 }
 
-/// The name of what a statement makes.
+/// Returns the name of the relation that a schema element creates or indexes.
 fn made(element: &Statement) -> Option<&ObjectName> {
     match element {
         Statement::CreateTable(create) => Some(&create.name),

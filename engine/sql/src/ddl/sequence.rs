@@ -1,4 +1,4 @@
-//! CREATE SEQUENCE and ALTER SEQUENCE, and the sequences of columns.
+//! CREATE SEQUENCE, ALTER SEQUENCE, and the sequences of serial and identity columns.
 
 use std::sync::Arc;
 
@@ -12,27 +12,27 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::Ddl;
 
-/// Options as they were given, in any order.
+/// The sequence options specified in a statement.
 #[derive(Default)]
 pub(super) struct Options<'a> {
     ty: Option<SqlType>,
     start: Option<i64>,
     increment: Option<i64>,
-    /// NO MINVALUE is `Some(None)`.
+    /// `Some(None)` means NO MINVALUE.
     min: Option<Option<i64>>,
     max: Option<Option<i64>>,
     cache: Option<i64>,
     cycle: Option<bool>,
-    /// RESTART alone is `Some(None)`.
+    /// `Some(None)` means RESTART without a value.
     restart: Option<Option<i64>>,
-    /// OWNED BY NONE is `Some(None)`.
+    /// `Some(None)` means OWNED BY NONE.
     owner: Option<Option<&'a ObjectName>>,
-    /// Of a column's sequence.
+    /// The SEQUENCE NAME option of an identity column.
     name: Option<&'a ObjectName>,
 }
 
 impl<'a> Options<'a> {
-    /// AS a type, and nothing else.
+    /// Returns options that specify only `AS ty`.
     pub(super) fn of_type(ty: SqlType) -> Options<'a> {
         Options { ty: Some(ty), ..Options::default() }
     }
@@ -60,7 +60,7 @@ impl<'a> Options<'a> {
                 SequenceOption::Cycle(cycle) => once(&mut given.cycle, *cycle)?,
                 SequenceOption::OwnedBy(column) => once(&mut given.owner, column.as_ref())?,
                 SequenceOption::Restart(n) => once(&mut given.restart, *n)?,
-                // What is unlogged elsewhere is logged here.
+                // UNLOGGED is accepted and ignored: every sequence is logged.
                 SequenceOption::Logged(_) => {}
                 SequenceOption::SequenceName(name) => once(&mut given.name, name)?,
             }
@@ -68,14 +68,14 @@ impl<'a> Options<'a> {
         Ok(given)
     }
 
-    /// Whether they say more than whose sequence it is.
+    /// Whether any option that affects the generated values is set, as opposed to only OWNED BY.
     fn change_values(&self) -> bool {
         let shape = self.start.is_some() || self.increment.is_some() || self.cycle.is_some();
         let bounds = self.min.is_some() || self.max.is_some() || self.ty.is_some();
         shape || bounds || self.cache.is_some() || self.restart.is_some()
     }
 
-    /// What a sequence is like with these options: a new one of type `ty`, or one that is there.
+    /// Computes a sequence's parameters from these options, for a new sequence of type `ty` or for the existing sequence `old`.
     fn apply(&self, ty: SqlType, old: Option<&SequenceInfo>) -> SqlResult<Shape> {
         let ty = self.ty.unwrap_or(ty);
         let (low, high) =
@@ -84,7 +84,7 @@ impl<'a> Options<'a> {
         if increment == 0 {
             return Err(refused("INCREMENT must not be zero"));
         }
-        // Bounds that were the old type's are those of the new one.
+        // A bound that was the limit of the old type becomes the limit of the new type.
         let was = old.filter(|old| old.ty.oid != ty.oid).and_then(|old| range(old.ty));
         let was_max = old.is_some_and(|old| was.is_some_and(|was| was.1 == old.max));
         let was_min = old.is_some_and(|old| was.is_some_and(|was| was.0 == old.min));
@@ -121,7 +121,7 @@ impl<'a> Options<'a> {
     }
 }
 
-/// What the options of a sequence come to.
+/// The parameters of a sequence after defaults have been applied.
 struct Shape {
     ty: SqlType,
     start: i64,
@@ -139,7 +139,7 @@ impl Shape {
     }
 }
 
-/// The values of a type that a sequence can have.
+/// Returns the minimum and maximum of an integer type, or `None` if sequences do not support the type.
 pub(super) fn range(ty: SqlType) -> Option<(i64, i64)> {
     match ty.oid {
         oids::INT2 => Some((i64::from(i16::MIN), i64::from(i16::MAX))),
@@ -159,7 +159,7 @@ fn refuse_outside(word: &str, value: i64, (min, max): (i64, i64)) -> SqlResult<(
     Ok(())
 }
 
-/// `22023` for a type that no identity column can have.
+/// Fails with 22023 if an identity column cannot have this type.
 pub(super) fn ask_identity(ty: SqlType) -> SqlResult<()> {
     match range(ty) {
         Some(_) => Ok(()),
@@ -198,7 +198,7 @@ impl Ddl<'_> {
         self.change_sequence(&sequence, &Options::of(&alter.options)?).await
     }
 
-    /// Gives a sequence other options.
+    /// Applies new options to an existing sequence.
     pub(super) async fn change_sequence(
         &mut self,
         sequence: &SequenceInfo,
@@ -226,7 +226,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_values(self.txn, sequence, changed, at).await
     }
 
-    /// Locks a sequence and describes it as it is then; `None` when there is none.
+    /// Locks a sequence and returns its current definition, or `None` if it does not exist.
     pub(super) async fn lock_sequence(&mut self, name: &ObjectName) -> SqlResult<Option<Arc<SequenceInfo>>> {
         loop {
             let found = match self.find(name)? {
@@ -249,7 +249,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// The identity column that a sequence gives values to.
+    /// Returns the identity column that owns a sequence, if there is one.
     pub(super) fn identity_of(&mut self, sequence: &SequenceInfo) -> Option<(Arc<TableInfo>, usize)> {
         let (table, number) = sequence.owner?;
         let table = self.view().table(table).cloned()?;
@@ -258,7 +258,7 @@ impl Ddl<'_> {
         Some((table, n))
     }
 
-    /// The column behind OWNED BY: a table's OID and a number from 0.
+    /// Resolves OWNED BY to a table OID and a 0-based column number.
     async fn new_owner(
         &mut self,
         column: Option<&ObjectName>,
@@ -285,7 +285,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// The sequence of a serial or identity column, and the DEFAULT that draws from it.
+    /// Creates the sequence of a serial or identity column. Returns the `nextval` default expression and the sequence.
     pub(super) async fn column_sequence(
         &mut self,
         namespace: u32,
@@ -305,7 +305,7 @@ impl Ddl<'_> {
         Ok((format!("nextval('{}'::regclass)", sequence.oid), sequence))
     }
 
-    /// The columns whose DEFAULT draws from a sequence.
+    /// Returns the columns whose default calls `nextval` on a sequence.
     pub(super) fn drawing_from(&mut self, sequence: u32) -> SqlResult<Vec<(Arc<TableInfo>, usize)>> {
         let view = self.view();
         let mut binder = self.binder()?;
@@ -314,7 +314,7 @@ impl Ddl<'_> {
             let Relation::Table(table) = relation else { continue };
             let draws = |default: &String| default.contains("nextval");
             for (n, column) in table.live_columns().filter(|(_, c)| c.default.as_ref().is_some_and(draws)) {
-                // One that cannot be read any more draws from nothing.
+                // A default that no longer binds is treated as using no sequence.
                 let Ok(default) = binder.default_of(column) else { continue };
                 if default.any(&mut |part| matches!(part, Expr::NextVal(of) if of.oid == sequence)) {
                     found.push((table.clone(), n));
@@ -325,12 +325,12 @@ impl Ddl<'_> {
         Ok(found)
     }
 
-    /// Lets DEFAULTs that know a sequence by its name know it by its number: it is about to get another name.
+    /// Rewrites the defaults that refer to a sequence by name to use its OID, before the sequence is renamed or moved.
     pub(super) async fn keep_by_number(&mut self, sequence: u32) -> SqlResult<()> {
         for (table, n) in self.drawing_from(sequence)? {
             let Some(text) = table.columns[n].default.clone() else { continue };
             let by_number = self.binder()?.kept_text(&stored_expr::expression(&text)?)?;
-            // An older change of the same table is in the view.
+            // Look the table up again, because an earlier iteration may have changed it.
             let Some(table) = self.view().table(table.oid).cloned() else { continue };
             if by_number != text {
                 self.db.catalog.set_default(self.txn, &table, n, Some(by_number)).await?;

@@ -85,7 +85,7 @@ impl Ddl<'_> {
         Ok(namespaces.iter().find_map(find))
     }
 
-    /// ALTER STATISTICS ... SET STATISTICS: how closely they would be taken.
+    /// Executes ALTER STATISTICS ... SET STATISTICS. The statistics target is accepted and ignored.
     pub(super) fn alter_statistics(&mut self, name: &ObjectName, if_exists: bool) -> SqlResult<()> {
         match self.statistics_named(name)? {
             Some(_) => Ok(()),

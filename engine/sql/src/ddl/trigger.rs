@@ -22,7 +22,8 @@ fn invalid(message: &str) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// The relation that a trigger is on, locked.
+    /// Resolves and locks the relation of a trigger or rule. Requires the TRIGGER privilege if `is_new` is set, and ownership
+    /// otherwise.
     pub(super) async fn triggered(&mut self, name: &ObjectName, is_new: bool) -> SqlResult<Relation> {
         loop {
             let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
@@ -38,7 +39,7 @@ impl Ddl<'_> {
                 false => self.must_own(Commented::Relation(found.oid(), 1))?,
             }
             self.lock_with_partitions(found.oid(), TableLock::ShareRowExclusive).await?;
-            // As it is now that the lock is had.
+            // Look the relation up again now that the lock is held.
             match self.find(name)? {
                 Some(again) if again.oid() == found.oid() => return Ok(again),
                 _ => {}
@@ -134,7 +135,7 @@ impl Ddl<'_> {
         self.db.catalog.put_trigger(self.txn, new, old.map(|old| old.oid)).await
     }
 
-    /// The trigger of a relation; 42704 when there is none.
+    /// Returns the named trigger of a relation. Fails with 42704 if it does not exist.
     async fn trigger_on(&mut self, name: &str, on: &ObjectName) -> SqlResult<Arc<TriggerInfo>> {
         let relation = self.triggered(on, false).await?;
         let found = self.view().triggers_on(relation.oid()).iter().find(|one| one.name == name).cloned();
@@ -153,7 +154,7 @@ impl Ddl<'_> {
         Ok("DROP TRIGGER")
     }
 
-    /// Writes a column's new name into the conditions of its table's triggers.
+    /// Renames a column in the WHEN conditions of its table's triggers.
     pub(super) async fn follow_triggers(&mut self, table: u32, from: &str, to: &str) -> SqlResult<()> {
         let view = self.view();
         for old in view.triggers_on(table) {
@@ -165,7 +166,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// The triggers of a table that name one of some columns, by UPDATE OF or in WHEN; each with what messages call it.
+    /// Returns the OID and description of each trigger that uses one of `columns` in UPDATE OF or WHEN.
     pub(super) fn triggers_naming(
         &mut self,
         table: &TableInfo,
@@ -199,7 +200,7 @@ impl Ddl<'_> {
     }
 }
 
-/// As `tgenabled` and `ev_enabled` have it.
+/// Returns the code for a firing state, as in `tgenabled` and `ev_enabled`.
 pub(super) fn letter(state: FiringState) -> &'static str {
     match state {
         FiringState::Enabled => "O",
@@ -215,7 +216,7 @@ pub(super) fn missing(name: &str, on: &str) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// 0A000 for a table that is about to belong to another while one of its triggers wants all rows for each of them.
+    /// Fails with 0A000 if a future partition or child table has a row-level trigger with transition tables.
     pub(super) fn refuse_transitions(
         &mut self,
         table: &TableInfo,
@@ -233,7 +234,7 @@ impl Ddl<'_> {
     }
 }
 
-/// The names that REFERENCING gives the old and the new rows of the statement.
+/// Validates the REFERENCING clause and returns the names of the OLD and NEW transition tables.
 fn transition_tables(
     create: &CreateTrigger,
     time: Firing,
@@ -290,7 +291,7 @@ fn transition_tables(
     Err(invalid(message))
 }
 
-/// What can fire when, and on what.
+/// Checks that the trigger's timing, level and events are valid for the kind of relation.
 fn check_place(create: &CreateTrigger, time: Firing, relation: &Relation) -> SqlResult<()> {
     let name = relation.name().1;
     let wrong = |kind: &str, detail: &str| {
@@ -330,7 +331,7 @@ fn check_place(create: &CreateTrigger, time: Firing, relation: &Relation) -> Sql
     Ok(())
 }
 
-/// WHEN looks only at rows that there are.
+/// Checks that a WHEN condition references OLD and NEW only where those rows exist.
 fn check_condition(create: &CreateTrigger, events: Events, used: &[usize], width: usize) -> SqlResult<()> {
     if !create.each_row && !used.is_empty() {
         return Err(invalid("statement trigger's WHEN condition cannot reference column values"));

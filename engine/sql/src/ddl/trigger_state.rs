@@ -1,4 +1,4 @@
-//! ENABLE and DISABLE TRIGGER. ALL means the table's foreign keys, too, and those that refer to it.
+//! ENABLE and DISABLE TRIGGER. ALL also covers the foreign keys from and to the table.
 
 use std::sync::Arc;
 
@@ -39,7 +39,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// The partitions of a table at all levels, each behind the one that it is a part of.
+    /// Locks and returns a table's partitions at all levels, each listed after its parent.
     async fn lock_partitions(&mut self, table: u32) -> SqlResult<Vec<u32>> {
         let (mut all, mut next) = (vec![table], 0);
         while let Some(above) = all.get(next).copied() {
@@ -52,7 +52,7 @@ impl Ddl<'_> {
         Ok(all.split_off(1))
     }
 
-    /// Gives a trigger a state for a table, whose own it is or which has it from above, and for the partitions below.
+    /// Sets the firing state of a table's own or inherited trigger, for the table and its partitions.
     async fn set_trigger(
         &mut self,
         old: &TriggerInfo,
@@ -75,7 +75,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Gives the keys at whose ends a table is a state for it, and for the partitions that have them from it.
+    /// Sets the firing state of the foreign keys from and to a table, for the table and its partitions.
     async fn set_keys(&mut self, table: &Arc<TableInfo>, below: &[u32], state: &str) -> SqlResult<()> {
         let view = self.view();
         let referring: Vec<_> = view.referring(table.oid).into_iter().map(|(_, key)| key).collect();

@@ -1,4 +1,4 @@
-//! CREATE VIEW, and what becomes of views when that goes which they look at.
+//! CREATE VIEW, and the handling of views that depend on a dropped or altered object.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -47,7 +47,7 @@ impl Ddl<'_> {
                 self.lock_oid(old.oid(), TableLock::AccessExclusive).await?;
             }
             self.txn.begin_statement();
-            // What was waited for may have changed what the query means.
+            // DDL that committed during the lock wait may have changed the query's meaning.
             if self.view().version != version {
                 continue;
             }
@@ -84,7 +84,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks a view and describes it as it is then; `None` when the name is another relation's.
+    /// Locks a view and returns its current definition, or `None` if the name does not refer to a view.
     pub(super) async fn lock_view(&mut self, name: &ObjectName) -> SqlResult<Option<Arc<ViewInfo>>> {
         while let Some(Relation::View(view)) = self.find(name)? {
             refuse_system_view(&view)?;
@@ -125,8 +125,8 @@ impl Ddl<'_> {
         self.db.catalog.alter_view(self.txn, changed).await
     }
 
-    /// Takes away, with CASCADE, the views that look at a relation or at a column of it (from 0), and those on them; 2BP01
-    /// without. `what` is what goes; views that go `along` with it are not asked.
+    /// Drops the views that depend, directly or indirectly, on a dropped object or column (0-based), or fails with 2BP01 without
+    /// `cascade`. `what` describes the dropped object. Ignores the views in `along`, which the same statement drops.
     pub(super) async fn release_views(
         &mut self,
         oid: u32,
@@ -148,7 +148,7 @@ impl Ddl<'_> {
         let mut seen: HashSet<u32> = along.iter().copied().chain([oid]).collect();
         dependents(&view, oid, column, what, &mut seen, &mut found);
         if column.is_none() {
-            // Those that name the type of its rows.
+            // Also find the views that use the relation's row type.
             dependents(&view, oid.wrapping_add(ROW_OF), None, what, &mut seen, &mut found);
         }
         found.reverse();
@@ -163,7 +163,7 @@ impl Ddl<'_> {
         self.note_cascade(&shown);
         for (view, _) in found.iter().rev() {
             self.lock_oid(view.oid(), TableLock::AccessExclusive).await?;
-            // It may be gone now that the lock is had.
+            // The view may have been dropped before the lock was granted.
             match self.view().relation(view.oid()) {
                 Some(Relation::Table(table)) => self.db.catalog.drop_table(self.txn, table).await?,
                 Some(other) => self.db.catalog.drop_view(self.txn, other.oid()).await?,
@@ -173,7 +173,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// 0A000 when a view looks at a column.
+    /// Fails with 0A000 if a view or policy uses the column.
     pub(super) fn refuse_viewed(&mut self, oid: u32, n: usize, name: &str) -> SqlResult<()> {
         let catalog = self.view();
         if let Some(policy) = catalog.policies().find(|policy| policy.looks_at(oid, Some(n))) {
@@ -196,7 +196,8 @@ pub(super) fn refuse_system_view(view: &ViewInfo) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
 }
 
-/// The views that depend on something, each with what it depends on: behind those that depend on it, the youngest first.
+/// Collects the dependent views, newest first, each with a description of what it depends on. A view is listed after its own
+/// dependents.
 fn dependents(
     catalog: &CatalogView,
     oid: u32,
@@ -213,7 +214,7 @@ fn dependents(
     }
 }
 
-/// 42P16 unless the new columns are the old ones, or those and more.
+/// Fails with 42P16 unless the new columns start with all of the old columns.
 fn refuse_change(
     old: &[ColumnInfo],
     new: &[ColumnInfo],
@@ -241,7 +242,7 @@ fn refuse_change(
     Ok(())
 }
 
-/// `view v`
+/// Describes a view for messages, such as `view v`.
 fn called(view: &Relation) -> String {
     format!("{} {}", view.word(), view.name().1)
 }
@@ -253,7 +254,7 @@ pub(super) fn refuse_locking(query: &Query) -> SqlResult<()> {
     }
 }
 
-/// CREATE RECURSIVE VIEW v (a) AS q: the view shows WITH RECURSIVE v (a) AS (q) SELECT a FROM v.
+/// Expands `CREATE RECURSIVE VIEW v (a) AS q` to the query `WITH RECURSIVE v (a) AS (q) SELECT a FROM v`.
 fn recursive(create: &CreateView) -> SqlResult<Query> {
     let (name, at) = (create.name.name().to_owned(), create.query.at);
     if create.columns.is_empty() {

@@ -1,4 +1,4 @@
-//! What WITH says about a view: options, and the condition that rows written through it must meet.
+//! View options: the WITH (...) list, WITH CHECK OPTION, and column defaults.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::Ddl;
 
 const CHECK: &str = "check_option";
 
-/// `name=value`, each once; WITH [LOCAL | CASCADED] CHECK OPTION is one of them.
+/// Validates `given` and merges it into the `name=value` entries in `before`. WITH CHECK OPTION is stored as one such entry.
 pub(super) fn view_options(
     mut before: Vec<String>,
     given: &[DefinitionOption],
@@ -53,13 +53,13 @@ pub(super) fn view_options(
     Ok(before)
 }
 
-/// The check option among them.
+/// Returns the value of `check_option`, if it is set.
 pub(super) fn check_option(options: &[String]) -> Option<&str> {
     options.iter().find_map(|option| option.strip_prefix(CHECK)?.strip_prefix('='))
 }
 
 impl Ddl<'_> {
-    /// 0A000 unless rows can be written through a view with a check option.
+    /// Fails with 0A000 unless the view is automatically updatable, as WITH CHECK OPTION requires.
     pub(super) fn refuse_unchecked(
         &mut self,
         columns: &[ColumnInfo],
@@ -80,7 +80,7 @@ impl Ddl<'_> {
         Err(error.detail.iter().fold(refused, |refused, why| refused.hint(why.clone())))
     }
 
-    /// ALTER VIEW ... ALTER COLUMN ... SET DEFAULT and DROP DEFAULT: what INSERT gives the column.
+    /// Executes ALTER VIEW ... ALTER COLUMN ... SET DEFAULT or DROP DEFAULT, which applies to INSERT through the view.
     pub(super) async fn set_view_default(
         &mut self,
         name: &ObjectName,
@@ -106,7 +106,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_view(self.txn, changed).await
     }
 
-    /// ALTER VIEW ... SET (...) and RESET (...).
+    /// Executes ALTER VIEW ... SET (...) and RESET (...).
     pub(super) async fn set_view_options(
         &mut self,
         name: &ObjectName,

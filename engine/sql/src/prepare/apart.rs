@@ -1,4 +1,4 @@
-//! Statements that have transactions of their own.
+//! Statements that manage their own transactions and so cannot run inside a transaction block.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,8 +11,8 @@ use sextant_volume::BoxFuture;
 use crate::ddl;
 use crate::ddl::{create_concurrently, drop_concurrently};
 
-/// Runs CREATE or DROP INDEX CONCURRENTLY, outside of any transaction; what it wants to tell. `lock_timeout` bounds each of its
-/// waits for others.
+/// Runs CREATE or DROP INDEX CONCURRENTLY and returns its notices. Must be called outside a transaction. `lock_timeout` limits
+/// each lock wait.
 pub fn index_concurrently<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -22,10 +22,10 @@ pub fn index_concurrently<'a>(
     Box::pin(run_concurrently(db, ctx, statement, lock_timeout))
 }
 
-/// CREATE and DROP DATABASE, in a transaction of their own. What they want to be told.
+/// Runs CREATE or DROP DATABASE in its own transaction and returns its notices.
 ///
 /// # Errors
-/// As PostgreSQL's.
+/// The same errors as in PostgreSQL.
 pub fn change_databases<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -42,10 +42,10 @@ pub fn change_databases<'a>(
     })
 }
 
-/// Makes a database that the engine's operator wants.
+/// Creates a database on behalf of the engine's operator, without a client session.
 ///
 /// # Errors
-/// As CREATE DATABASE.
+/// The same errors as CREATE DATABASE.
 pub fn create_database<'a>(db: &'a Arc<OpenDatabase>, name: &'a str) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         let create = ast::CreateDatabase { name: name.to_owned(), options: Vec::new() };
@@ -55,10 +55,10 @@ pub fn create_database<'a>(db: &'a Arc<OpenDatabase>, name: &'a str) -> BoxFutur
     })
 }
 
-/// ALTER DATABASE RENAME, the same way.
+/// Runs ALTER DATABASE RENAME in its own transaction.
 ///
 /// # Errors
-/// As PostgreSQL's.
+/// The same errors as in PostgreSQL.
 pub fn rename_database<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -82,7 +82,7 @@ async fn run_concurrently(
         Some(ast::Statement::Drop(drop)) => {
             drop_concurrently(db, ctx, drop, lock_timeout, &mut notices).await?;
         }
-        _ => return Err(SqlError::internal("this statement has no CONCURRENTLY")),
+        _ => return Err(SqlError::internal("expected CREATE or DROP INDEX CONCURRENTLY")),
     }
     Ok(notices)
 }

@@ -1,4 +1,4 @@
-//! COPY TO: the rows that it writes.
+//! Preparation of the query that supplies the rows of COPY TO.
 
 use sextant_catalog::Relation;
 use sextant_parser::ast;
@@ -7,7 +7,8 @@ use sextant_query::parse::all_rows;
 use sextant_query::{ParsedStatement, StatementKind};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// COPY of a table without its generated columns, if it has any: the reader computes them anew.
+/// Returns a query that omits a table's generated columns, which COPY FROM recomputes. Returns `None` if the original query can be
+/// used.
 pub(super) fn given_columns(
     binder: &Binder<'_>,
     statement: &ParsedStatement,
@@ -30,7 +31,7 @@ pub(super) fn given_columns(
     Ok(Some(all_rows(name, columns.map(|(_, column)| column.name.clone()).collect())))
 }
 
-/// COPY writes rows, so a change must return some.
+/// Checks that a data-modifying statement inside COPY TO has a RETURNING clause.
 pub(super) fn check_copied(statement: &ParsedStatement, tree: &ast::Statement) -> SqlResult<()> {
     let returning = match tree {
         ast::Statement::Insert(insert) => &insert.returning,

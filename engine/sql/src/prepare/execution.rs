@@ -1,4 +1,4 @@
-//! One run of a statement.
+//! Executes a prepared statement and returns its rows in batches.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use super::{Prepared, prepare};
 use crate::ddl::{Given, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
 
-/// One run of a statement.
+/// One execution of a prepared statement.
 pub struct Execution {
     db: Arc<OpenDatabase>,
     ctx: SessionContext,
@@ -29,12 +29,12 @@ pub struct Execution {
     remembered: Remembered,
     state: State,
     rows: u64,
-    /// The command tag of DDL.
+    /// The command tag, if the statement is DDL.
     tag: Cow<'static, str>,
     notices: Vec<Notice>,
-    /// How long it has worked so far; `None` once that was told.
+    /// The execution time so far, or `None` once the statement has finished or failed.
     worked: Option<Duration>,
-    /// What it sees that is part of a function that only reads.
+    /// The calling statement's snapshot, if this statement runs inside a non-volatile function.
     seen: Option<Snapshot>,
     /// The statement in which a query with a locking clause began. A cursor's later fetches lock rows as of that statement.
     opened_in: Option<Suspended>,
@@ -47,9 +47,10 @@ enum State {
     Done,
 }
 
-/// Starts a statement. Nothing happens before the first [`Execution::next_batch`], which locks the tables and takes the
-/// snapshot ([`Transaction::begin_statement`] is called there); a snapshot that is kept is taken first. `params` have the types of [`Prepared::parameters`] or
-/// are NULL.
+/// Creates an execution of a prepared statement. `params` must have the types of [`Prepared::parameters`] or be NULL.
+///
+/// Nothing runs until the first [`Execution::next_batch`], which locks the tables and then takes the snapshot by calling
+/// [`Transaction::begin_statement`]. A snapshot that lasts for the whole transaction is taken before the locks.
 #[must_use]
 pub fn execute(
     db: &Arc<OpenDatabase>,
@@ -77,8 +78,8 @@ pub fn execute(
 }
 
 impl Execution {
-    /// The next rows, `None` at the end. Statements that change something do all of it in the first call, before
-    /// the first rows of RETURNING, if any. After an error the transaction can only be rolled back.
+    /// Returns the next batch of rows, or `None` at the end. A data-modifying statement does all its work in the first call,
+    /// before any RETURNING rows. After an error the transaction can only be rolled back.
     pub fn next_batch<'a>(
         &'a mut self,
         txn: &'a mut Transaction,
@@ -86,13 +87,13 @@ impl Execution {
         Box::pin(self.counted(txn))
     }
 
-    /// Whether it has given all its rows: [`Execution::next_batch`] would say `None`. Not always known before that is asked.
+    /// Whether [`Execution::next_batch`] is known to have no more rows. May be false until that call has returned `None`.
     #[must_use]
     pub fn is_over(&self) -> bool {
         matches!(self.state, State::Done)
     }
 
-    /// The same as [`Execution::next_batch`], with its time for `pg_stat_statements`.
+    /// Fetches the next batch and records the time for `pg_stat_statements`.
     async fn counted(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
         let began = Instant::now();
         let batch = self.work(txn).await;
@@ -160,7 +161,7 @@ impl Execution {
         Ok(batch)
     }
 
-    /// Takes the locks and the snapshot of a query now, so that [`Execution::next_batch`] shows rows as of now.
+    /// Takes a query's locks and snapshot immediately, so that [`Execution::next_batch`] returns rows as of this moment.
     pub fn open<'a>(&'a mut self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
             if matches!((&self.state, &self.prepared.task), (State::Start, Task::Query(_))) {
@@ -171,7 +172,7 @@ impl Execution {
         })
     }
 
-    /// Queries without others in them begin here, in little room; all else where it takes more.
+    /// Starts the statement. Simple queries start inline, and everything else in a boxed future, to keep this future small.
     async fn begin(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
         self.db.txns.ensure_newest().await?;
         match self.db.is_replica() {
@@ -271,10 +272,10 @@ impl Execution {
         }
     }
 
-    /// Takes the locks and the snapshot; makes the plan anew if the catalog has changed.
+    /// Takes the locks and the snapshot, and replans if the catalog has changed.
     async fn begin_on_writer(&mut self, txn: &mut Transaction) -> SqlResult<()> {
-        // Not for LOCK TABLE, so that a block can begin with it and see what it waited for; nor for DDL, whose snapshot
-        // must have every change of the catalog.
+        // Take the transaction's snapshot early, with two exceptions. After LOCK TABLE, a transaction must see what it waited for.
+        // DDL needs a snapshot that includes every catalog change.
         if matches!(
             self.prepared.task,
             Task::Query(_)
@@ -287,7 +288,7 @@ impl Execution {
             txn.keep_snapshot().await?;
         }
         self.lock_tables(txn).await?;
-        // A lock that was waited for may have let a change of the catalog through.
+        // The catalog may have changed during a lock wait.
         while self.prepared.is_stale(&self.db, Some(txn)) || self.is_of_another() {
             self.prepare_again(txn).await?;
             self.lock_tables(txn).await?;
@@ -299,7 +300,7 @@ impl Execution {
         Ok(())
     }
 
-    /// The same where the writer's changes of the catalog wait for no lock.
+    /// Starts a statement on a replica, where the writer's catalog changes do not wait for local locks.
     async fn begin_on_replica(&mut self, txn: &mut Transaction) -> SqlResult<()> {
         self.lock_tables(txn).await?;
         if self.is_of_another() {
@@ -311,23 +312,24 @@ impl Execution {
         Ok(())
     }
 
-    /// Whether it was planned for another role than it runs as: that one may have other rights, or other triggers.
+    /// Whether the plan was made for another role, `row_security` or `session_replication_role`, which affect privileges and
+    /// triggers.
     fn is_of_another(&self) -> bool {
         (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.is_secured())
             || self.prepared.is_replica.is_some_and(|was| was != self.ctx.is_replica())
     }
 
-    /// The same within a function that only reads: it sees what the statement sees that called that.
+    /// Makes the statement use its caller's snapshot, as statements in non-volatile functions do.
     pub(crate) fn seeing(self, seen: Option<Snapshot>) -> Execution {
         Execution { seen, ..self }
     }
 
-    /// Rows that it changed.
+    /// Returns the number of rows processed.
     pub(crate) fn count(&self) -> u64 {
         self.rows
     }
 
-    /// Lets the client hear what it wants to tell, as part of a routine.
+    /// Forwards this statement's notices to the client, when it runs inside a routine or rule.
     pub(crate) fn hand_on_notices(&mut self) {
         std::mem::take(&mut self.notices).into_iter().for_each(|notice| self.ctx.tell(notice));
     }
@@ -360,7 +362,7 @@ impl Execution {
         Ok(())
     }
 
-    /// The command tag, once `next_batch` has said `None`: "UPDATE 1".
+    /// Returns the command tag, such as "UPDATE 1". Valid once `next_batch` has returned `None`.
     #[must_use]
     pub fn command_tag(&self) -> String {
         let n = self.rows;
@@ -379,13 +381,13 @@ impl Execution {
         }
     }
 
-    /// How values of its result are written.
+    /// Returns the settings for formatting result values.
     #[must_use]
     pub fn formatting(&self) -> Formatting<'_> {
         self.ctx.formatting(&self.ctx)
     }
 
-    /// Notices since the last call.
+    /// Returns the notices raised since the previous call.
     pub fn take_notices(&mut self) -> Vec<Notice> {
         let mut all = self.ctx.take_told();
         all.append(&mut self.notices);

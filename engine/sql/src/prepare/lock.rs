@@ -8,7 +8,7 @@ use sextant_query::{OpenDatabase, StatementKind};
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// What LOCK TABLE locks.
+/// Resolves the relations of LOCK TABLE and checks privileges on them.
 pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlResult<Vec<(u32, TableLock)>> {
     let mode = match lock.mode {
         Mode::AccessShare => TableLock::AccessShare,
@@ -20,7 +20,7 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
         Mode::Exclusive => TableLock::Exclusive,
         Mode::AccessExclusive => TableLock::AccessExclusive,
     };
-    // Any of these will do.
+    // Any one of these privileges is sufficient.
     let changes = Rights::UPDATE | Rights::DELETE | Rights::TRUNCATE;
     let wanted = match mode {
         TableLock::AccessShare => Rights::SELECT,
@@ -53,7 +53,7 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
     Ok(found.into_iter().flatten().map(|oid| (oid, mode)).collect())
 }
 
-/// The tables and views that a view reads, and those read the same.
+/// Collects the tables and views that a view reads, recursively.
 fn read_by(catalog: &CatalogView, view: &ViewInfo, found: &mut Vec<u32>) {
     for meant in view.definition.meant() {
         if found.contains(&meant.oid) {
@@ -80,7 +80,7 @@ pub(crate) async fn lock_tables(txn: &mut Transaction, tables: &[(u32, TableLock
     Ok(())
 }
 
-/// Locks the tables of a statement that was bound in catalog `version`. False if the catalog has changed since.
+/// Locks the tables of a statement that was bound at catalog `version`. Returns false if the catalog has changed since.
 pub(super) async fn lock_for_planning(
     db: &OpenDatabase,
     txn: &mut Transaction,
@@ -88,11 +88,11 @@ pub(super) async fn lock_for_planning(
     tables: &[(u32, TableLock)],
     version: u64,
 ) -> SqlResult<bool> {
-    // LOCK TABLE locks when it runs. On a replica no DDL holds locks.
+    // LOCK TABLE takes its locks at execution. On a replica, DDL holds no locks.
     if tables.is_empty() || matches!(kind, StatementKind::Lock) || db.is_replica() {
         return Ok(true);
     }
-    // As in PostgreSQL, a snapshot that lasts for the transaction is older than the wait.
+    // As in PostgreSQL, a transaction-level snapshot is taken before waiting for locks.
     if txn.isolation().keeps_snapshot() {
         db.txns.ensure_newest().await?;
         txn.keep_snapshot().await?;

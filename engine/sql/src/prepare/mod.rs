@@ -1,13 +1,14 @@
-//! From a statement to something that can be executed again and again.
+//! Binds and plans a parsed statement into a reusable prepared statement.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `task` | what there is to do |
-//! | `copied` | COPY TO: the rows that it writes |
-//! | `lock` | what is locked before anything is read |
-//! | `execution` | one run |
-//! | `secret` | what its errors must not show |
-//! | `apart` | statements that have transactions of their own |
+//! | `task` | the plan for each kind of statement |
+//! | `copied` | the query of COPY TO |
+//! | `lock` | the locks taken before anything is read |
+//! | `execution` | one execution of a prepared statement |
+//! | `rule_steps` | statements rewritten by rules |
+//! | `secret` | hiding row values in error details |
+//! | `apart` | statements that manage their own transactions |
 
 mod apart;
 mod copied;
@@ -39,36 +40,36 @@ pub(crate) use task::{may_use_language, undefined_language};
 
 use self::rule_steps::{Parameters, Steps};
 
-/// A statement that is ready to be executed, any number of times.
+/// A planned statement that can be executed any number of times.
 pub struct Prepared {
-    /// Types of the parameters $1, $2 ...
+    /// The types of the parameters `$1`, `$2` and so on.
     pub parameters: Vec<SqlType>,
-    /// Columns of the result; empty for statements without rows.
+    /// The result columns. Empty for statements that return no rows.
     pub columns: Vec<Column>,
-    /// What it is.
+    /// The kind of statement.
     pub kind: StatementKind,
     task: Task,
     before: Before,
-    /// Of a cursor: the tables whose rows' ids come behind the columns.
+    /// For a cursor query, the tables whose row IDs follow the result columns in each row.
     places: Vec<u32>,
-    /// What is locked before anything is read.
+    /// The table locks to take before anything is read.
     tables: Vec<(u32, TableLock)>,
-    /// NOWAIT of LOCK TABLE.
+    /// Whether to wait for locks. Only LOCK TABLE ... NOWAIT does not.
     wait: LockWait,
-    /// Where it is told how long it takes; `None` for what is not counted.
+    /// The statement's `pg_stat_statements` counters, or `None` if it is not tracked.
     tally: Option<Arc<Tally>>,
-    /// The catalog that it was made for.
+    /// The catalog snapshot that the statement was planned with.
     view: Arc<CatalogView>,
-    /// The session as it was then.
+    /// The session's state at planning time.
     session: Arc<SessionInfo>,
     statement: ParsedStatement,
-    /// The variables that its parameters stand for, in a routine.
+    /// The routine variables that the parameters refer to, if the statement is in a routine.
     pub(crate) used: Vec<Use>,
-    /// The role whose rights were looked at, and why it may not run the statement.
+    /// The role whose privileges were checked. `denied` holds the error if the check failed.
     role: u32,
-    /// `row_security` was on.
+    /// Whether `row_security` was on at planning time.
     secured: bool,
-    /// Whether `session_replication_role` was `replica`, where that matters.
+    /// Whether `session_replication_role` was `replica`, or `None` if the plan does not depend on it.
     is_replica: Option<bool>,
     denied: Option<SqlError>,
 }
@@ -85,55 +86,56 @@ impl Prepared {
         matches!(self.task, Task::Ddl | Task::Do(_) | Task::Lock)
     }
 
-    /// The version of the catalog that it was made for.
+    /// Returns the catalog version that the statement was planned for.
     pub(crate) fn version(&self) -> u64 {
         self.view.version
     }
 
-    /// How the values of parameters are read that name things of the catalog, along a search path.
+    /// Returns the name resolver for parsing parameter values that name catalog objects, using the search path `path`.
     #[must_use]
     pub fn names<'a>(&'a self, path: &'a [String]) -> Names<'a> {
         Names::new(Some(&self.view), path)
     }
 
-    /// The text that it was made from.
+    /// Returns the statement's SQL text.
     #[must_use]
     pub fn text(&self) -> &Arc<str> {
         &self.statement.text
     }
 
-    /// The tables that rows of a cursor's query come from, as far as they can be told.
+    /// Returns the OIDs of the tables that the rows of a cursor's query can be traced to.
     #[must_use]
     pub fn tables_told(&self) -> &[u32] {
         &self.places
     }
 
-    /// Where a row of a cursor's query comes from.
+    /// Returns the table rows that a result row of a cursor's query came from.
     #[must_use]
     pub fn places(&self, row: &[Datum]) -> Vec<RowPlace> {
         let ids = row.iter().skip(self.columns.len()).map(Datum::as_i64);
         self.places.iter().zip(ids).map(|(table, row)| RowPlace { table: *table, row }).collect()
     }
 
-    /// The parameters' types by their OIDs in `pg_type`.
+    /// Returns the `pg_type` OIDs of the parameter types.
     pub fn parameter_oids(&self) -> impl Iterator<Item = u32> {
         self.parameters.iter().map(|ty| self.view.type_oid(*ty))
     }
 
-    /// True for a query whose WITH changes rows.
+    /// Whether the statement has a data-modifying CTE.
     #[must_use]
     pub fn changes_rows(&self) -> bool {
         !self.before.changes.is_empty()
     }
 
-    /// Whether it changes rows of the session's temporary tables alone, which a read-only transaction may.
+    /// Whether the statement modifies only the session's temporary tables, which is allowed in a read-only transaction.
     #[must_use]
     pub fn changes_own_tables(&self) -> bool {
         let mut changed = self.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive).peekable();
         changed.peek().is_some() && changed.all(|(oid, _)| is_temporary(&self.view, *oid))
     }
 
-    /// What errors call it if it takes more than reading: `CREATE TABLE`, `SELECT FOR UPDATE`.
+    /// Returns the statement's name for read-only errors, such as `CREATE TABLE` or `SELECT FOR UPDATE`, or `None` if it only
+    /// reads.
     #[must_use]
     pub fn writing(&self) -> Option<String> {
         let tag = match self.kind {
@@ -146,7 +148,7 @@ impl Prepared {
         tag.or_else(|| self.kind.writing().or_else(of_query).map(str::to_owned))
     }
 
-    /// How a query that runs locks rows, wherever it says so.
+    /// Returns a name such as `SELECT FOR UPDATE` if executing the query locks rows at any query level.
     fn locking_clause(&self) -> Option<&'static str> {
         use ast::LockStrength as S;
         let runs = matches!(
@@ -170,7 +172,7 @@ impl Prepared {
         })
     }
 
-    /// The procedure of a CALL, and the call as it is written.
+    /// Returns the procedure of a CALL and the call's syntax tree.
     pub(crate) fn procedure(&self) -> Option<(&RoutineInfo, &ast::FunctionCall)> {
         match (&self.task, self.statement.tree.as_deref()?) {
             (Task::Call(bound), ast::Statement::Call(call)) => Some((&bound.callee.routine, call)),
@@ -178,13 +180,14 @@ impl Prepared {
         }
     }
 
-    /// True when the catalog has changed since. [`execute`] makes the plan anew by itself, and fails with 0A000 when the
-    /// result's columns are no longer the same.
+    /// Whether the catalog has changed since planning. [`execute`] replans automatically, and fails with 0A000 if the result
+    /// columns have changed.
     pub fn is_stale(&self, db: &OpenDatabase, txn: Option<&Transaction>) -> bool {
         !matches!(self.task, Task::Ddl) && db.catalog.version(txn) != self.view.version
     }
 
-    /// Takes the locks that [`prepare`] takes, for a plan that was cached. False if the catalog has changed, so that it is stale.
+    /// Takes the locks that [`prepare`] takes, for a cached plan. Returns false if the catalog has changed, which makes the plan
+    /// stale.
     ///
     /// # Errors
     /// A lock timeout or a deadlock.
@@ -192,7 +195,7 @@ impl Prepared {
         lock_for_planning(db, txn, &self.kind, &self.tables, self.view.version).await
     }
 
-    /// True when the session had other settings when it was made: its names may mean other tables now, and its constants other times.
+    /// Whether settings that affect planning have changed, so that names may resolve to other tables or literals to other times.
     #[must_use]
     pub fn is_of_other_settings(&self, ctx: &SessionContext) -> bool {
         let (then, now) = (&self.session, ctx.shared_session());
@@ -202,11 +205,10 @@ impl Prepared {
                 || then.settings.get(REWRITES) != now.settings.get(REWRITES))
     }
 
-    /// Makes sure that a newer plan of the same statement gives what clients were told of this one: columns of these names and
-    /// types.
+    /// Checks that a newer plan of the same statement has the column names and types that were already described to the client.
     ///
     /// # Errors
-    /// 0A000, with the routine by which drivers know that preparing the statement anew helps.
+    /// 0A000, with the routine name `RevalidateCachedQuery`, which tells drivers to prepare the statement again.
     pub fn check_successor(&self, newer: &Prepared) -> SqlResult<()> {
         let told = |plan: &Prepared| plan.columns.iter().map(|c| (c.name.clone(), c.ty)).collect::<Vec<_>>();
         if told(self) == told(newer) && self.parameters == newer.parameters && self.used == newer.used {
@@ -216,7 +218,7 @@ impl Prepared {
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).routine("RevalidateCachedQuery"))
     }
 
-    /// A change that has become several statements by rules.
+    /// Builds the prepared form of a statement that rules have rewritten into several.
     pub(crate) fn of_rules(
         ctx: &SessionContext,
         view: Arc<CatalogView>,
@@ -246,12 +248,12 @@ impl Prepared {
     }
 }
 
-/// Binds and plans a statement whose kind says [`StatementKind::is_executed`]. `declared` are parameter types by OID, 0
-/// to infer; it may be shorter than the parameters. `txn` is the session's transaction if there is one: what it changed
-/// in the catalog is seen.
+/// Binds and plans a statement for which [`StatementKind::is_executed`] is true. `declared` holds parameter type OIDs, with 0 to
+/// infer a type, and may be shorter than the parameter list. `txn` is the session's transaction, if any; its catalog changes are
+/// visible.
 ///
-/// With a transaction, the statement's tables are locked, and it is bound again if the catalog changed before the locks were granted. So
-/// a statement that waits for DDL sees that DDL's result, also where it would be an error without it.
+/// With a transaction, the statement's tables are locked, and it is bound again if the catalog changed before the locks were
+/// granted. So a statement that waits for DDL sees that DDL's result, even if it would have failed to bind without it.
 pub async fn prepare(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -271,7 +273,7 @@ pub async fn prepare(
     }
 }
 
-/// Binds and plans a statement in one state of the catalog. If that fails, `named` gets the tables that were resolved before.
+/// Binds and plans a statement against one catalog snapshot. On failure, `named` holds the tables resolved up to that point.
 async fn bind(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -279,7 +281,7 @@ async fn bind(
     (statement, declared): (&ParsedStatement, &[u32]),
     named: &mut Vec<(u32, TableLock)>,
 ) -> SqlResult<Arc<Prepared>> {
-    // A statement of a routine knows what its parameters are.
+    // A statement inside a routine gets its parameter types from the routine's variables.
     let has_own = statement.variables.as_ref().is_some_and(|variables| !variables.types.is_empty());
     let declared = if has_own { &[][..] } else { declared };
     if view.has_rules()
@@ -315,7 +317,7 @@ async fn bind(
     };
     let parameters = binder.finish_params()?;
     let denied = binder.check_rights().err();
-    // A rule that did not count may do so in the other role.
+    // A rule that did not fire may fire under the other `session_replication_role`.
     let is_replica = binder.is_replica.get().copied().or_else(|| view.has_rules().then(|| ctx.is_replica()));
     let places = std::mem::take(&mut binder.places);
     let used = std::mem::take(&mut binder.used);
@@ -343,7 +345,7 @@ async fn bind(
     }))
 }
 
-/// The OIDs of types that a statement names.
+/// Resolves type names to OIDs.
 pub fn type_oids(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,

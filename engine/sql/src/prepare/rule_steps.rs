@@ -1,4 +1,4 @@
-//! The statements that a change becomes, ready to run one after the other.
+//! Prepares and runs the statements that rules rewrite an INSERT, UPDATE or DELETE into.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use crate::prepare::{Prepared, execute, prepare};
 use crate::routines::plain_cx;
 
-/// See the module.
+/// The statements produced by rule rewriting, in execution order.
 pub(crate) struct Steps {
     steps: Vec<Step>,
     counted: Option<usize>,
@@ -26,20 +26,20 @@ pub(crate) struct Steps {
 
 struct Step {
     prepared: Arc<Prepared>,
-    /// Its parameters among those of the change.
+    /// For each parameter of this step, its index among the original statement's parameters.
     params: Vec<usize>,
 }
 
-/// The parameters of a change with rules.
+/// The combined parameters of all statements produced by rule rewriting.
 #[derive(Default)]
 pub(crate) struct Parameters {
     pub(crate) types: Vec<SqlType>,
-    /// In a routine: the variables that they stand for.
+    /// The routine variables that the parameters refer to, if the statement is in a routine.
     pub(crate) used: Vec<Use>,
 }
 
 impl Parameters {
-    /// Where those of a step are.
+    /// Merges a step's parameters into the list and returns their indexes.
     fn take(&mut self, step: &Prepared) -> Vec<usize> {
         if step.used.is_empty() {
             let known = self.types.len().min(step.parameters.len());
@@ -58,7 +58,7 @@ impl Parameters {
     }
 }
 
-/// A change of a relation that has rules, ready to run; `None` for other statements.
+/// Prepares a statement that rules rewrite. Returns `None` if no rule applies.
 pub(crate) async fn prepared(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -75,7 +75,7 @@ pub(crate) async fn prepared(
     Ok(Some(Arc::new(Prepared::of_rules(ctx, view.clone(), statement, steps, parameters))))
 }
 
-/// What a statement becomes by rules, and the types of its parameters as far as they are known.
+/// Applies rules to a statement. Returns the result and the parameter types known so far.
 fn rewritten(
     db: &OpenDatabase,
     ctx: &SessionContext,
@@ -91,7 +91,7 @@ fn rewritten(
     }
     if let Statement::Explain(explain) = tree {
         return match rewrite(&binder, &explain.statement, None)? {
-            Some(_) => Err(SqlError::unsupported("EXPLAIN of a change of a relation with rules")),
+            Some(_) => Err(SqlError::unsupported("EXPLAIN of a statement that modifies a relation with rules")),
             None => Ok(None),
         };
     }
@@ -107,8 +107,8 @@ fn rewritten(
     Ok(Some((made, types)))
 }
 
-/// A step as a statement. It is written and read again because rules put expressions into each other: so the limits of the parser hold for
-/// what comes of that, too.
+/// Converts a rewritten statement to text and parses it again. Rules nest expressions, and reparsing applies the parser's limits
+/// to the result.
 fn parsed(tree: &Statement, fired: Arc<Fired>, of: &ParsedStatement) -> SqlResult<ParsedStatement> {
     let text = tree.to_string();
     let unread = || SqlError::internal(format!("a rule's statement cannot be read: {text}"));
@@ -144,12 +144,12 @@ impl Steps {
         Ok((Steps { steps, counted, returned }, all))
     }
 
-    /// The columns of RETURNING.
+    /// Returns the RETURNING columns.
     pub(crate) fn columns(&self) -> Vec<Column> {
         self.returned.map_or_else(Vec::new, |n| self.steps[n].prepared.columns.clone())
     }
 
-    /// Runs all of them: how many rows count, and what is returned.
+    /// Runs all steps. Returns the row count for the command tag and the RETURNING rows.
     pub(crate) async fn run(
         &self,
         db: &Arc<OpenDatabase>,
@@ -180,7 +180,7 @@ impl Steps {
     }
 }
 
-/// The one statement that COPY of a change runs.
+/// Returns the single rewritten statement for COPY of a data-modifying statement.
 fn copied(of: &ParsedStatement, made: Rewritten) -> SqlResult<ParsedStatement> {
     let fired = made.steps.first().map(|(_, fired)| fired.clone());
     let tree = made.alone("COPY")?;

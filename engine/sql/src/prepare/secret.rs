@@ -1,4 +1,5 @@
-//! The detail of a broken constraint shows a row or its key. A role that may write a table but not read all of it does not get that.
+//! Hides row values in constraint violation errors. The error detail shows a row or key, which a role must not see if it may write
+//! the table but not read all of it.
 
 use sextant_catalog::{Commented, Relation, Rights, TableInfo};
 use sextant_values::{SqlError, sqlstate};
@@ -6,16 +7,16 @@ use sextant_values::{SqlError, sqlstate};
 use super::Prepared;
 use super::task::Task;
 
-/// The class of SQLSTATEs for constraints.
+/// The SQLSTATE class of integrity constraint violations.
 const INTEGRITY: &str = "23";
 
 impl Prepared {
-    /// An error of its run as its role may see it.
+    /// Removes the detail from an error if it shows values that the statement's role may not read.
     #[cold]
     pub(super) fn censored(&self, error: SqlError) -> SqlError {
         let shows_values =
             error.sqlstate.starts_with(INTEGRITY) || error.sqlstate == sqlstate::CHECK_OPTION_VIOLATION;
-        // One that has a context is of a routine's statement, which has the rights that it ran with.
+        // An error with a context comes from a statement inside a routine, and was already filtered for the role that ran it.
         if !shows_values || error.context.is_some() {
             return error;
         }
@@ -27,7 +28,7 @@ impl Prepared {
             Relation::Table(table) => Some(&**table),
             _ => None,
         };
-        // A foreign key's error names the child, whichever of the two has the key.
+        // A foreign key error always names the referencing table, whichever table the displayed key comes from.
         let table = if error.sqlstate == sqlstate::FOREIGN_KEY_VIOLATION {
             own.or_else(named)
         } else {
@@ -36,7 +37,7 @@ impl Prepared {
         if table.is_none_or(|table| self.may_see(table)) { error } else { error.without_detail() }
     }
 
-    /// Whether its role reads every row and column of a table, or of one that this is a partition of.
+    /// Whether the statement's role may read every row and column of `table`, or of a table that it is a partition of.
     fn may_see(&self, table: &TableInfo) -> bool {
         let reads = |on: u32, part: usize| {
             self.view.rights(self.role, Commented::Relation(on, part as i32)).has(Rights::SELECT)

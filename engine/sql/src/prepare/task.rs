@@ -1,4 +1,4 @@
-//! What there is to do for a statement.
+//! Builds the executable plan for each kind of statement.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -19,12 +19,12 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::rule_steps::Steps;
 use crate::routines::checked_block;
 
-/// See the module.
+/// The work that executing a prepared statement performs.
 pub(super) enum Task {
     Query(Plan),
     Change(Box<Change>),
     Instead(Box<InsteadOf>),
-    /// A change that has become several by rules.
+    /// A data-modifying statement that rules have rewritten into several.
     Rules(Steps),
     Explain(Box<Explain>),
     Call(RoutineCall),
@@ -33,13 +33,13 @@ pub(super) enum Task {
     Lock,
 }
 
-/// A change of a view's rows that its triggers make.
+/// Builds the task for a change to a view that INSTEAD OF triggers carry out.
 fn instead(mut bound: BoundInstead, rewrites: Rewrites) -> (Task, Vec<Column>) {
     let columns = std::mem::take(&mut bound.returning.columns);
     (Task::Instead(Box::new(InsteadOf::new(bound, rewrites))), columns)
 }
 
-/// Binds a statement; and the columns of its rows.
+/// Binds and plans a statement. Returns the task and the result columns.
 pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<(Task, Vec<Column>)> {
     let rewrites = binder.ctx.paths().rewrites;
     Ok(match tree {
@@ -114,7 +114,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             }
         }
         ast::Statement::CreateTableAs(create) => {
-            // For the types of its parameters.
+            // Bind the query only to infer its parameter types.
             if let (ast::CreateTableSource::Query(query, _), false) =
                 (&create.source, create.materialized_view)
             {
@@ -126,12 +126,12 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
     })
 }
 
-/// `42704`
+/// Returns error 42704 for a language that does not exist.
 pub(crate) fn undefined_language(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("language \"{name}\" does not exist"))
 }
 
-/// 42501 where the role may not write anything in a language.
+/// Fails with 42501 without the USAGE privilege on a language.
 pub(crate) fn may_use_language(
     view: &CatalogView,
     ctx: &SessionContext,

@@ -1,6 +1,6 @@
-//! Blocks: variables, statements, and what is done about errors.
+//! PL/pgSQL blocks: declarations, statements and exception handlers.
 //!
-//! A block with EXCEPTION is a savepoint: what it did is taken back before its handler runs.
+//! A block with an EXCEPTION clause sets a savepoint, and its changes are rolled back before a handler runs.
 
 use sextant_parser::plpgsql::{Block, Declaration, Declared, Handler, Statement};
 use sextant_query::Channels;
@@ -13,7 +13,7 @@ use super::runner::Runner;
 use super::statement::Flow;
 
 impl Runner<'_> {
-    /// Runs a block. An EXIT with its label ends it.
+    /// Runs a block. An EXIT with the block's label ends it.
     pub(super) fn block<'s>(&'s mut self, block: &'s Block) -> BoxFuture<'s, SqlResult<Flow>> {
         Box::pin(async move {
             let before = self.frame.open(block.label.as_deref());
@@ -56,7 +56,7 @@ impl Runner<'_> {
         self.txn.release_savepoint(savepoint);
         self.ctx.channels().inspect(|channels| channels.rollback_to(wishes));
         self.is_placed = false;
-        // What the failed part had opened is gone.
+        // Discard the scopes that the failed statements had opened.
         self.frame.close(here);
         self.handle(handler, error).await
     }
@@ -81,7 +81,7 @@ impl Runner<'_> {
                 let holds = self.declared(one.id, ty)?;
                 let slot = Slot { not_null: *not_null, ..Slot::new(&one.name, holds, Datum::Null) };
                 let place = self.frame.slots.len();
-                // Its own name means what is around it in its default.
+                // Name the variable only afterwards, so that in its default the name refers to an outer variable.
                 self.frame.slots.push(Slot { not_null: false, ..slot.clone() });
                 if let Some(default) = default {
                     match &slot.holds {
@@ -133,7 +133,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Runs statements in order, until one leads away.
+    /// Runs statements in order until one transfers control, as EXIT, CONTINUE and RETURN do.
     pub(super) async fn statements(&mut self, all: &[Statement]) -> SqlResult<Flow> {
         for statement in all {
             let flow = match self.statement(statement).await {

@@ -1,4 +1,5 @@
-//! What can be said of a block without running it: that what is written is a variable, and may be.
+//! Static checks of PL/pgSQL code: assignment targets must be writable variables, and RETURN, EXIT and CONTINUE must be valid
+//! where they appear.
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use sextant_query::bind::not_a_variable;
 use sextant_query::routine_body::{Code, Kind, read, read_block};
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
-/// The names of a scope; true for constants.
+/// The variable names in one scope, each with a flag that is true for constants.
 #[derive(Default)]
 struct Scope {
     label: Option<String>,
@@ -19,14 +20,14 @@ struct Scope {
 
 struct Checker(Vec<Scope>, Gives);
 
-/// What RETURN may say.
+/// The kind of result that a routine has, which determines the valid forms of RETURN.
 #[derive(Clone, Copy, PartialEq)]
 enum Gives {
     Rows {
         columns: bool,
     },
     Nothing,
-    /// Of a procedure without OUT parameters.
+    /// A procedure without OUT parameters.
     Call,
     Outputs,
     Value,
@@ -44,7 +45,7 @@ impl Gives {
         }
     }
 
-    /// RETURN, with or without a value.
+    /// Checks a RETURN statement.
     fn ask_return(self, has_value: bool) -> SqlResult<()> {
         let which = match (self, has_value) {
             (Gives::Rows { .. }, true) => "function returning set",
@@ -73,7 +74,7 @@ impl Gives {
         Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))
     }
 
-    /// RETURN NEXT, with or without a value.
+    /// Checks a RETURN NEXT statement.
     fn ask_next(self, has_value: bool) -> SqlResult<()> {
         self.ask_rows("RETURN NEXT")?;
         match (self, has_value) {
@@ -89,7 +90,7 @@ impl Gives {
     }
 }
 
-/// Names that every trigger function has.
+/// The variables that are predefined in every trigger function.
 const OF_TRIGGERS: [&str; 12] = [
     "new",
     "old",
@@ -105,7 +106,7 @@ const OF_TRIGGERS: [&str; 12] = [
     "tg_argv",
 ];
 
-/// Looks at the body of a routine, or of DO.
+/// Checks the body of a routine, or of a DO block if `routine` is `None`.
 pub(super) fn check(function: &Function, routine: Option<&RoutineInfo>) -> SqlResult<()> {
     let label = routine.map(|routine| routine.name.clone());
     let mut outer = Scope { label, ..Scope::default() };
@@ -154,7 +155,7 @@ impl Checker {
         all.iter().try_for_each(|target| self.target(target))
     }
 
-    /// 42601 for what is no variable, 22005 for a constant.
+    /// Checks an assignment target. Fails with 42601 if it is not a variable, and with 22005 if it is a constant.
     fn target(&self, target: &ColumnTarget) -> SqlResult<()> {
         let find =
             |scope: &Scope, name: &str| scope.names.iter().rfind(|(own, _)| own == name).map(|one| one.1);
@@ -184,7 +185,7 @@ impl Checker {
         self.within(Scope { label: label.clone(), names, is_loop: true }, |checker| checker.statements(body))
     }
 
-    /// EXIT and CONTINUE: 42601 where there is nothing to leave.
+    /// Checks EXIT or CONTINUE. Fails with 42601 if there is no matching loop or block.
     fn jump(&self, word: &str, label: Option<&String>) -> SqlResult<()> {
         let Some(label) = label else {
             let message = match word {
@@ -248,7 +249,7 @@ impl Checker {
     }
 }
 
-/// Parses the block of a DO statement and checks it for mistakes.
+/// Parses and statically checks the block of a DO statement.
 pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<Code>> {
     let code = read_block(text)?;
     if let Kind::Block(function) = &code.kind {
@@ -257,7 +258,7 @@ pub(crate) fn checked_block(text: &str) -> SqlResult<Arc<Code>> {
     Ok(code)
 }
 
-/// Checks the body of a new routine for mistakes.
+/// Statically checks the body of a new routine.
 pub(crate) fn check_body(routine: &RoutineInfo) -> SqlResult<()> {
     match &read(routine)?.kind {
         Kind::Block(function) => check(function, Some(routine)),

@@ -1,4 +1,4 @@
-//! The names of errors, as PostgreSQL's Appendix A lists them, and which a handler catches.
+//! The error condition names of PostgreSQL's Appendix A, and matching of errors to exception handlers.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -7,10 +7,10 @@ use parking_lot::Mutex;
 use sextant_parser::plpgsql::{Condition, Handler};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// So many codes that are not PostgreSQL's are told apart; of more, all others are P0001.
+/// The maximum number of distinct user-defined SQLSTATEs. Further ones are reported as P0001.
 const OWN_CODES_MAX: usize = 10_000;
 
-/// Names and codes. One that ends in 000 stands for its whole class.
+/// Condition names and their SQLSTATEs. A code that ends in 000 matches its whole class.
 const CONDITIONS: &[(&str, &str)] = &[
     ("sql_statement_not_yet_complete", "03000"),
     ("connection_exception", "08000"),
@@ -207,10 +207,10 @@ const CONDITIONS: &[(&str, &str)] = &[
     ("index_corrupted", "XX002"),
 ];
 
-/// Codes that RAISE made up. They live as long as the process, so there is a limit to them.
+/// The user-defined SQLSTATEs seen so far. They are never freed, so their number is limited.
 static OWN_CODES: LazyLock<Mutex<BTreeSet<&'static str>>> = LazyLock::new(Mutex::default);
 
-/// A code as errors have it.
+/// Interns a SQLSTATE as the static string that errors require.
 fn known_code(code: &str) -> &'static str {
     if let Some((_, known)) = CONDITIONS.iter().find(|(_, known)| *known == code) {
         return known;
@@ -227,7 +227,7 @@ fn known_code(code: &str) -> &'static str {
     }
 }
 
-/// The code that a condition stands for.
+/// Returns the SQLSTATE of a condition.
 pub(super) fn code_of(condition: &Condition) -> SqlResult<&'static str> {
     match condition {
         Condition::Code(code) => Ok(known_code(code)),
@@ -241,7 +241,7 @@ pub(super) fn code_of(condition: &Condition) -> SqlResult<&'static str> {
     }
 }
 
-/// Whether a handler is for an error. OTHERS leaves out what must end a statement.
+/// Whether a handler catches an error. OTHERS does not catch query cancellation or assertion failures.
 pub(super) fn catches(handler: &Handler, error: &SqlError) -> bool {
     let ends = [sqlstate::QUERY_CANCELED, sqlstate::ASSERT_FAILURE];
     handler.conditions.iter().any(|condition| match condition {

@@ -1,5 +1,4 @@
-//! Cursors of PL/pgSQL: queries whose rows are taken one after the other. A variable holds the name of one; what is open belongs to the
-//! transaction (`crate::cursors`).
+//! PL/pgSQL cursor statements. A cursor variable holds only a name; the open cursor belongs to the transaction (`crate::cursors`).
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,7 +16,7 @@ use super::statement::Flow;
 use crate::cursors::RoutineCursor;
 use crate::{Prepared, cursors, has_cursor, take_cursor};
 
-/// The cursors of a call that are declared with a query, by the names of their variables.
+/// The bound cursors (those declared with a query) of one call, by variable name.
 #[derive(Default)]
 pub(super) struct Cursors(HashMap<String, Bound>);
 
@@ -42,7 +41,7 @@ fn missing(name: &str) -> SqlError {
 }
 
 impl Runner<'_> {
-    /// The query of a bound cursor, with what it is given.
+    /// Plans the query of a bound cursor. Returns the plan, its parameter values and its text.
     pub(super) async fn bound_query(
         &mut self,
         name: &str,
@@ -56,7 +55,7 @@ impl Runner<'_> {
         }
         let mut given = Vec::with_capacity(args.len());
         for (arg, (own, ty)) in args.iter().zip(&bound.parameters) {
-            // Pieces have lower numbers.
+            // Set the high bit so that this cache key cannot collide with a fragment ID.
             let holds = self.declared(arg.id | 1 << 31, ty)?;
             let (value, from) = self.value(arg).await?;
             let value = match &holds {
@@ -93,7 +92,7 @@ impl Runner<'_> {
                 let planned = planned.map_err(|error| within_statement(error, &query.text))?;
                 let Ok(planned) = planned else { return Err(SqlError::syntax("OPEN without a query")) };
                 let What::Query(prepared) = &planned.what else {
-                    return Err(SqlError::internal("a value where a query is"));
+                    return Err(SqlError::internal("expected a query, but found an expression"));
                 };
                 (prepared.clone(), self.frame.values(&planned.used))
             }
@@ -125,7 +124,8 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// The name of a cursor that is about to be opened: what its variable says, or one that nobody has. 42P03 when it is open.
+    /// Returns the name for a cursor being opened: the variable's value, or a generated name if that is NULL. Fails with 42P03 if
+    /// the name is in use.
     fn free_name(&self, variable: &str) -> SqlResult<String> {
         let place = self.frame.find(variable).ok_or_else(|| missing(variable))?;
         let is_taken = |name: &str| has_cursor(self.txn, name) || self.ctx.declared_cursor(name).is_some();
@@ -142,7 +142,7 @@ impl Runner<'_> {
         Ok(name.to_owned())
     }
 
-    /// The name of the cursor that a variable holds.
+    /// Returns the cursor name that a variable holds.
     fn cursor_of(&self, variable: &str) -> SqlResult<String> {
         let place = self.frame.find(variable).ok_or_else(|| missing(variable))?;
         let name = self.frame.slots[place].value.as_str();
@@ -195,7 +195,8 @@ impl Runner<'_> {
         })
     }
 
-    /// FOR over a bound cursor, which is open meanwhile: WHERE CURRENT OF means the row that the loop is at.
+    /// Runs a FOR loop over a bound cursor. The cursor is open during the loop, so WHERE CURRENT OF refers to the loop's current
+    /// row.
     pub(super) async fn over_cursor(
         &mut self,
         label: Option<&String>,

@@ -1,7 +1,7 @@
-//! COMMIT, ROLLBACK and SET TRANSACTION in procedures and DO.
+//! COMMIT, ROLLBACK and SET TRANSACTION in procedures and DO blocks.
 //!
-//! The session's transaction is ended, and another one takes its place, in which the statement goes on. That is for statements that stand
-//! alone: within a transaction block, a function or a block with EXCEPTION it is refused.
+//! The session's transaction ends, and the statement continues in a new one. This is allowed only in a standalone statement, not
+//! inside a transaction block, a function, or a block with an EXCEPTION clause.
 
 use crate::settle;
 use sextant_query::TransactionModes;
@@ -23,7 +23,8 @@ impl Runner<'_> {
             settle(self.db, &self.ctx, self.txn).await?;
         }
         let chained = if chain { self.modes("") } else { TransactionModes::default() };
-        // Its modes are known once the settings are those of after the end.
+        // This is a placeholder: the next transaction's modes are known only after the settings have been committed or rolled
+        // back.
         let next = self.txn.successor(self.txn.isolation());
         let ended = std::mem::replace(self.txn, next);
         if commit {
@@ -42,7 +43,7 @@ impl Runner<'_> {
         self.begin_anew(chained.or(self.modes("default_")))
     }
 
-    /// SET TRANSACTION; for the `session`, SET SESSION CHARACTERISTICS.
+    /// Executes SET TRANSACTION, or SET SESSION CHARACTERISTICS if `session` is set.
     pub(super) fn set_transaction(&mut self, session: bool, modes: TransactionModes) -> SqlResult<()> {
         if self.has_just_begun && !session {
             return self.begin_anew(modes.or(self.modes("")));
@@ -54,12 +55,12 @@ impl Runner<'_> {
         modes.settings().try_for_each(set)
     }
 
-    /// What the settings say whose names begin so.
+    /// Reads the transaction modes from the settings whose names start with `prefix`.
     fn modes(&self, prefix: &str) -> TransactionModes {
         TransactionModes::of_settings(|name| self.ctx.setting(&format!("{prefix}{name}")))
     }
 
-    /// Puts a transaction with these modes in the place of one that has done nothing.
+    /// Replaces the current transaction, which must not have done anything yet, with one that has these modes.
     fn begin_anew(&mut self, mut modes: TransactionModes) -> SqlResult<()> {
         if self.db.is_replica() {
             modes.read_only = Some(true);

@@ -1,6 +1,6 @@
-//! Expressions over variables, and values that variables are given.
+//! Evaluation of PL/pgSQL expressions, and assignment to variables.
 //!
-//! An expression that looks at nothing but variables is evaluated as it is; any other is a query of one row.
+//! An expression that references only variables is evaluated directly. Any other expression runs as a single-row query.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -26,10 +26,10 @@ use crate::Prepared;
 use crate::prepare::prepare;
 use crate::routines::plain_cx;
 
-/// Gives a bound expression the form that is wanted.
+/// A callback that converts a bound expression to the required form, for example by adding a cast.
 type Finish<'f> = dyn Fn(&mut Binder<'_>, Typed) -> SqlResult<(Expr, SqlType)> + Sync + 'f;
 
-/// A value as one of another type: by a conversion if there is one, else by its text.
+/// Converts a value to type `to` with an assignment cast if there is one, and otherwise through its text form.
 pub(super) fn fit(value: Datum, from: SqlType, to: SqlType, ctx: &SessionContext) -> SqlResult<Datum> {
     let is_same = from.oid == to.oid || matches!(to.oid, oids::UNKNOWN | oids::RECORD | oids::VOID);
     if value.is_null() || is_same && (to.typmod < 0 || to.typmod == from.typmod) {
@@ -48,18 +48,19 @@ pub(super) fn fit(value: Datum, from: SqlType, to: SqlType, ctx: &SessionContext
     coerce_length(decode_text(&text, to, &formatting)?, to, false)
 }
 
-/// A routine with settings or rights of its own has a session of its own for each call.
+/// Compares session states by value too, because a routine with its own settings or role gets a new state for each call.
 fn is_same(one: &Arc<SessionInfo>, other: &Arc<SessionInfo>) -> bool {
     Arc::ptr_eq(one, other) || one == other
 }
 
-/// Whether it calls a function that sees what its caller sees: only a query of its own sees what was written before it.
+/// Whether an expression calls a non-volatile function. Such a function uses its caller's snapshot, so the expression must run as
+/// a query to see earlier writes.
 fn may_look(expr: &Expr) -> bool {
     expr.any(&mut |part| matches!(part, Expr::Routine(call) if call.volatility() != Volatility::Volatile))
 }
 
 impl Runner<'_> {
-    /// Evaluates something over a row and variables.
+    /// Evaluates a bound expression over `row` and the variables in `used`.
     pub(super) async fn evaluate(&mut self, expr: &Expr, row: &[Datum], used: &[Use]) -> SqlResult<Datum> {
         let params = self.frame.values(used);
         let snapshot = match &self.seen {
@@ -70,9 +71,9 @@ impl Runner<'_> {
         cx.compute(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
     }
 
-    /// What is kept of a piece, if it still is as it was.
+    /// Returns the cached plan of a code fragment, if it is still valid.
     fn kept(&mut self, id: u32) -> Option<Arc<Planned>> {
-        // Rows that are given as tables are part of the plan.
+        // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
         let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
         let is_current = planned.version == self.db.catalog.version(Some(&*self.txn))
@@ -81,7 +82,7 @@ impl Runner<'_> {
         is_current.then_some(planned)
     }
 
-    /// A cached plan that is still current once its tables are locked.
+    /// Returns a cached plan if it is still valid after its tables have been locked.
     pub(super) async fn kept_and_locked(&mut self, id: u32) -> SqlResult<Option<Arc<Planned>>> {
         let Some(planned) = self.kept(id) else { return Ok(None) };
         let is_current = match &planned.what {
@@ -109,7 +110,7 @@ impl Runner<'_> {
         Ok(binder)
     }
 
-    /// An expression that is ready to run; `finish` gives it the form that is wanted.
+    /// Returns the plan of an expression, from the cache if possible. `finish` converts the bound expression to the required form.
     async fn planned(&mut self, fragment: &Fragment, finish: &Finish<'_>) -> SqlResult<Arc<Planned>> {
         if let Some(kept) = self.kept_and_locked(fragment.id).await? {
             return Ok(kept);
@@ -146,7 +147,7 @@ impl Runner<'_> {
         Ok(self.keep(id, prepared.version(), prepared.used.clone(), What::Query(prepared)))
     }
 
-    /// A value, and its type.
+    /// Evaluates an expression and returns its value and type.
     pub(super) async fn value(&mut self, fragment: &Fragment) -> SqlResult<(Datum, SqlType)> {
         let planned = self.planned(fragment, &|_, typed| Ok((typed.expr, typed.ty))).await?;
         self.value_of(&planned).await
@@ -156,11 +157,11 @@ impl Runner<'_> {
         match &planned.what {
             What::Value(expr, ty) => Ok((self.evaluate(expr, &[], &planned.used).await?, *ty)),
             What::Query(prepared) => self.one_value(prepared, &planned.used).await,
-            What::Declared(_) => Err(SqlError::internal("a declaration where a value is")),
+            What::Declared(_) => Err(SqlError::internal("expected an expression, but found a declaration")),
         }
     }
 
-    /// The value of a query of one column: NULL without a row.
+    /// Runs a single-column query and returns its one value, or NULL if it returns no row.
     pub(super) async fn one_value(
         &mut self,
         prepared: &Arc<Prepared>,
@@ -180,7 +181,7 @@ impl Runner<'_> {
         Ok((value.unwrap_or_default(), ty))
     }
 
-    /// A value as one of a type.
+    /// Evaluates an expression and converts the result to `ty`.
     pub(super) async fn value_as(&mut self, fragment: &Fragment, ty: SqlType) -> SqlResult<Datum> {
         let finish = |binder: &mut Binder<'_>, typed| Ok((binder.as_variable(typed, ty)?, ty));
         let planned = self.planned(fragment, &finish).await?;
@@ -188,12 +189,12 @@ impl Runner<'_> {
         fit(value, from, ty, &self.ctx)
     }
 
-    /// Whether a condition is true.
+    /// Evaluates a condition. NULL counts as false.
     pub(super) async fn condition(&mut self, fragment: &Fragment) -> SqlResult<bool> {
         Ok(self.value_as(fragment, SqlType::BOOL).await?.is_true())
     }
 
-    /// A value as text; `None` for NULL.
+    /// Evaluates an expression as text, or `None` for NULL.
     pub(super) async fn text(&mut self, fragment: &Fragment) -> SqlResult<Option<String>> {
         let (value, ty) = self.value(fragment).await?;
         Ok((!value.is_null()).then(|| self.shown(&value, ty)))
@@ -204,7 +205,7 @@ impl Runner<'_> {
         text_of(value, ty, &self.ctx.formatting(&names))
     }
 
-    /// `target := value`
+    /// Executes `target := value`.
     pub(super) async fn assign(&mut self, target: &ColumnTarget, value: &Fragment) -> SqlResult<()> {
         let (place, names, path) = target_of(&self.frame.scopes, target)?;
         let scalar = match &self.frame.slots[place].holds {
@@ -241,7 +242,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Gives a variable, or a part of it, a value of some type.
+    /// Assigns a value of type `from` to a variable, or to one of its fields or elements.
     pub(super) async fn put(&mut self, target: &ColumnTarget, value: Datum, from: SqlType) -> SqlResult<()> {
         let (place, names, path) = target_of(&self.frame.scopes, target)?;
         match path {
@@ -294,7 +295,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Gives a variable for rows the values of a row, by their order. What is left over counts for nothing, what lacks is NULL.
+    /// Assigns a row to a row or record variable by position. Extra values are ignored, and missing ones become NULL.
     pub(super) async fn put_row(
         &mut self,
         place: usize,
@@ -317,7 +318,7 @@ impl Runner<'_> {
         self.set(place, Datum::record(to.clone(), row)).await
     }
 
-    /// Gives a variable a value of its own type.
+    /// Assigns a value that already has the variable's type, checking CONSTANT, NOT NULL and domain constraints.
     pub(super) async fn set(&mut self, place: usize, value: Datum) -> SqlResult<()> {
         let slot: &Slot = &self.frame.slots[place];
         slot.check(&value)?;
@@ -331,7 +332,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Gives targets the columns of a row: one that holds rows gets all of it.
+    /// Assigns the columns of a row to `targets`. A single row or record variable receives the whole row.
     pub(super) async fn put_all(
         &mut self,
         targets: &[ColumnTarget],
@@ -352,7 +353,7 @@ impl Runner<'_> {
                     let nulls = vec![Datum::Null; to.as_ref().unwrap_or(&shape).fields.len()];
                     return self.set(place, Datum::record(to.unwrap_or(shape), nulls)).await;
                 };
-                // One column that is a row is that row.
+                // A single composite column is treated as the row itself.
                 if let ([Datum::Record(record)], Some(field)) = (&row[..], shape.fields.first())
                     && field.ty.is_row()
                 {
@@ -371,14 +372,14 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// What a declared variable of this type holds.
+    /// Resolves the declared type of a variable.
     pub(super) fn declared(&mut self, id: u32, ty: &DataType) -> SqlResult<Holds> {
         if let Some(kept) = self.kept(id)
             && let What::Declared(holds) = &kept.what
         {
             return Ok(holds.clone());
         }
-        // The type of another variable is known only here, not to the binder.
+        // The binder does not know the types of other variables, so resolve `%TYPE` here.
         if let DataType::Collated(of, collation) = ty
             && let DataType::Of(names) = &**of
             && self.frame.variables().find(names).is_some()
@@ -413,7 +414,7 @@ impl Runner<'_> {
         Ok(holds)
     }
 
-    /// Rows that a function gives with RETURN NEXT and RETURN QUERY.
+    /// Appends rows to the result of a set-returning function.
     pub(super) async fn give_all(&mut self, rows: RowBatch) -> SqlResult<()> {
         let Some(returned) = &mut self.rows else { return Ok(()) };
         let snapshot = self.txn.snapshot();

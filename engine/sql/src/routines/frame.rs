@@ -1,4 +1,4 @@
-//! The variables of one call.
+//! The variables and scopes of one routine call.
 
 use std::sync::Arc;
 
@@ -7,37 +7,38 @@ use sextant_query::bind::{GivenTable, Use, VariableNames, VariableType, Variable
 use sextant_query::expr::DomainRules;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
-/// What a variable can hold.
+/// The declared type of a PL/pgSQL variable.
 #[derive(Debug, Clone)]
 pub(super) enum Holds {
-    /// A value of a type, maybe of a domain.
+    /// A scalar type, with its constraints if it is a domain.
     Value(SqlType, Option<Arc<DomainRules>>),
-    /// A row of this shape.
+    /// A row type with fixed columns.
     Row(Arc<RowShape>),
-    /// Any row.
+    /// A `record`, which takes the type of the row assigned to it.
     Record,
 }
 
-/// A variable.
+/// A PL/pgSQL variable and its current value.
 #[derive(Debug, Clone)]
 pub(super) struct Slot {
     pub(super) name: String,
     pub(super) holds: Holds,
     pub(super) value: Datum,
-    /// Of the row that a record holds.
+    /// The row type currently held, if this is a `record` variable.
     pub(super) shape: Option<Arc<RowShape>>,
     pub(super) constant: bool,
     pub(super) not_null: bool,
 }
 
-/// See the module. Blocks add variables at the end and take them away, so each has the same place whenever the routine is called.
+/// The variables of one routine call. Blocks push and pop variables like a stack, so each variable has the same slot index in
+/// every call.
 #[derive(Debug, Default)]
 pub(super) struct Frame {
     pub(super) slots: Vec<Slot>,
     pub(super) scopes: Vec<VariableNames>,
     pub(super) arguments: Vec<usize>,
     pub(super) conflict: Conflict,
-    /// What a trigger names as tables.
+    /// The transition tables of a trigger.
     pub(super) tables: Vec<GivenTable>,
 }
 
@@ -62,7 +63,7 @@ impl Slot {
         }
     }
 
-    /// The fields that it has now.
+    /// Returns the variable's current row type, or `None` for a scalar or an unassigned record.
     pub(super) fn fields(&self) -> Option<&Arc<RowShape>> {
         match &self.holds {
             Holds::Value(..) => None,
@@ -71,7 +72,7 @@ impl Slot {
         }
     }
 
-    /// Refuses what may not be written, or not this.
+    /// Rejects an assignment to a constant, or of NULL to a NOT NULL variable.
     pub(super) fn check(&self, value: &Datum) -> SqlResult<()> {
         if self.constant {
             let message = format!("variable \"{}\" is declared CONSTANT", self.name);
@@ -87,7 +88,7 @@ impl Slot {
 }
 
 impl Frame {
-    /// A new name in the innermost scope; its place.
+    /// Adds a variable to the innermost scope and returns its slot index.
     pub(super) fn declare(&mut self, slot: Slot) -> usize {
         let place = self.slots.len();
         if let Some(scope) = self.scopes.last_mut() {
@@ -97,14 +98,14 @@ impl Frame {
         place
     }
 
-    /// Another name for a variable.
+    /// Adds a name for an existing slot to the innermost scope.
     pub(super) fn name(&mut self, name: &str, place: usize) {
         if let Some(scope) = self.scopes.last_mut() {
             scope.all.push((name.to_owned(), place));
         }
     }
 
-    /// Opens a scope; what closes it again.
+    /// Opens a scope. Returns the mark to pass to `close`.
     pub(super) fn open(&mut self, label: Option<&str>) -> (usize, usize) {
         let before = (self.scopes.len(), self.slots.len());
         self.scopes.push(VariableNames { label: label.map(str::to_owned), all: Vec::new() });
@@ -116,7 +117,7 @@ impl Frame {
         self.slots.truncate(slots);
     }
 
-    /// What statements can name now.
+    /// Returns the variables that statements can currently reference.
     pub(super) fn variables(&self) -> Variables {
         Variables {
             scopes: self.scopes.clone(),
@@ -127,18 +128,18 @@ impl Frame {
         }
     }
 
-    /// What a text that is run can name: the tables that are given, if there are any.
+    /// Returns the names visible to dynamic SQL: only the transition tables, if there are any.
     pub(super) fn only_tables(&self) -> Option<Arc<Variables>> {
         let given = || Variables { tables: self.tables.clone(), ..Variables::default() };
         (!self.tables.is_empty()).then(|| Arc::new(given()))
     }
 
-    /// What the variables that a statement uses are now.
+    /// Returns the current types of the variables that a statement uses.
     pub(super) fn types_of(&self, used: &[Use]) -> Vec<VariableType> {
         used.iter().map(|one| self.slots[one.variable].of_type()).collect()
     }
 
-    /// Whether they still are what they were.
+    /// Whether the variables in `used` still have these types.
     pub(super) fn are(&self, used: &[Use], types: &[VariableType]) -> bool {
         used.iter().zip(types).all(|(one, ty)| match (self.slots.get(one.variable), ty) {
             (Some(Slot { holds: Holds::Value(own, _), .. }), VariableType::Value(ty)) => own == ty,
@@ -150,7 +151,7 @@ impl Frame {
         })
     }
 
-    /// The values that a statement is given.
+    /// Returns the current values of the variables in `used`, as statement parameters.
     pub(super) fn values(&self, used: &[Use]) -> Vec<Datum> {
         let value = |one: &Use| {
             let value = &self.slots[one.variable].value;
@@ -162,7 +163,7 @@ impl Frame {
         used.iter().map(value).collect()
     }
 
-    /// The place of a variable by one name.
+    /// Returns the slot index of the innermost variable with this unqualified name.
     pub(super) fn find(&self, name: &str) -> Option<usize> {
         let in_scope =
             |scope: &VariableNames| scope.all.iter().rfind(|(own, _)| own == name).map(|one| one.1);

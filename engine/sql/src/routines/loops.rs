@@ -1,4 +1,4 @@
-//! Loops of PL/pgSQL.
+//! PL/pgSQL loops: LOOP, WHILE, FOR and FOREACH.
 
 use std::sync::Arc;
 
@@ -24,13 +24,13 @@ use crate::routines::plain_cx;
 const FIRST_PREFETCH: usize = 10;
 const PREFETCH: usize = 50;
 
-/// What a turn of a loop leads to.
+/// What a loop does after one iteration.
 pub(super) enum Turn {
-    /// The next one.
+    /// Run the next iteration.
     Again,
-    /// What is behind the loop.
+    /// Leave the loop and continue after it.
     Over,
-    /// Something further out.
+    /// Leave the loop and pass the control flow to an enclosing statement.
     Away(Flow),
 }
 
@@ -58,7 +58,7 @@ impl Runner<'_> {
                 let planned = planned.map_err(|error| within_statement(error, &query.text))?;
                 let Ok(planned) = planned else { return Err(SqlError::syntax("FOR without a query")) };
                 let What::Query(prepared) = &planned.what else {
-                    return Err(SqlError::internal("a value where a query is"));
+                    return Err(SqlError::internal("expected a query, but found an expression"));
                 };
                 let params = self.frame.values(&planned.used);
                 self.over_rows(label.as_ref(), targets, (prepared, params, &query.text), body).await
@@ -76,7 +76,7 @@ impl Runner<'_> {
             K::ForEach { label, targets, slice, array, body } => {
                 self.over_elements(label.as_ref(), targets, (*slice, array), body).await
             }
-            _ => Err(SqlError::internal("a loop that is none")),
+            _ => Err(SqlError::internal("expected a loop statement")),
         }
     }
 
@@ -98,7 +98,7 @@ impl Runner<'_> {
         body: &[Statement],
     ) -> SqlResult<Flow> {
         loop {
-            // An empty loop never waits by itself.
+            // Yield explicitly, because an empty loop body never would.
             turn::give_way().await;
             if let Some(condition) = condition
                 && !self.condition(condition).await?
@@ -216,7 +216,7 @@ impl Runner<'_> {
         Ok(leads)
     }
 
-    /// Returns the next `count` rows or more, or as many as are left.
+    /// Returns at least `count` more rows, or all remaining rows if there are fewer.
     async fn fetch_at_least(
         &mut self,
         execution: &mut Execution,
@@ -231,7 +231,7 @@ impl Runner<'_> {
         Ok(Some(rows))
     }
 
-    /// All rows of a query whose transaction may end before they were looked at.
+    /// Materializes all rows of a query, because the loop body may end the transaction.
     async fn read_all(&mut self, execution: &mut Execution, width: usize) -> SqlResult<ReturnedRows> {
         let mut all = Returned::new(width);
         while let Some(batch) = execution.next_batch(self.txn).await? {

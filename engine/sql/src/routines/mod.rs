@@ -1,26 +1,28 @@
-//! Functions, procedures, triggers and DO being run.
+//! The interpreter for SQL and PL/pgSQL functions, procedures, triggers and DO blocks.
 //!
-//! An expression that calls a routine asks for it, and is evaluated again when that has run ([`sextant_query::expr::Callee`]). A routine runs
-//! statements as a session does, in the transaction around it: each is planned once a session and sees what came before it. One that
-//! is not volatile sees what the statement sees that calls it.
+//! An expression that calls a routine requests the call, and is evaluated again once the result is available
+//! ([`sextant_query::expr::Callee`]). A routine runs its statements as a session does, in the surrounding transaction: each is
+//! planned once per session and sees the effects of earlier ones. A non-volatile routine uses the snapshot of the calling
+//! statement.
 //!
-//! What must hold: whoever runs a routine leaves the statement that calls it first ([`sextant_tables::txn::Transaction::suspend`]), so
-//! that statement goes on where it was; and gives way as all long work does.
+//! Invariants: the calling statement is suspended before a routine runs ([`sextant_tables::txn::Transaction::suspend`]), so that
+//! it resumes where it was. A routine yields regularly, like all long-running work.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `check` | what is wrong with a block whoever runs it |
-//! | `plans` | what a session keeps of their statements |
-//! | `sql` | functions in SQL |
-//! | `runner` | calls, their results, and errors' context |
-//! | `frame` | variables |
-//! | `evaluate` | expressions and queries over variables |
-//! | `block`, `statement`, `loops`, `queries`, `cursor` | PL/pgSQL |
-//! | `settings` | SET of a routine, and within one |
+//! | `runner` | calls, their results, and error context |
+//! | `sql` | SQL-language functions |
+//! | `trigger` | calls of trigger and event trigger functions |
+//! | `check` | static checks of PL/pgSQL code |
+//! | `plans` | the per-session plan cache |
+//! | `frame` | variables and scopes |
+//! | `evaluate`, `parts` | expressions, and assignment to variables and their elements |
+//! | `block`, `statement`, `loops` | PL/pgSQL blocks and control flow |
+//! | `queries`, `cursor` | SQL statements and cursors in PL/pgSQL |
+//! | `procedure` | the OUT parameters of CALL |
+//! | `raise`, `conditions` | raising and catching errors |
+//! | `settings` | settings changed while a routine runs |
 //! | `ending` | COMMIT, ROLLBACK and SET TRANSACTION |
-//! | `raise`, `conditions` | errors that are raised and caught |
-//! | `procedure` | where CALL puts what it gives |
-//! | `trigger` | calls of trigger functions |
 
 mod block;
 mod check;
@@ -56,7 +58,7 @@ use sextant_volume::BoxFuture;
 pub(crate) use sql::check_result;
 pub(crate) use trigger::fire_event;
 
-/// The interpreter for SQL and PL/pgSQL routines, as the executor sees it.
+/// The executor's interface to the interpreter for SQL and PL/pgSQL routines.
 struct Interpreter;
 
 impl Routines for Interpreter {
@@ -101,7 +103,7 @@ pub(crate) fn plain_cx<'a>(
     Cx::new(db, ctx, txn, snapshot, &Interpreter)
 }
 
-/// Runs the block of DO.
+/// Runs a DO block.
 pub(crate) fn run_block<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -111,7 +113,7 @@ pub(crate) fn run_block<'a>(
     Box::pin(runner::run_block(db, ctx, txn, code))
 }
 
-/// A statement that only the session can run.
+/// Returns the error for a statement that is not supported inside a function.
 fn refused(what: &str) -> SqlError {
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("{what} is not supported in a function"))
 }

@@ -1,4 +1,4 @@
-//! Assignments to a part of a variable, `a[i] := 1`, whose subscripts may be queries.
+//! Assignment to an element or field of a variable, such as `a[i] := 1`. Subscripts may contain subqueries.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use super::runner::Runner;
 use crate::prepare::prepare;
 
 impl Runner<'_> {
-    /// What a variable becomes when a part of it gets a value.
+    /// Returns the variable's new value after assigning `value` to the part at `path`.
     pub(super) async fn with_part(
         &mut self,
         names: &[String],
@@ -28,11 +28,11 @@ impl Runner<'_> {
                 self.bound_part(names, &settled, from)?
             }
         };
-        let (expr, used) = bound.ok_or_else(|| SqlError::internal("a subscript that no query can settle"))?;
+        let (expr, used) = bound.ok_or_else(|| SqlError::internal("could not evaluate a subscript in an assignment target"))?;
         self.evaluate(&expr, &[value], &used).await
     }
 
-    /// `None` where queries in the subscripts are to run first.
+    /// Binds the assignment. Returns `None` if the subscripts contain subqueries, which must be evaluated first.
     fn bound_part(
         &mut self,
         names: &[String],
@@ -46,7 +46,7 @@ impl Runner<'_> {
         Ok(is_ready.then(|| (expr, std::mem::take(&mut binder.used))))
     }
 
-    /// The path with the values of its subscripts.
+    /// Returns `path` with each subscript replaced by its value.
     async fn settled(&mut self, path: &[PathStep]) -> SqlResult<Vec<PathStep>> {
         let mut settled = path.to_vec();
         for step in &mut settled {

@@ -1,4 +1,5 @@
-//! What a session keeps of the statements of routines: their plans, as long as the catalog and its settings are the same.
+//! The per-session cache of plans for routine statements. A plan stays valid while the catalog and the session's settings are
+//! unchanged.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,37 +13,37 @@ use sextant_values::SqlType;
 use super::frame::Holds;
 use crate::Prepared;
 
-/// So many statements are kept; when there are more all are forgotten.
+/// The maximum number of cached plans. The cache is cleared when it is full.
 const PLANS_MAX: usize = 4000;
 
-/// A program's number, and a piece's in it.
+/// A cache key: the number of a routine's compiled code, and the ID of a fragment in it.
 pub(super) type Place = (u64, u32);
 
-/// See the module.
+/// A session's cache of plans for routine statements and expressions.
 #[derive(Default)]
 pub(crate) struct Plans(Mutex<HashMap<Place, Arc<Planned>>>);
 
-/// A piece of a program that is ready to run.
+/// The plan of one statement, expression or declaration in a routine.
 pub(super) struct Planned {
-    /// The catalog and the settings that it was made for.
+    /// The catalog version at planning time. `session` holds the settings at that time.
     pub(super) version: u64,
     pub(super) session: Arc<SessionInfo>,
-    /// The variables that it uses, and what they were.
+    /// The variables that the plan uses. `types` holds their types at planning time.
     pub(super) used: Vec<Use>,
     pub(super) types: Vec<VariableType>,
     pub(super) what: What,
 }
 
 pub(super) enum What {
-    /// An expression that looks at nothing but variables.
+    /// An expression that references only variables.
     Value(Expr, SqlType),
     Query(Arc<Prepared>),
-    /// What a declared variable holds.
+    /// The resolved type of a declared variable.
     Declared(Holds),
 }
 
 impl Plans {
-    /// Returns the plans of a session.
+    /// Returns the plan cache of a session.
     pub(super) fn of(ctx: &SessionContext) -> &Plans {
         ctx.plans().get_or_init(Plans::default)
     }

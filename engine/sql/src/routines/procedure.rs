@@ -1,11 +1,11 @@
-//! CALL within PL/pgSQL: what a procedure gives goes into the variables that stand for its OUT and INOUT parameters.
+//! CALL in PL/pgSQL: assigns a procedure's results to the variables passed for its OUT and INOUT parameters.
 
 use sextant_catalog::RoutineInfo;
 use sextant_parser::ast::{ColumnTarget, ExprKind, FunctionCall, PathStep};
 use sextant_parser::plpgsql::Into;
 use sextant_values::{SqlError, SqlResult};
 
-/// These variables, in the order of the parameters; `None` for a procedure that gives nothing.
+/// Returns the target variables in parameter order, or `None` if the procedure has no output parameters.
 pub(super) fn outputs(procedure: &RoutineInfo, call: &FunctionCall) -> SqlResult<Option<Into>> {
     let mut targets = Vec::new();
     for (n, parameter) in procedure.parameters.iter().enumerate().filter(|(_, one)| one.way.is_output()) {

@@ -1,4 +1,4 @@
-//! Statements of SQL within PL/pgSQL.
+//! SQL statements inside PL/pgSQL.
 
 use std::sync::Arc;
 
@@ -15,13 +15,13 @@ use super::{procedure, refused};
 use crate::prepare::{Execution, execute, prepare};
 use crate::{Prepared, reindex, vacuum};
 
-/// The columns of a result as those of a row.
+/// Returns the record type of a result with these columns.
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
     let field = |column: &Column| RowField { name: column.name.clone(), ty: column.ty };
     Arc::new(RowShape { ty: sextant_values::SqlType::RECORD, fields: columns.iter().map(field).collect() })
 }
 
-/// SHOW of a setting as a query that gives it; any other statement as it is.
+/// Rewrites `SHOW name` as an equivalent query. Returns other statements unchanged.
 fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
     match &statement.kind {
         StatementKind::Show(name) if name != "all" => {
@@ -32,7 +32,7 @@ fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
     }
 }
 
-/// Why a statement is not run, if it is not.
+/// Returns the error for a statement that is not allowed in PL/pgSQL, or `None` if it is allowed.
 pub(super) fn not_here(kind: &StatementKind) -> Option<SqlError> {
     use StatementKind as K;
     let message = match kind {
@@ -49,7 +49,7 @@ pub(super) fn not_here(kind: &StatementKind) -> Option<SqlError> {
 }
 
 impl Runner<'_> {
-    /// Starts a planned statement, which may only read if the function may.
+    /// Starts a planned statement. Rejects writes in a non-volatile function or a read-only transaction.
     pub(super) fn execution(&mut self, prepared: &Arc<Prepared>, params: Vec<Datum>) -> SqlResult<Execution> {
         self.has_just_begun = false;
         if self.seen.is_some()
@@ -65,7 +65,7 @@ impl Runner<'_> {
         Ok(execution.seeing(self.seen.clone()))
     }
 
-    /// A statement that is ready to run; `None` for one that has no plan.
+    /// Plans a statement. A utility statement, which has no plan, is returned parsed in the inner `Err`.
     pub(super) async fn statement_planned(
         &mut self,
         fragment: &Fragment,
@@ -73,7 +73,7 @@ impl Runner<'_> {
         self.planned_with(fragment, false).await
     }
 
-    /// The same of a cursor's query, whose rows say where they are in their tables.
+    /// Plans a cursor's query, whose rows also carry their row IDs for WHERE CURRENT OF.
     pub(super) async fn cursor_planned(
         &mut self,
         fragment: &Fragment,
@@ -103,7 +103,7 @@ impl Runner<'_> {
         Ok(Ok(self.keep(fragment.id, version, used, What::Query(prepared))))
     }
 
-    /// A statement of the text.
+    /// Runs a static SQL statement.
     pub(super) async fn sql(&mut self, fragment: &Fragment, into: Option<&Into>) -> SqlResult<()> {
         let result = self.run_sql(fragment, into).await;
         result.map_err(|error| within_statement(error, &fragment.text))
@@ -113,7 +113,7 @@ impl Runner<'_> {
         match self.statement_planned(fragment).await? {
             Ok(planned) => {
                 let What::Query(prepared) = &planned.what else {
-                    return Err(SqlError::internal("a value where a statement is"));
+                    return Err(SqlError::internal("expected a statement, but found an expression"));
                 };
                 self.run_prepared(prepared, &planned.used, into).await
             }
@@ -137,7 +137,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Runs a statement to its end; INTO takes the first row. Without it rows are refused, or left out.
+    /// Runs a statement and assigns its first row to `into`. Without INTO, result rows are an error unless `discards` is set.
     pub(super) async fn run_with(
         &mut self,
         prepared: &Arc<Prepared>,
@@ -156,7 +156,7 @@ impl Runner<'_> {
             });
         }
         let is_query = matches!(prepared.kind, StatementKind::Query);
-        // Of the rows that EXECUTE changes the first counts, of others there may be one.
+        // A static data-modifying statement with INTO may return at most one row. With EXECUTE, the first row is used.
         let is_strict = into.is_some_and(|into| into.strict || !is_query && !discards);
         let mut execution = self.execution(prepared, params)?;
         let (mut first, mut count) = (None, 0_u64);
@@ -165,7 +165,7 @@ impl Runner<'_> {
             if into.is_some() && first.is_none() {
                 first = batch.into_rows().next();
             }
-            // More than one row matters only to STRICT.
+            // Only STRICT needs to know whether there is a second row.
             if is_query && into.is_some() && (!is_strict || count > 1) {
                 break;
             }
@@ -191,7 +191,7 @@ impl Runner<'_> {
         self.put_all(&into.targets, &shape_of(&prepared.columns), first).await
     }
 
-    /// FOUND with its place, for statements that leave it alone.
+    /// Returns the slot and value of FOUND, to restore after statements that must not change it.
     fn save_found(&self) -> Option<(usize, Datum)> {
         self.frame.find("found").map(|place| (place, self.frame.slots[place].value.clone()))
     }
@@ -209,7 +209,7 @@ impl Runner<'_> {
         }
     }
 
-    /// PERFORM.
+    /// Executes PERFORM.
     pub(super) async fn perform(&mut self, fragment: &Fragment) -> SqlResult<()> {
         let text = format!("SELECT {}", fragment.text.trim());
         let planned = match self.kept_and_locked(fragment.id).await? {
@@ -218,19 +218,19 @@ impl Runner<'_> {
                 let query = Fragment { text: text.clone(), id: fragment.id };
                 match self.statement_planned(&query).await.map_err(|error| within_statement(error, &text))? {
                     Ok(planned) => planned,
-                    Err(_) => return Err(SqlError::internal("PERFORM of no query")),
+                    Err(_) => return Err(SqlError::internal("the argument of PERFORM is not a query")),
                 }
             }
         };
         let What::Query(prepared) = &planned.what else {
-            return Err(SqlError::internal("a value where a statement is"));
+            return Err(SqlError::internal("expected a statement, but found an expression"));
         };
         let params = self.frame.values(&planned.used);
         let result = self.run_with(prepared, params, None, true).await;
         result.map_err(|error| within_statement(error, &text))
     }
 
-    /// What USING gives, and its types.
+    /// Evaluates the USING arguments and returns their values and type OIDs.
     pub(super) async fn arguments(&mut self, using: &[Fragment]) -> SqlResult<(Vec<Datum>, Vec<u32>)> {
         let (mut values, mut types) = (Vec::new(), Vec::new());
         for one in using {
@@ -241,7 +241,7 @@ impl Runner<'_> {
         Ok((values, types))
     }
 
-    /// The text that EXECUTE runs.
+    /// Evaluates the command string of EXECUTE.
     pub(super) async fn dynamic_text(&mut self, query: &Fragment) -> SqlResult<String> {
         self.text(query).await?.ok_or_else(|| {
             let message = "query string argument of EXECUTE is null";
@@ -249,7 +249,7 @@ impl Runner<'_> {
         })
     }
 
-    /// EXECUTE.
+    /// Runs the dynamic SQL of an EXECUTE statement.
     pub(super) async fn dynamic(
         &mut self,
         query: &Fragment,
@@ -287,7 +287,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// A statement that steers the session, as far as a function may.
+    /// Runs a utility statement such as SET or NOTIFY, if it is allowed in a function.
     pub(super) async fn steer(&mut self, statement: &ParsedStatement) -> SqlResult<()> {
         self.has_just_begun &=
             matches!(statement.kind, StatementKind::SetTransaction { .. } | StatementKind::Set { .. });
@@ -318,7 +318,7 @@ impl Runner<'_> {
                     .inspect(|channels| channels.unlisten((channel != "*").then_some(channel)));
                 Ok(())
             }
-            // A replica has the statistics of its writer.
+            // ANALYZE does nothing on a replica, which uses the writer's statistics.
             StatementKind::Vacuum(spec) if !spec.vacuum && self.db.is_replica() => Ok(()),
             StatementKind::Vacuum(spec) if !spec.vacuum => {
                 vacuum(self.db, &self.ctx, Some(self.txn), spec).await.map(drop)
@@ -345,7 +345,7 @@ impl Runner<'_> {
     }
 }
 
-/// An error of a statement that the client has not sent.
+/// Adds the `SQL statement "..."` context to an error and removes its position, because the client did not send that text.
 pub(super) fn within_statement(error: SqlError, text: &str) -> SqlError {
     error.unplaced().within(format!("SQL statement \"{}\"", text.trim()))
 }

@@ -65,14 +65,14 @@ impl Runner<'_> {
             Level::Warning => "WARNING",
             Level::Notice => "NOTICE",
             Level::Info => "INFO",
-            // These go to the server's log by default, which is not a client's matter.
+            // By default these levels are not sent to the client, so they are discarded.
             Level::Log | Level::Debug => return Ok(()),
         };
         self.ctx.tell(Notice { severity, fields: error });
         Ok(())
     }
 
-    /// The message with its arguments in the places of `%`.
+    /// Returns the message with each `%` replaced by the next argument.
     async fn formatted(&mut self, format: &str, raise: &Raise) -> SqlResult<String> {
         let (mut message, mut args) = (String::with_capacity(format.len()), raise.args.iter());
         let mut parts = format.chars().peekable();

@@ -1,4 +1,4 @@
-//! One call: its variables, its result, and where it was when an error happened.
+//! Runs one routine call: sets up its variables, collects its result, and adds context to errors.
 
 use std::sync::Arc;
 
@@ -21,51 +21,51 @@ use super::statement::Flow;
 use crate::check;
 use crate::routines::plain_cx;
 
-/// What a call came to.
+/// The result of a routine call.
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) value: Datum,
     pub(super) rows: Option<ReturnedRows>,
 }
 
-/// What a call is to give.
+/// The type and form of the result that a call must return.
 pub(super) struct Wanted {
     pub(super) ty: SqlType,
-    /// The columns of a result that has several.
+    /// The result columns, if the result is a row.
     pub(super) columns: Option<Arc<RowShape>>,
     pub(super) gives_rows: bool,
-    /// Its OUT parameters are its result.
+    /// The slot indexes of the OUT parameters, which form the result.
     pub(super) outputs: Vec<usize>,
     pub(super) is_trigger: bool,
 }
 
-/// A routine being run.
+/// The state of one running routine call.
 pub(super) struct Runner<'a> {
     pub(super) db: &'a Arc<OpenDatabase>,
     pub(super) ctx: SessionContext,
     pub(super) txn: &'a mut Transaction,
-    /// What it sees if it only reads.
+    /// The calling statement's snapshot, if the routine is not volatile.
     pub(super) seen: Option<Snapshot>,
     pub(super) code: Arc<Code>,
     pub(super) frame: Frame,
     pub(super) wanted: Wanted,
     pub(super) value: Datum,
     pub(super) rows: Option<Returned>,
-    /// Rows that the last statement was about.
+    /// The number of rows that the last statement processed (ROW_COUNT).
     pub(super) count: u64,
-    /// Errors that are being handled, the innermost last.
+    /// The errors that exception handlers are currently handling, innermost last.
     pub(super) caught: Vec<SqlError>,
-    /// An error on its way out has its place.
+    /// Whether the propagating error already has this routine's context line.
     pub(super) is_placed: bool,
-    /// It has ended a transaction, and done nothing in the next one but to set its modes.
+    /// Whether the routine has just started a new transaction and at most set its modes.
     pub(super) has_just_begun: bool,
-    /// As errors call it.
+    /// The routine's name as shown in error context.
     pub(super) name: String,
     pub(super) cursors: Cursors,
 }
 
 impl Wanted {
-    /// Of a call.
+    /// Returns the expected result of a call to `callee`.
     fn of(callee: &Callee, declared: Option<&Arc<RowShape>>, names: &Names<'_>) -> Wanted {
         let ty = callee.result;
         let of_type = || if ty.is_composite() { names.row_shape(ty.oid) } else { None };
@@ -78,13 +78,14 @@ impl Wanted {
         }
     }
 
-    /// How wide its rows are.
+    /// Returns the number of result columns.
     pub(super) fn width(&self) -> usize {
         self.columns.as_ref().map_or(1, |shape| shape.fields.len())
     }
 }
 
-/// Calls a function. With `rows` all that it gives is wanted as rows, of these columns if the statement declares some.
+/// Calls a routine. If `rows` is `Some`, the result is returned as rows, with the column definition list of the calling statement
+/// if it has one.
 pub(super) async fn run(
     callee: &Arc<Callee>,
     args: Vec<Datum>,
@@ -92,7 +93,7 @@ pub(super) async fn run(
     cx: &mut Cx<'_>,
 ) -> SqlResult<Outcome> {
     let routine = &callee.routine;
-    // It may look for rows that the statement has inserted.
+    // Finish any pending bulk load, because the routine may read rows that the statement has inserted.
     loading::settle(cx.txn).await?;
     if check::implements(routine) {
         let rows = Box::pin(check::run(routine, &args, cx)).await?;
@@ -133,7 +134,7 @@ pub(super) async fn run(
     outcome.map_err(SqlError::unplaced)
 }
 
-/// Runs DO.
+/// Runs a DO block.
 pub(super) async fn run_block(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -183,7 +184,7 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Declares the parameters, with what the call gives them.
+    /// Declares the parameters as variables, initialized with the arguments.
     fn enter(&mut self, callee: &Callee, args: Vec<Datum>) {
         let routine = &callee.routine;
         self.frame.open(Some(&routine.name));
@@ -217,7 +218,7 @@ impl<'a> Runner<'a> {
         self.frame.declare(Slot::new("found", holds, Datum::Bool(false)));
     }
 
-    /// What a variable of a type holds.
+    /// Returns the kind of variable that holds values of type `ty`.
     pub(super) fn holding(&self, ty: SqlType) -> Holds {
         match ty.oid {
             oids::RECORD => Holds::Record,
@@ -251,7 +252,7 @@ impl<'a> Runner<'a> {
         Err(self.placed(SqlError::new(sqlstate::NO_RETURN_STATEMENT, message), ""))
     }
 
-    /// An error with the place that it happened at, ` line 3 at RAISE`, unless it has that.
+    /// Adds a location such as ` line 3 at RAISE` to an error's context, unless it already has one for this call.
     pub(super) fn placed(&mut self, error: SqlError, place: &str) -> SqlError {
         if std::mem::replace(&mut self.is_placed, true) {
             return error;
@@ -259,12 +260,12 @@ impl<'a> Runner<'a> {
         error.within(format!("PL/pgSQL function {}{place}", self.name))
     }
 
-    /// What the OUT parameters are by now, as a row of the result.
+    /// Returns the current values of the OUT parameters as a result row.
     pub(super) fn output_row(&self) -> Vec<Datum> {
         self.wanted.outputs.iter().map(|place| self.frame.slots[*place].value.clone()).collect()
     }
 
-    /// A row for the result.
+    /// Appends one row to the result.
     pub(super) async fn give(&mut self, row: Vec<Datum>) -> SqlResult<()> {
         let Some(rows) = &mut self.rows else { return Ok(()) };
         let mut one = RowBatch::new(row.len());
@@ -273,10 +274,10 @@ impl<'a> Runner<'a> {
         rows.add(one, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
 
-    /// Takes what it came to.
+    /// Builds the result of the call.
     async fn finish(mut self, as_rows: bool) -> SqlResult<Outcome> {
         if self.wanted.ty.oid == oids::VOID && matches!(self.code.kind, Kind::Block(_)) {
-            // Nothing, which is not NULL.
+            // A void result is an empty string, not NULL.
             self.value = Datum::text("");
         }
         if !self.wanted.outputs.is_empty() && !self.wanted.gives_rows {
@@ -303,7 +304,7 @@ impl<'a> Runner<'a> {
         Ok(Outcome { value: self.value, rows })
     }
 
-    /// A row with its fields as another shape has them; 42804 when they do not fit.
+    /// Converts a row from one row type to another. Fails with 42804 if the columns do not match.
     pub(super) fn as_row(&self, from: &RowShape, values: &[Datum], to: &RowShape) -> SqlResult<Vec<Datum>> {
         let wrong = |detail: String| {
             let message = "returned record type does not match expected record type";
@@ -332,7 +333,7 @@ impl<'a> Runner<'a> {
     }
 }
 
-/// Gives a routine the rights and the settings that it runs with.
+/// Applies a routine's SECURITY DEFINER role and SET clauses. Returns the state to restore afterwards.
 pub(super) fn configured(
     ctx: &mut SessionContext,
     routine: &RoutineInfo,
@@ -345,7 +346,7 @@ pub(super) fn configured(
     configure(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))
 }
 
-/// SECURITY DEFINER: it is its owner whose rights count.
+/// Switches to the routine's owner if it is SECURITY DEFINER.
 fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut Cx<'_>) {
     if !routine.definer {
         return;

@@ -1,4 +1,4 @@
-//! How a running routine follows and undoes changes of settings.
+//! Tracks changes of settings while a routine runs, and undoes them on errors.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use sextant_values::SqlResult;
 use super::runner::Runner;
 
 impl Runner<'_> {
-    /// To be called before each statement.
+    /// Applies any settings that have changed since the last call. Call this before each statement.
     pub(super) fn follow_settings(&mut self) -> SqlResult<()> {
         if self.ctx.changes_seen == self.ctx.changed_settings().count() {
             return Ok(());
@@ -16,7 +16,7 @@ impl Runner<'_> {
         follow(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))
     }
 
-    /// The transaction has ended, and with it what was set for it alone.
+    /// Reverts transaction-local settings at the end of a transaction.
     pub(super) fn end_settings(&self, committed: bool) {
         let Some(settings) = self.ctx.settings() else { return };
         let values = || followed().map(|name| settings.show(name).unwrap_or_default()).collect::<Vec<_>>();
@@ -29,12 +29,12 @@ impl Runner<'_> {
         }
     }
 
-    /// A block with EXCEPTION begins; what the one around it has to take back.
+    /// Starts recording changed settings for a block with EXCEPTION. Returns the undo record of the enclosing block.
     pub(super) fn mark_settings(&mut self) -> Option<Arc<UndoneSettings>> {
         self.ctx.undone_settings.replace(Arc::default())
     }
 
-    /// Its statements have run. What they set is taken back if they failed, else when the block around fails.
+    /// Ends the recording. The block's changes are undone now if it failed, or otherwise if the enclosing block fails.
     pub(super) fn release_settings(&mut self, around: Option<Arc<UndoneSettings>>, has_failed: bool) {
         let Some(own) = std::mem::replace(&mut self.ctx.undone_settings, around) else { return };
         own.release(&self.ctx, has_failed);

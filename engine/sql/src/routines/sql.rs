@@ -1,4 +1,4 @@
-//! Functions in SQL: one statement after the other; the last one's rows are the result.
+//! SQL-language functions. The statements run in order, and the rows of the last one are the result.
 
 use std::sync::Arc;
 
@@ -73,7 +73,7 @@ impl Runner<'_> {
             }
         };
         let What::Query(prepared) = &planned.what else {
-            return Err(SqlError::internal("a value where a statement is"));
+            return Err(SqlError::internal("expected a statement, but found an expression"));
         };
         let params = self.frame.values(&planned.used);
         let mut execution = self.execution(prepared, params)?;
@@ -90,7 +90,7 @@ impl Runner<'_> {
             }
             let first = batch.into_rows().next().unwrap_or_default();
             self.value = self.one_result(first, &from)?;
-            // The first row is the result; what a query has behind it is not looked at.
+            // The first row is the result, so the rest of a query is not evaluated.
             if matches!(prepared.kind, StatementKind::Query) {
                 break;
             }
@@ -99,7 +99,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Rows of the last statement as rows of the result.
+    /// Converts rows of the last statement to the function's result type.
     fn as_result(&self, batch: RowBatch, from: &Arc<RowShape>) -> SqlResult<RowBatch> {
         let mut rows = RowBatch::new(self.wanted.width());
         for row in batch.into_rows() {
@@ -108,14 +108,14 @@ impl Runner<'_> {
         Ok(rows)
     }
 
-    /// A row as the result has it.
+    /// Converts one row to the function's result type.
     pub(super) fn fitting(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
         let Some(to) = &self.wanted.columns else {
             let ty = from.fields.first().map_or(self.wanted.ty, |field| field.ty);
             let value = row.into_iter().next().unwrap_or_default();
             return Ok(vec![fit(value, ty, self.wanted.ty, &self.ctx)?]);
         };
-        // A column that is a whole row stands for its fields.
+        // A single composite column is expanded into its fields.
         if let ([value], [field]) = (&row[..], &from.fields[..])
             && field.ty.is_row()
             && (to.fields.len() != 1 || !to.fields[0].ty.is_row())
@@ -143,7 +143,7 @@ impl Runner<'_> {
     }
 }
 
-/// Whether the last statement of a function in SQL gives what it says.
+/// Checks that the last statement of an SQL function matches the declared result type.
 pub(crate) fn check_result(
     routine: &RoutineInfo,
     last: Option<&[Column]>,

@@ -1,4 +1,4 @@
-//! Statements of PL/pgSQL.
+//! Execution of individual PL/pgSQL statements.
 
 use std::sync::Arc;
 
@@ -14,14 +14,14 @@ use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use crate::prepare::prepare;
 
-/// Where a statement leads.
+/// Where control goes after a statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Flow {
-    /// To the next one.
+    /// Continue with the next statement.
     Next,
-    /// Out of a loop, or of a block with this label.
+    /// Leave the innermost loop, or the loop or block with this label.
     Exit(Option<String>),
-    /// To the next turn of a loop.
+    /// Start the next iteration of the innermost loop, or of the loop with this label.
     Continue(Option<String>),
     Return,
 }
@@ -71,7 +71,7 @@ impl Runner<'_> {
         Ok(Flow::Next)
     }
 
-    /// Statements within one.
+    /// Runs a nested list of statements.
     pub(super) fn inner<'s>(&'s mut self, body: &'s [Statement]) -> BoxFuture<'s, SqlResult<Flow>> {
         Box::pin(self.statements(body))
     }
@@ -114,7 +114,7 @@ impl Runner<'_> {
             K::Close(cursor) => self.close_cursor(cursor)?,
             K::Commit { chain } => self.end_transaction(true, *chain).await?,
             K::Rollback { chain } => self.end_transaction(false, *chain).await?,
-            _ => return Err(SqlError::internal("a statement that nothing runs")),
+            _ => return Err(SqlError::internal("unexpected kind of PL/pgSQL statement")),
         }
         Ok(Flow::Next)
     }
@@ -237,7 +237,7 @@ impl Runner<'_> {
         let planned = self.statement_planned(query).await?;
         let Ok(planned) = planned else { return Err(SqlError::syntax("RETURN QUERY without a query")) };
         let What::Query(prepared) = &planned.what else {
-            return Err(SqlError::internal("a value where a query is"));
+            return Err(SqlError::internal("expected a query, but found an expression"));
         };
         let params = self.frame.values(&planned.used);
         self.give_query(prepared, params).await
@@ -272,7 +272,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// The columns of a query must be those of the result.
+    /// Checks that the columns of RETURN QUERY match the function's result type.
     fn check_columns(&self, from: &sextant_values::RowShape) -> SqlResult<()> {
         let wanted: Vec<SqlType> = match &self.wanted.columns {
             Some(shape) => shape.fields.iter().map(|field| field.ty).collect(),
@@ -303,5 +303,5 @@ impl Runner<'_> {
     }
 }
 
-/// What the operand of CASE is called while its branches are asked.
+/// The name of the hidden variable that holds the CASE operand while the WHEN clauses are evaluated.
 const OPERAND: &str = "__case__variable__";

@@ -15,7 +15,7 @@ use super::runner::{Runner, Wanted, configured};
 
 /// Calls the function of a trigger and returns its row, or `None` for NULL.
 pub(super) async fn run(fired: Fired<'_>, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
-    // It may look for rows that the statement has inserted.
+    // Finish any pending bulk load, because the trigger may read rows that the statement has inserted.
     loading::settle(cx.txn).await?;
     let code = code_of(fired.routine)?;
     let Kind::Block(function) = &code.kind else {
@@ -89,7 +89,7 @@ async fn run_event(routine: &Arc<RoutineInfo>, event: Arc<CatalogEvent>, cx: &mu
 }
 
 impl Runner<'_> {
-    /// NEW, OLD and the variables that begin with TG_.
+    /// Declares NEW, OLD and the TG_ variables.
     fn declare_fired(&mut self, fired: &Fired<'_>) {
         let row = |row: Option<&[Datum]>| {
             row.map_or(Datum::Null, |row| Datum::record(fired.shape.clone(), row.to_vec()))
@@ -100,7 +100,7 @@ impl Runner<'_> {
         };
         self.frame.declare(Slot::new("new", holds(fired.new), row(fired.new)));
         self.frame.declare(Slot::new("old", holds(fired.old), row(fired.old)));
-        // What is not there is NULL, and not unassigned.
+        // An absent NEW or OLD is NULL rather than an unassigned record.
         for slot in self.frame.slots.iter_mut().filter(|slot| matches!(slot.holds, Holds::Record)) {
             slot.shape = Some(fired.shape.clone());
         }
@@ -133,9 +133,9 @@ impl Runner<'_> {
         self.frame.declare(Slot::new("tg_argv", holds, Datum::array(args)));
     }
 
-    /// What RETURN gave, as a row of the relation.
+    /// Converts the returned value to a row of the trigger's relation.
     fn given_row(&self, value: Datum, fired: &Fired<'_>) -> SqlResult<Option<Vec<Datum>>> {
-        // What others return counts for nothing.
+        // The return value of statement-level and AFTER triggers is ignored.
         if !fired.trigger.each_row || fired.trigger.time == Firing::After {
             return Ok(None);
         }

@@ -1,8 +1,8 @@
-//! ALTER TABLE where one session shows little: engines that come after a crash, readers of before, the fields of errors.
+//! Tests of ALTER TABLE that a single session cannot cover: crash recovery, concurrent readers, and error fields.
 
 use super::*;
 
-/// Tables that every kind of ALTER TABLE has something to do with.
+/// Creates tables that exercise every kind of ALTER TABLE.
 async fn tables(c: &mut Client) {
     c.run(&[
         "create table p (id int primary key, u int unique)",
@@ -14,7 +14,7 @@ async fn tables(c: &mut Client) {
     .await;
 }
 
-/// Every change, one after the other.
+/// One statement for each kind of change, to run in order.
 const CHANGES: [&str; 14] = [
     "alter table t alter a type bigint using a * 2",
     "alter table t rename a to amount",
@@ -32,7 +32,7 @@ const CHANGES: [&str; 14] = [
     "delete from things where id > 200",
 ];
 
-/// What a query over everything that was changed shows.
+/// Returns the results of queries that cover everything the changes affect.
 async fn shown(c: &mut Client) -> Vec<String> {
     let mut all = Vec::new();
     for sql in [

@@ -1,4 +1,4 @@
-//! ANALYZE: what it learns is kept, shown, and changes plans.
+//! Tests that ANALYZE statistics are stored, are visible, and influence plans.
 
 use super::*;
 
@@ -37,7 +37,7 @@ async fn what_it_learns_is_kept_and_shown() {
             "65|2026-01-01|1",
         ),
         ("select n_live_tup, n_mod_since_analyze, last_analyze is null from pg_stat_user_tables", "4000|0|f"),
-        // It is nobody's comment.
+        // The stored statistics must not appear as a comment.
         ("select count(*) from pg_description where objoid = 't'::regclass", "0"),
         ("select obj_description('t'::regclass) is null, count(*) from pg_statistic_ext", "t|0"),
     ];
@@ -70,7 +70,7 @@ async fn an_index_is_left_alone_where_it_leads_to_most_rows() {
         (rare, "Index Scan using t_kind"),
         (late, "Seq Scan on t"),
         (early, "Index Scan using t_at"),
-        // It may be the rare one.
+        // The parameter could be the rare value, so the index is used.
         ("select * from t where kind = $1", "Index Scan using t_kind"),
         ("select * from t where id = 5", "Index Scan using t_pkey"),
         ("select * from t where at > '2026-01-05' order by at limit 3", "Limit\n  ->  Index Scan using t_at"),
@@ -83,7 +83,7 @@ async fn an_index_is_left_alone_where_it_leads_to_most_rows() {
     }
     for (condition, scan, wanted) in [
         ("kind = 'rare'", "Index Scan using t_kind on t", 40..=40),
-        // Compared as timestamps, of which nothing is known but by the dates.
+        // The comparison is on timestamps, but the statistics are for dates.
         ("at < date '2026-01-01' + interval '40 days'", "Seq Scan on t", 390..=410),
         (
             "at >= date '2026-01-11' and at < date '2026-01-11' + interval '1 month'",

@@ -1,17 +1,17 @@
-//! Transaction blocks, as statements begin and end them.
+//! Transaction block handling (BEGIN, COMMIT, savepoints) for the test client.
 
 use super::*;
 
-/// Between BEGIN and its end.
+/// The state of an open transaction block.
 #[derive(Default)]
 pub(super) struct Block {
     savepoints: Vec<String>,
-    /// A statement gave an error: only the end of the block, or of what a savepoint began, helps.
+    /// Whether a statement has failed. Only ending the block or rolling back to a savepoint clears this.
     failed: bool,
 }
 
 impl Client {
-    /// A statement of a block with its tag; `None` for any other.
+    /// Runs a transaction control statement and returns its tag. Returns `None` for other statements.
     pub(super) async fn steer(&mut self, kind: &StatementKind) -> Option<SqlResult<String>> {
         let answer = match kind {
             StatementKind::Begin(..) => {
@@ -56,7 +56,7 @@ impl Client {
         Some(answer.map(str::to_owned))
     }
 
-    /// An error ends what a block can do.
+    /// Marks the open transaction block as failed.
     pub(super) fn fail(&mut self) {
         if let Some(block) = &mut self.block {
             block.failed = true;

@@ -1,4 +1,4 @@
-//! A volume that began as another one was: its own changes, and no change of the other's.
+//! Tests that a cloned volume sees its own changes but not later changes to its origin.
 
 use sextant_pages::space::bring_pages;
 use sextant_redo::PageId;
@@ -37,7 +37,7 @@ async fn a_branch_has_what_was_committed_and_goes_its_own_way() {
         ("select to_regclass('u')", "-"),
     ])
     .await;
-    // Killed, and opened again.
+    // Crash the clone and reopen it.
     let mut test = open(&twin.crash()).await;
     test.check(&[(SUMS, "2000|2001000|8000"), ("select count(*) from u", "2000")]).await;
 }

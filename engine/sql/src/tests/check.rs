@@ -1,4 +1,4 @@
-//! The functions behind `sextant check` find damage that is made here below the level of SQL, and their repairs remove it.
+//! Tests that the `sextant check` functions find corruption injected below the SQL layer, and that their repairs remove it.
 
 use serde_json::Value;
 use sextant_catalog::{TableInfo, relation};
@@ -11,7 +11,7 @@ impl Client {
         view.table(view.find(catalog::PUBLIC, name).unwrap().oid()).unwrap().clone()
     }
 
-    /// Stores a row without asking any constraint, with entries in the table's indexes or without.
+    /// Stores a row without checking constraints, and with index entries only if `is_indexed` is set.
     async fn smuggle(&mut self, table: &str, values: &str, is_indexed: bool) {
         let prepared = self.prepare(&format!("values ({values})"), &[]).await.unwrap();
         let row = self.execute(&prepared, Vec::new()).await.unwrap().0.remove(0);

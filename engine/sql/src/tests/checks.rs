@@ -1,4 +1,4 @@
-//! CHECK constraints where one session shows little: COPY, the catalog, engines to come.
+//! Tests of CHECK constraints with COPY, in the catalog, and across restarts.
 
 use super::*;
 

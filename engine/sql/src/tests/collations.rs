@@ -1,5 +1,5 @@
-//! Text that is ordered by the rules of languages: databases with a locale, what outlives a crash, and rules that change. What PostgreSQL
-//! says of collations is in `tests/answers/collations.sql`.
+//! Tests of linguistic collations: database locales, crash recovery, and changes of collation version. The comparison with
+//! PostgreSQL's results is in `tests/answers/collations.sql`.
 
 use sextant_catalog::Commented;
 use sextant_values::collation::ICU_VERSION;
@@ -7,7 +7,7 @@ use sextant_values::sqlstate;
 
 use super::*;
 
-/// A session in another database.
+/// Opens a session in another database.
 async fn connect(client: &Client, name: &str) -> (Client, Entered) {
     let entered = client.db.connect(name, true).await.unwrap();
     let mut other = Client::new(&entered);
@@ -50,7 +50,7 @@ async fn a_database_has_the_order_of_its_locale() {
         );
         assert_eq!(client.sql("select a from t where a = 'ä'").await, "ä");
         assert_eq!(client.sql("select a from t where a like 'Z%'").await, "Zoë");
-        // Names of the system have the order of bytes everywhere.
+        // System identifiers sort bytewise in every database.
         client.run(&["create table \"Z\" (a int)", "create table a (a int)"]).await;
         let names = "select relname from pg_class where relname in ('a', 'Z') order by relname";
         assert_eq!(client.sql(names).await, "Z\na");
@@ -99,7 +99,7 @@ async fn a_copy_keeps_the_order_of_its_template() {
     ] {
         assert_eq!(first.err(&format!("create database four {options}")).await.sqlstate, code, "{options}");
     }
-    // What no library knows is said, and ordered by bytes as it always was.
+    // An unknown locale causes a warning and falls back to bytewise ordering.
     first.notices.clear();
     first.run(&["create database five locale 'English_United States.1252'"]).await;
     assert_eq!(first.notices.len(), 1, "{:?}", first.notices);
@@ -147,7 +147,7 @@ async fn collations_outlive_a_crash() {
     );
 }
 
-/// What other rules have put in order is not looked for by these.
+/// An index built under another collation version is not used until it is rebuilt.
 #[tokio::test]
 async fn an_index_of_other_rules_is_left_alone_until_it_is_built_anew() {
     let store = MemoryStore::new();
@@ -175,7 +175,7 @@ async fn an_index_of_other_rules_is_left_alone_until_it_is_built_anew() {
     assert_eq!(client.sql("select a from t where a < 'b' order by a").await, "a\nA\nä");
 }
 
-/// Sorts, groups and joins on disk have the same order as those in memory.
+/// Sorts, groupings and joins that spill to disk use the same order as in memory.
 #[tokio::test]
 async fn much_text_is_sorted_and_grouped_on_disk() {
     let mut client = fresh().await;

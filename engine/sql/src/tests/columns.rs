@@ -1,4 +1,4 @@
-//! ALTER TABLE on columns: rows that are there are not touched, and are as if they had been.
+//! Tests that column changes leave existing rows untouched, yet the rows read as if they had been rewritten.
 
 use super::*;
 
@@ -8,7 +8,7 @@ const SETUP: [&str; 3] = [
     "insert into t values (1, 'one'), (2, null)",
 ];
 
-/// With rows of both widths, and of transactions that never were.
+/// Vacuums `t`, which has rows of both widths and rows of aborted transactions.
 async fn vacuum_t(c: &Client) {
     let StatementKind::Vacuum(spec) = parse("vacuum t").unwrap().remove(0).kind else { panic!() };
     vacuum(&c.db, &SessionContext::new("a", "b"), None, &spec).await.unwrap();
@@ -42,7 +42,7 @@ async fn a_column_is_there_for_rows_old_and_new() {
         ("select relnatts from pg_class where relname = 't'", "4"),
     ])
     .await;
-    // The next engine reads it from the catalog.
+    // After a restart, the column's value comes from the catalog.
     let mut next = open(&store.crash()).await;
     next.check(&[
         ("select id, word, n, note from t order by id", "1|uno|7|changed\n3|three|7|-\n4|-|40|x\n5|-|8|-"),
@@ -86,7 +86,7 @@ async fn keys_and_defaults_of_a_new_column() {
     assert_eq!(c.err("insert into t (a) values (2)").await.sqlstate, "23505");
     c.sql("insert into t values (2, 6, 1)").await;
     assert_eq!(c.err("insert into t values (3, 7, 1)").await.constraint.as_deref(), Some("t_u_key"));
-    // One moment for all rows that were there.
+    // The default is evaluated once for all existing rows.
     assert_eq!(c.sql("select count(distinct v) from t where a = 1").await, "1");
 }
 

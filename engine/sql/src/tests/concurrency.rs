@@ -1,4 +1,4 @@
-//! Two transactions at once.
+//! Tests with two concurrent transactions.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ async fn accounts() -> (Client, Client) {
     (c, other)
 }
 
-/// Starts a statement in a transaction of its own; it should wait.
+/// Starts a statement in its own transaction and expects it to block.
 async fn blocked(
     mut client: Client,
     sql: &'static str,

@@ -1,5 +1,4 @@
-//! CREATE and DROP INDEX CONCURRENTLY where an engine is killed on the way. What sessions see of each other is in the isolation
-//! suite's scripts.
+//! Tests of crashes during CREATE and DROP INDEX CONCURRENTLY. The isolation suite covers interactions between sessions.
 
 use sextant_catalog::Relation;
 use sextant_pages::btree::Tree;
@@ -7,7 +6,7 @@ use sextant_tables::testing::account;
 
 use super::*;
 
-/// Of the index `t_n`: valid, ready; nothing when there is none.
+/// Queries the valid and ready flags of index `t_n`. Returns no row if the index does not exist.
 const FLAGS: &str =
     "select indisvalid, indisready from pg_index join pg_class c on c.oid = indexrelid where relname = 't_n'";
 const ROWS: usize = 60;
@@ -19,7 +18,7 @@ async fn filled(store: &Arc<MemoryStore>) -> Client {
     c
 }
 
-/// Every page is accounted for, and nothing is left to be freed.
+/// Asserts that every page is accounted for and that none is still waiting to be freed.
 async fn nothing_is_lost(c: &Client) {
     c.db.txns.free_dropped().await.unwrap();
     let mut trees: Vec<Tree> = Vec::new();
@@ -32,8 +31,8 @@ async fn nothing_is_lost(c: &Client) {
     assert_eq!(account(c.db.txns.pool(), &trees).await, 0);
 }
 
-/// Runs a statement, then kills the engine behind each mini-transaction of it: which flags the index had, in order. Readers
-/// find their rows wherever it was, the index can be dropped and made anew, and no page is lost.
+/// Runs a statement, then simulates a crash after each of its mini-transactions. Returns the index's flags in order. At every
+/// crash point, queries must find their rows, the index can be dropped and recreated, and no page is leaked.
 async fn killed_everywhere(store: &Arc<MemoryStore>, c: &mut Client, sql: &str) -> Vec<String> {
     let from = store.batches().len();
     c.sql(sql).await;
@@ -117,7 +116,7 @@ async fn large_values_are_asked_too() {
     let error = c.err("create unique index concurrently t_s on t (right(s, 20))").await;
     assert_eq!((error.sqlstate, &*error.message), ("23505", "could not create unique index \"t_s\""));
     c.run(&["drop index t_s", "delete from t where id = 20"]).await;
-    // More than a key may be made of.
+    // This value is too large to compute an index key from.
     c.sql("insert into t values (21, repeat('y', 300000))").await;
     assert_eq!(c.err("create unique index concurrently t_s on t (right(s, 20))").await.sqlstate, "54000");
     c.run(&["drop index concurrently t_s", "delete from t where id = 21"]).await;

@@ -1,10 +1,10 @@
-//! Several databases in a volume: what each has of its own and what all share, copies, crashes in the midst, and pages given back.
+//! Tests of several databases in one volume: private and shared objects, copying, crashes during creation, and freeing of pages.
 
 use sextant_values::sqlstate;
 
 use super::*;
 
-/// A session in another database.
+/// Opens a session in another database.
 async fn connect(client: &Client, name: &str) -> (Client, Entered) {
     let entered = client.db.connect(name, true).await.unwrap();
     let mut other = Client::new(&entered);
@@ -24,7 +24,7 @@ async fn each_has_its_own_tables_and_all_have_the_same_roles() {
     let (mut two, entered) = connect(&one, "two").await;
     assert_eq!(two.err("select * from t").await.sqlstate, sqlstate::UNDEFINED_TABLE);
     two.run(&["create table t (b text)", "insert into t values ('x')"]).await;
-    // Whoever locks one of them is in nobody's way in the other.
+    // A lock in one database does not block sessions in the other.
     one.begin(Isolation::ReadCommitted);
     for client in [&mut one, &mut two] {
         client.ctx.set_locks(client.db.txns.session());
@@ -42,7 +42,7 @@ async fn each_has_its_own_tables_and_all_have_the_same_roles() {
     let shown = one.sql(of_two).await;
     assert!(shown.starts_with("ann|{") && shown.contains("=CTc/ann"), "{shown}");
     assert_eq!(two.sql(of_two).await, shown);
-    // What belongs to a role in another database keeps it.
+    // A role that owns objects in another database cannot be dropped.
     two.run(&["create role bob", "alter table t owner to bob"]).await;
     let refused = one.err("drop role bob").await;
     assert_eq!(refused.sqlstate, sqlstate::DEPENDENT_OBJECTS);
@@ -93,7 +93,7 @@ async fn a_crash_in_the_midst_leaves_no_database_and_takes_none() {
     let before = in_use(&one).await;
     let parsed = parse("create database lost template postgres").unwrap().remove(0);
     let mut made = Box::pin(change_databases(&one.db, &one.ctx, &parsed, None));
-    // Some way into it.
+    // Let the copy make some progress.
     for _ in 0..40 {
         let turn = tokio::time::timeout(std::time::Duration::from_millis(1), &mut made).await;
         if turn.is_ok() || in_use(&one).await > before + (20 << 13) {
@@ -112,7 +112,7 @@ async fn a_crash_in_the_midst_leaves_no_database_and_takes_none() {
     assert_eq!(connect(&again, "kept").await.0.sql("select count(*) from t").await, "2000");
 }
 
-/// Waits until no more is in use than before.
+/// Waits until space usage is back to about `before`.
 async fn until_free(client: &Client, before: u64) {
     for _ in 0..400 {
         if in_use(client).await <= before + (8 << 13) {

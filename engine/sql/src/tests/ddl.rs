@@ -1,4 +1,4 @@
-//! DDL: transactional, durable, and what it does to plans.
+//! Tests that DDL is transactional and durable, and that it invalidates plans.
 
 use sextant_values::sqlstate;
 
@@ -211,7 +211,7 @@ async fn indexes_made_at_the_same_time_are_all_the_tables() {
     again
         .check(&[(indexes, "2"), ("select a from t where b = 2", "1"), ("drop table t", "DROP TABLE")])
         .await;
-    // A table that was dropped leaves nothing behind which would keep the catalog from being read.
+    // A dropped table must leave no entries that prevent the catalog from loading.
     one.sql("drop table t").await;
     open(&store.crash_after(store.batches().len())).await;
 }

@@ -1,4 +1,4 @@
-//! INSERT, UPDATE, DELETE, COPY.
+//! Tests of INSERT, UPDATE, DELETE and COPY.
 
 use sextant_values::sqlstate;
 

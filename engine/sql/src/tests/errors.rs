@@ -1,4 +1,4 @@
-//! SQLSTATEs and messages, as PostgreSQL 15 has them.
+//! Tests that SQLSTATEs and messages match PostgreSQL 15.
 
 use super::*;
 
@@ -153,14 +153,14 @@ async fn errors_say_where_they_are() {
         "select (select <nothing> from t)",
     ] {
         let at = sql.find('<').map(|at| sql[..at].chars().count() + 1);
-        // Operators stand in angle brackets, too.
+        // The text may contain `<` and `>` as operators too, so remove only the outermost markers.
         let text = sql.replacen('<', "", 1);
         let end = text.rfind('>').unwrap();
         let text = format!("{}{}", &text[..end], &text[end + 1..]);
         let e = c.err(&text).await;
         assert_eq!(e.position, at, "{text}: {e}");
     }
-    // What the catalog keeps has places in its own text only.
+    // An error in a stored expression has no position in the client's statement.
     c.run(&["create table d (a int default 1 / 0, b int)"]).await;
     assert_eq!(c.err("insert into d (b) values (1)").await.position, None);
 }
@@ -174,7 +174,7 @@ async fn what_is_not_implemented_is_refused_by_its_name() {
 
 #[test]
 fn long_and_deep_statements_run_or_are_refused() {
-    // As the threads of sessions.
+    // Use the same stack size as session threads.
     let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let test = thread.spawn(move || runtime.block_on(long_and_deep_statements())).unwrap();

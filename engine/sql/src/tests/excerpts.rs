@@ -1,11 +1,12 @@
-//! Scans in which storage filters rows have the answers that they have over whole pages.
+//! Tests that scans with filter pushdown to storage return the same results as scans of whole pages.
 
 use super::vectors::Dice;
 use super::*;
 
 const ROWS: u32 = 12_000;
 
-/// A table of some 900 leaves under a cache of 256 pages. Its first rows are older than a column, and a few have large values.
+/// Creates a table of about 900 leaves with a cache of 256 pages. Its first rows predate an added column, and a few have large
+/// values.
 async fn filled() -> (Arc<MemoryStore>, Client) {
     let store = MemoryStore::new();
     let mut c = Client::new(&Database::open(store.clone(), 2 << 20).await.unwrap());
@@ -24,7 +25,7 @@ async fn filled() -> (Arc<MemoryStore>, Client) {
          c char(5), o bool, arr int[], x oid, gone int)",
         &insert(1, ROWS / 2),
         "alter table v add column late int default 5, drop column gone",
-        // Most rows get the column, some do not.
+        // Most rows are updated to store the added column, but some are not.
         &format!("update v set late = k + 2 where b < {} or b > {}", ROWS * ROWS / 6, ROWS * ROWS / 5),
         &insert(ROWS / 2 + 1, ROWS),
         "delete from v where k = 4 and a % 5 = 0",
@@ -34,7 +35,7 @@ async fn filled() -> (Arc<MemoryStore>, Client) {
     (store, c)
 }
 
-/// The answer, which must be the same both ways; and whether storage was asked for excerpts of most leaves.
+/// Runs a query with and without pushdown and compares the results. Returns the result, and whether storage filtered most leaves.
 async fn both(store: &MemoryStore, c: &mut Client, query: &str) -> (Option<String>, bool) {
     let mut answers = Vec::new();
     let mut asked = Vec::new();
@@ -47,7 +48,7 @@ async fn both(store: &MemoryStore, c: &mut Client, query: &str) -> (Option<Strin
         asked.push(store.excerpts() - before);
     }
     assert_eq!(asked[0], 0, "{query}");
-    // A row that storage leaves out is no cause of an error.
+    // A row that storage filters out cannot cause an error, so only the unfiltered run may fail.
     assert!(answers[0].is_none() || answers[0] == answers[1], "{query}: {answers:?}");
     (answers.remove(0), asked[1] > 300)
 }
@@ -94,7 +95,7 @@ async fn each_condition_that_storage_knows_keeps_its_rows() {
     ] {
         let query = format!("select count(*), sum(b) from v where {condition}");
         let (answer, is_filtered) = both(&store, &mut c, &query).await;
-        // Half of a page and more would come of the padding.
+        // The `pad` column would fill more than half a page, so pushdown may be skipped for it.
         assert!(is_filtered || condition.starts_with("pad"), "{condition}");
         assert!(answer.is_some_and(|answer| !answer.starts_with("0|")), "{condition}");
     }
@@ -106,7 +107,7 @@ async fn each_condition_that_storage_knows_keeps_its_rows() {
 async fn a_snapshot_sees_its_own_versions_whatever_storage_has() {
     let (store, mut c) = filled().await;
     let query = "select count(*), sum(a) from v where k = 1";
-    // Rows here and there, so that most leaves stay as they were.
+    // Change only scattered rows, so that most leaves stay unchanged.
     let changes = |s: u32| {
         [
             format!("update v set k = 2 where k = 1 and s = {s} and a % 4 = 1"),
@@ -121,7 +122,7 @@ async fn a_snapshot_sees_its_own_versions_whatever_storage_has() {
     for (s, commits) in [(1, Some(true)), (61, Some(false)), (121, None)] {
         other.begin(Isolation::ReadCommitted);
         other.run(&changes(s).each_ref().map(String::as_str)).await;
-        // What it changed leaves the cache.
+        // Evict the changed pages from the cache.
         other.run(&["select a from v where k + 0 = 9 for update"]).await;
         assert_ne!(both(&store, &mut other, query).await.0, before.0);
         match commits {

@@ -1,4 +1,4 @@
-//! EXPLAIN ANALYZE: it runs, and tells what happened.
+//! Tests that EXPLAIN ANALYZE executes the statement and reports what happened.
 
 use sextant_values::sqlstate;
 
@@ -75,7 +75,7 @@ async fn it_says_what_each_part_gave() {
         let found = c.sql(&format!("explain (analyze, costs off, timing off, summary off) {sql}")).await;
         assert_eq!(found, wanted, "{sql}");
     }
-    // They were run.
+    // The explained statements were executed.
     assert_eq!(c.sql("select count(*), min(k) from t").await, "2990|0");
     assert_eq!(c.sql("select k from t where id < 3").await, "5\n5");
 }
@@ -99,7 +99,7 @@ async fn it_says_what_went_to_the_disk() {
     assert_eq!(c.db.spill.now(), (0, 0));
     let timed = c.sql("explain (analyze, costs off) select count(*) from t").await;
     assert!(timed.starts_with("Aggregate (actual time=") && timed.contains(" rows=1 loops=1)"), "{timed}");
-    // A sort under a LIMIT holds no more than it gives.
+    // A sort under a LIMIT keeps only as many rows as it returns.
     let few = c.sql("explain (analyze) select id from t order by s limit 3").await;
     assert!(!few.contains("Disk"), "{few}");
 }
@@ -130,7 +130,7 @@ async fn options_and_what_is_not_run() {
         "explain (analyze off, costs off)",
         "explain (costs 0, verbose off, format text, timing false)",
     ] {
-        // Neither the change nor the sub-query is run.
+        // Neither the DELETE nor the subquery is executed.
         let shown = c.sql(&format!("{sql} delete from t where id > (select 1 / 0)")).await;
         assert!(shown.starts_with("Delete on t\n"), "{shown}");
     }
@@ -153,7 +153,7 @@ async fn long_values_make_short_batches() {
     while let Some(batch) = execution.next_batch(&mut txn).await.unwrap() {
         rows.push(batch.len());
     }
-    // Fewer where the turn was over before.
+    // A batch may be shorter if its time slice ended first.
     assert!(rows.iter().all(|rows| *rows <= 3), "a megabyte, and what the last row goes beyond it: {rows:?}");
     assert_eq!(rows.iter().sum::<usize>(), 7);
     c.txn = Some(txn);

@@ -1,4 +1,4 @@
-//! Expressions, with PostgreSQL 15's results.
+//! Tests of expressions against the results of PostgreSQL 15.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! FOREIGN KEY where one session shows little: the fields of errors, COPY, long chains, engines to come.
+//! Tests of foreign keys: error fields, COPY, long cascade chains, and restarts.
 
 use super::*;
 
@@ -130,7 +130,7 @@ async fn a_key_in_a_partition_is_needed_like_any_other() {
     {
         assert_eq!(c.err(sql).await.sqlstate, "23503", "{sql}");
     }
-    // From one partition to another the rows follow, too.
+    // The update also cascades when the referenced row moves to another partition.
     c.check(&[
         ("update pk set a = 1, b = 9 where a = 2 and b = 1", "UPDATE 1"),
         ("select x, y from fk order by y", "1|1\n1|9"),

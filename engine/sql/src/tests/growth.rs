@@ -1,11 +1,12 @@
-//! Long statements take time in proportion to their length. Measured by ratios, which a slow machine and a debug build leave alone.
+//! Tests that the time for a statement grows linearly with its length. It compares ratios, which slow machines and debug builds do
+//! not affect.
 
 use std::time::{Duration, Instant};
 
 use super::{Client, fresh};
 
 const SHORT: usize = 4_000;
-/// So many times longer.
+/// The factor by which the long statement is longer than the short one.
 const LONGER: usize = 8;
 
 async fn time(client: &mut Client, sql: &str) -> Duration {
@@ -41,7 +42,7 @@ async fn work_grows_with_the_statement() {
         let (short, long) = (time(&mut client, &short).await, time(&mut client, &long).await);
         let ratio = long.as_secs_f64() / short.as_secs_f64();
         println!("{what}: {short:?}, {LONGER} times as long: {long:?}");
-        // Work that grows with the square takes 64 times as long.
+        // Quadratic work would take 64 times as long.
         assert!(ratio < 5.0 * LONGER as f64, "{what}: {ratio:.0} times the time");
     }
 }

@@ -1,4 +1,4 @@
-//! Indexes of what is inside of values: which conditions they serve, beside writers, after crashes, and those of older builds.
+//! Tests of GIN indexes: supported conditions, concurrent writers, crashes, and indexes created by older builds.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -7,7 +7,7 @@ use sextant_tables::table::{IndexScan, RowBatch as Stored};
 
 use super::*;
 
-/// A small generator: tests need variety, not quality.
+/// A simple pseudo-random number generator. The tests need variety, not statistical quality.
 struct Dice(u64);
 
 impl Dice {
@@ -21,7 +21,7 @@ impl Dice {
         match self.roll(12) {
             0 => "null".to_owned(),
             1 => format!("'[{a}, \"s{b}\"]'"),
-            // Too long for keys of its own.
+            // This document is too long for keys to be extracted from it.
             2 => format!("jsonb_build_object('a', {a}, 'long', repeat('x', 270000))"),
             _ => format!("'{{\"a\": {a}, \"in\": {{\"b\": [{b}, \"s{c}\"]}}}}'"),
         }
@@ -66,7 +66,7 @@ const TABLE: [&str; 4] = [
     "create index d_tags on d using gin (tags)",
 ];
 
-/// The same rows by the index and without it, in one snapshot.
+/// Asserts that a query returns the same rows with and without the index, in one snapshot.
 async fn compare(c: &mut Client, dice: &mut Dice) {
     let condition = dice.condition();
     let rows = |condition: &str| format!("select array_agg(id order by id) from d where {condition}");
@@ -103,7 +103,7 @@ fn table(db: &Arc<Database>) -> Arc<TableInfo> {
     }
 }
 
-/// How many entries each index has.
+/// Returns the number of entries in each index.
 async fn entries(db: &Arc<Database>) -> Vec<usize> {
     let table = table(db);
     let snapshot = db.txns.begin(Isolation::RepeatableRead).newest();
@@ -164,7 +164,7 @@ async fn rows_are_found_beside_writers_and_after_a_crash() {
         for _ in 0..40 {
             compare(&mut c, &mut dice).await;
         }
-        // What is there is what an index that is built now has.
+        // After VACUUM, each index has the same entries as a freshly built one.
         c.sql("vacuum d").await;
         let kept = entries(&c.db).await;
         c.sql("reindex table d").await;
@@ -208,7 +208,7 @@ async fn conditions_that_are_served() {
     );
 }
 
-/// Makes the table's indexes what they were in builds that knew no entries for them.
+/// Converts the table's indexes to the form used by older builds, which stored no GIN entries.
 async fn forget(db: &Arc<Database>) {
     let table = table(db);
     let mut txn = db.txns.begin(Isolation::ReadCommitted);

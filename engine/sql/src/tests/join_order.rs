@@ -1,8 +1,8 @@
-//! Joins in another order than they were written give the same rows.
+//! Tests that reordering joins does not change the result.
 
 use super::*;
 
-/// Small numbers that look random.
+/// A generator of small pseudo-random numbers.
 struct Dice(u64);
 
 impl Dice {
@@ -12,13 +12,13 @@ impl Dice {
     }
 }
 
-/// Each table has columns a and b.
+/// The rows of a table with the columns `a` and `b`.
 type Rows = Vec<[Option<i64>; 2]>;
 
-/// Conditions between columns: (table, column), equal or less, (table, column).
+/// A join condition: a (table, column) pair, a flag that chooses `=` or `<`, and another pair.
 type Condition = ((usize, usize), bool, (usize, usize));
 
-/// All combinations of rows that meet the conditions.
+/// Counts the combinations of rows that satisfy the conditions.
 fn joined(tables: &[Rows], conditions: &[Condition]) -> usize {
     fn count(tables: &[Rows], conditions: &[Condition], chosen: &mut Vec<[Option<i64>; 2]>) -> usize {
         if chosen.len() == tables.len() {
@@ -106,7 +106,7 @@ async fn any_order_gives_the_same_rows() {
             "{sql}\n{}",
             c.sql(&format!("explain {sql}")).await
         );
-        // The same with a query in between, and all columns in their places.
+        // Repeat the join inside a subquery, and check that all columns keep their positions.
         let inner = format!("select x0.id as first, x0.a * 2 as twice, x1.* from {from} where {shown}");
         let sql = format!(
             "select count(*), count(q.b), count(t.b) from ({inner}) q join t4 t on t.a * 2 = q.twice"
@@ -138,13 +138,13 @@ async fn the_smallest_part_comes_first() {
                and n.region = r.id and r.name = 'region 2'";
     assert_eq!(c.sql(sql).await, "1000");
     let shown = c.sql(&format!("explain (analyze, costs off, timing off) {sql}")).await;
-    // Of orders and customers only those are read that belong to the region, or each table once.
+    // Either only the region's orders and customers are read, or each table is read once.
     let read = |table: &str| -> u64 {
         let lines = shown.lines().filter(|line| line.contains(&format!(" on {table} ")));
         lines.filter_map(|line| line.split_once("rows=")?.1.split(' ').next()?.parse::<u64>().ok()).sum()
     };
     assert!(read("orders") <= 5000 && read("customer") <= 500, "{shown}");
-    // An expression over a join, and what it is called.
+    // Check how EXPLAIN names an expression above a join.
     let shown = c.sql("explain (costs off) select n.name from nation n join region r on n.region = r.id order by r.name").await;
     assert!(shown.starts_with("Sort\n  Sort Key: r.name\n"), "{shown}");
 }
@@ -166,7 +166,7 @@ async fn what_every_way_asks_of_a_relation_is_asked_of_it_first() {
     let shown = c.sql(&format!("explain (analyze, costs off, timing off) {sql}")).await;
     let read = |table: &str, rows: u32| shown.contains(&format!(" on {table} (actual rows={rows} loops=1)"));
     assert!(read("nation n", 2) && read("customer c", 199), "{shown}");
-    // One way asks nothing of nations.
+    // One branch of the OR has no condition on `nation`.
     let sql = "select count(*) from customer c, nation n where c.nation = n.id \
                and (n.name = 'nation 3' and c.id < 100 or c.id > 400)";
     assert_eq!(c.sql(sql).await, "104");

@@ -1,5 +1,5 @@
-//! Joins and set operations on random rows: with little memory they give what they give with much, hold no more than they may,
-//! and leave no file behind, however they end.
+//! Tests of joins and set operations on random rows. With little memory they must return the same results as with plenty, stay
+//! within the limit, and leave no temporary files however they end.
 
 use std::time::Duration;
 
@@ -8,11 +8,11 @@ use sextant_values::sqlstate;
 
 use super::*;
 
-/// Less than anybody can set, so that few rows are partitioned several times.
+/// A memory limit below the settable minimum, so that even a few rows are repartitioned several times.
 const TINY: usize = 8 << 10;
-/// What a row and its key can take beyond the limit.
+/// The number of bytes by which one row and its key may exceed the limit.
 const ROW: usize = 1 << 10;
-/// The filter of the keys on disk, which a hash join makes when its memory is full already.
+/// The size of the filter for spilled keys, which a hash join allocates when its memory is already full.
 const FILTER: usize = TINY / 32;
 
 fn with_memory(db: &Arc<Database>, kilobytes: usize) -> Client {
@@ -24,22 +24,22 @@ fn with_memory(db: &Arc<Database>, kilobytes: usize) -> Client {
     client
 }
 
-/// The same volume with little memory, and counts of its own.
+/// Reopens the volume with little memory and separate spill counters.
 async fn tight(c: &Client) -> Client {
     let db = Database::open(c.db.txns.pool().store().clone(), 32 << 20).await.unwrap();
     with_memory(&db, TINY >> 10)
 }
 
-/// Rows of one side.
+/// The parameters for generating the rows of one join input.
 #[derive(Debug, Clone)]
 struct Rows {
     count: usize,
-    /// How many keys there are.
+    /// The number of distinct keys.
     keys: usize,
-    /// Each row of so many has the key 1, and each of so many none.
+    /// One in `skew` rows has the key 1, and one in `nulls` rows has a NULL key.
     skew: usize,
     nulls: usize,
-    /// Bytes of the longest string.
+    /// The length of the longest string in bytes.
     len: usize,
 }
 
@@ -69,7 +69,7 @@ fn in_order(rows: &str) -> Vec<&str> {
     lines
 }
 
-/// Runs queries with much memory and with little.
+/// Runs queries with plenty of memory and with little, and compares the results.
 async fn compare(left: Rows, right: Rows, queries: &[&str]) -> Result<(), TestCaseError> {
     let c = fresh().await;
     let mut roomy = with_memory(&c.db, 1 << 20);
@@ -98,7 +98,7 @@ proptest! {
 
     #[test]
     fn hash_joins_are_the_same_in_any_memory(left in rows(400), right in rows(400)) {
-        // What would be very many rows is added up.
+        // Aggregate the joins that would return very many rows.
         let queries = [
             "select count(*), sum(l.id * 7 + r.id), sum(length(l.s) + length(r.s)) from l join r on l.k = r.k",
             "select l.id, r.id, l.s, r.s from l join r on l.k = r.k and l.s = r.s and l.b = r.v where l.v < 30",
@@ -163,7 +163,7 @@ proptest! {
     }
 }
 
-/// As [`compare`], for statements that change rows, too: in a transaction that is given up.
+/// Like [`compare`], but also for data-modifying statements, which are rolled back.
 async fn compare_lists(left: Rows, right: Rows, statements: &[&str]) -> Result<(), TestCaseError> {
     let c = fresh().await;
     let mut roomy = with_memory(&c.db, 1 << 20);
@@ -214,11 +214,11 @@ const ONE_KEY: Rows = Rows { count: 600, keys: 1, skew: 1, nulls: 1_000_000, len
 async fn what_fits_in_part_stays_in_part() {
     let mut c = with_memory(&fresh().await.db, 1 << 20);
     MANY.fill(&mut c, "l").await;
-    // Columns do not do this one.
+    // The vectorized executor does not handle this query.
     let sql = "select count(*) from l full join l r on l.id = r.id";
     assert_eq!(c.sql(sql).await, "5000");
     let held = c.db.spill.peak();
-    // A tenth too much for memory: not all of both sides is written.
+    // With memory only a tenth too small, the join must not spill both inputs completely.
     let mut less = with_memory(&c.db, (held * 9 / 10) >> 10);
     assert_eq!(less.sql(sql).await, "5000");
     let some = c.db.spill.bytes();
@@ -294,7 +294,7 @@ async fn a_statement_that_is_given_up_leaves_no_file() {
             found = tight.try_sql(sql) => panic!("{sql} wrote nothing: {found:?}"),
         }
         tight.rollback();
-        // A block that is being written has the file until it is.
+        // A block that is still being written keeps its file open until the write completes.
         tokio::time::timeout(Duration::from_secs(10), async {
             while db.spill.now() != (0, 0) {
                 tokio::time::sleep(Duration::from_millis(1)).await;

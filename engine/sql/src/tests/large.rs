@@ -1,10 +1,10 @@
-//! Values that are larger than a page.
+//! Tests of values that are larger than a page.
 
 use sextant_values::sqlstate;
 
 use super::*;
 
-/// A table of ten rows, each with a value of 100 kB.
+/// Creates a table of ten rows, each with a value of 100 kB.
 async fn documents() -> Client {
     let mut c = fresh().await;
     c.run(&[
@@ -15,7 +15,7 @@ async fn documents() -> Client {
     c
 }
 
-/// The same volume with an empty cache, and how many pages a statement reads then.
+/// Reopens the volume with an empty cache. Returns the number of pages that `sql` reads, and its result.
 async fn pages_read(store: &Arc<MemoryStore>, warm: &str, sql: &str) -> (u64, String) {
     let mut c = open(store).await;
     c.sql(warm).await;
@@ -85,7 +85,7 @@ async fn a_value_is_read_only_when_somebody_looks_at_it() {
 async fn what_an_update_leaves_alone_is_not_written_again() {
     let store = MemoryStore::new();
     let mut c = open(&store).await;
-    // While somebody may still see every version the cleaner has nothing to write, which would count as the statement's.
+    // Hold a snapshot so that background cleanup writes nothing, which would be counted as the statement's writes.
     let mut reader = Client::new(&c.db);
     reader.begin(Isolation::RepeatableRead);
     reader.sql("select 1").await;

@@ -1,4 +1,4 @@
-//! Tables that are filled by many rows at once: the answers are those of tables filled row by row.
+//! Tests that bulk-loaded tables behave like tables filled row by row.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use sextant_values::sqlstate;
 
 use super::*;
 
-/// Rows that fill several leaves of each index.
+/// Enough rows to fill several leaves of each index.
 const ROWS: usize = 3000;
 
 const COLUMNS: &str = "(id int primary key, code int unique, place int, name text)";
 
-/// Indexes of every kind that is kept row by row.
+/// Creates a table with every kind of index that is maintained row by row.
 async fn with_indexes(c: &mut Client, table: &str) {
     c.run(&[
         &format!("create table {table} {COLUMNS}"),
@@ -22,14 +22,14 @@ async fn with_indexes(c: &mut Client, table: &str) {
     .await;
 }
 
-/// A row of those that are loaded: keys in no order, some codes missing.
+/// Returns the `n`th row to load. Keys are unordered, and some codes are NULL.
 fn row(n: usize) -> String {
     let (id, place) = ((n * 7919) % ROWS, (n * 31) % 1000);
     let code = if n.is_multiple_of(5) { "null".to_owned() } else { (ROWS * 2 - n).to_string() };
     format!("({id}, {code}, {place}, 'Name {}')", n % 77)
 }
 
-/// The same row by row.
+/// Inserts the test rows one at a time.
 async fn fill_slowly(c: &mut Client, table: &str) {
     c.begin(Isolation::ReadCommitted);
     for n in 0..ROWS {
@@ -43,7 +43,7 @@ async fn fill(c: &mut Client, table: &str) {
     c.sql(&format!("insert into {table} values {}", rows.join(", "))).await;
 }
 
-/// What is found by each index, and by none.
+/// Returns the results of a query through each index and of a sequential scan.
 async fn answers(c: &mut Client, table: &str) -> Vec<String> {
     let mut found = vec![c.sql(&format!("select * from {table} order by id")).await];
     for n in (0..ROWS).step_by(97) {
@@ -93,7 +93,7 @@ async fn what_a_failed_load_leaves_is_not_seen_and_not_in_the_way() {
     with_indexes(&mut c, "quick").await;
     fill_slowly(&mut c, "slow").await;
     c.sql("insert into quick values (100000, 100000, 1, 'x')").await;
-    // The last one has the key of the row that is there.
+    // The last row duplicates the key of the existing row.
     let error = c.err("insert into quick select * from slow union all values (100000, 1, 1, 'y')").await;
     assert_eq!(error.sqlstate, sqlstate::UNIQUE_VIOLATION);
     assert_eq!(c.sql("select * from quick").await, "100000|100000|1|x");
@@ -101,7 +101,7 @@ async fn what_a_failed_load_leaves_is_not_seen_and_not_in_the_way() {
     c.sql("insert into quick select * from slow").await;
     c.rollback();
     drop(c);
-    // The transaction is never heard of again.
+    // This transaction is abandoned without commit or rollback.
     let mut other = open(&store).await;
     other.begin(Isolation::ReadCommitted);
     other.sql("insert into quick select * from slow").await;
@@ -128,12 +128,12 @@ async fn the_first_row_with_anothers_key_is_told() {
     let error = c.err(&format!("insert into t {rows}")).await;
     assert_eq!(error.message, "duplicate key value violates unique constraint \"t_pkey\"");
     assert_eq!(error.detail.as_deref(), Some("Key (id)=(700) already exists."));
-    // With those gone it is the code of row 2550.
+    // Once those rows are deleted, the first duplicate is the code of row 2550.
     c.sql("delete from t").await;
     let error = c.err(&format!("insert into t {rows}")).await;
     assert_eq!(error.message, "duplicate key value violates unique constraint \"t_code_key\"");
     assert_eq!(error.detail.as_deref(), Some("Key (code)=(1) already exists."));
-    // An error behind it does not hide it.
+    // An error in a later row does not hide the duplicate key.
     c.sql("insert into t values (1005, 0)").await;
     let error = c
         .err("insert into t select i + 1000, i + 0 * (i / (i - 3500)) from generate_series(1, 4000) i")

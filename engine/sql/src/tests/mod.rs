@@ -1,4 +1,4 @@
-//! SQL against a database over a store in memory.
+//! SQL tests against a database with an in-memory store.
 
 mod alter;
 mod analyze;
@@ -47,12 +47,12 @@ use sextant_volume::memory::MemoryStore;
 
 use super::*;
 
-/// A session that runs statements one after the other: autocommit, or between `begin` and `commit`.
+/// A test session that runs statements in order, in autocommit mode or between `begin` and `commit`.
 pub(super) struct Client {
     pub(super) db: Arc<Database>,
     ctx: SessionContext,
     txn: Option<Transaction>,
-    /// What BEGIN began; none where a test did.
+    /// The block opened by a BEGIN statement. `None` if the test began the transaction directly.
     block: Option<blocks::Block>,
     pub(super) notices: Vec<String>,
 }
@@ -97,7 +97,7 @@ impl Client {
         prepare(&self.db, &self.ctx, self.txn.as_mut(), &parsed, declared).await
     }
 
-    /// Runs a prepared statement: its rows, and its tag.
+    /// Runs a prepared statement and returns its rows and command tag.
     pub(super) async fn execute(
         &mut self,
         prepared: &Arc<Prepared>,
@@ -136,7 +136,8 @@ impl Client {
         Ok((rows, execution.command_tag()))
     }
 
-    /// Runs a statement: its rows as text, columns by `|`, NULL as `-`; without rows its tag.
+    /// Runs a statement and returns its rows as text, with `|` between columns and `-` for NULL. Returns the command tag if it has
+    /// no rows.
     pub(super) async fn try_sql(&mut self, sql: &str) -> SqlResult<String> {
         let answer = self.answer(sql).await;
         if answer.is_err() {

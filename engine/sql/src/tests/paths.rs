@@ -1,4 +1,4 @@
-//! Each `sextant.debug_*` setting makes statements take its path, and the results stay the same.
+//! Tests that each `sextant.debug_*` setting forces its execution path without changing the results.
 
 use sextant_executor::vectorized::counters::{VECTORIZED, WORKERS};
 
@@ -11,7 +11,7 @@ async fn filled(store: &Arc<MemoryStore>, rows: u32) -> Client {
     c
 }
 
-/// The rows of a query under one setting, sorted, and how much it raised a counter.
+/// Runs a query under one setting. Returns its sorted rows and the increase of `counter`.
 async fn counted(c: &Client, setting: &str, query: &str, counter: impl Fn() -> u64) -> (Vec<String>, u64) {
     let mut c = Client::new(&c.db);
     c.sql(&format!("set sextant.{setting}")).await;
@@ -91,12 +91,12 @@ async fn storage_filters_can_be_forced() {
         for query in ["select id from t where k = 1", "select count(*) from t where s like 'row 1%'"] {
             switches(&c, settings, query, || store.excerpts()).await;
         }
-        // Storage drops the rows for which the first condition would fail, so its excerpts are what the scan reads.
+        // Storage drops the rows for which the first condition would fail, so success proves that the scan used filtered pages.
         let guarded = "select count(*) from t where 1 / (k - 1) = 7 and k = 9";
         assert_eq!(c.err(guarded).await.sqlstate, "22012");
         c.sql("set sextant.debug_storage_filters = force").await;
         assert_eq!(c.sql(guarded).await, "0");
-        // An excerpt does not have the changes that are not durable yet.
+        // A page filtered by storage lacks the changes that are not durable yet.
         store.hold_vdl(true);
         c.begin(Isolation::ReadCommitted);
         c.sql("update t set k = 9 where id = 1").await;
@@ -115,7 +115,7 @@ async fn without_rewrites_a_plan_follows_the_query() {
         "create table p2 partition of p for values in (2)",
     ])
     .await;
-    // A query, a part of its plan, and whether the plan has that part when rewrites are on.
+    // Each case is a query, a fragment of its plan, and whether the fragment appears when rewrites are on.
     for (query, part, is_of_rewrite) in [
         ("select s from t where id = 7", "Index", true),
         ("select max(id) from t", "Index", true),
@@ -140,7 +140,7 @@ async fn without_rewrites_a_plan_follows_the_query() {
 #[tokio::test]
 async fn a_group_comes_out_once_when_some_batches_go_by_rows_and_memory_is_full() {
     let mut c = fresh().await;
-    // Vectors cannot hold NaN, so the first batch goes by rows and the others could go by vectors.
+    // Vectors cannot hold NaN, so the first batch is processed row by row while the others could be vectorized.
     c.run(&[
         "create table t as select n % 3 as k, case n when 1 then 'NaN' else 1.0 end as v from generate_series(1, 6000) n",
         "set sextant.debug_vectorized = force",

@@ -1,4 +1,4 @@
-//! Which plans are chosen.
+//! Tests of the planner's choice of plans.
 
 use super::*;
 
@@ -61,7 +61,7 @@ async fn access_paths() {
             "Aggregate\n  ->  Limit\n        ->  Index Scan using t_k on t\n              Index Cond: (k = 7 AND id IS NOT NULL)",
         ),
         ("select min(c) from t", "Aggregate\n  ->  Seq Scan on t"),
-        // Most of the table might be read in the order of an index.
+        // An index scan in `id` order might read most of the table, so it is not used.
         ("select min(id) from t where c = 'x'", "Aggregate\n  ->  Seq Scan on t\n        Filter: (c = 'x')"),
         (
             "select * from t where id = any ($1)",
@@ -322,7 +322,7 @@ async fn few_values_of_a_sub_query_are_looked_up() {
         ),
         (all, "19990", false),
     ] {
-        // With an empty cache, and a count of rows that nobody has asked for yet.
+        // Start with an empty cache and no cached row count.
         let mut next = open(&store).await;
         let before = store.page_reads();
         assert_eq!(next.sql(sql).await, wanted, "{sql}");

@@ -1,4 +1,4 @@
-//! SELECT.
+//! Tests of SELECT.
 
 use sextant_values::sqlstate;
 
@@ -140,7 +140,7 @@ async fn the_catalog_is_tables() {
         ("select count(*) > 8 from pg_class", "t"),
     ])
     .await;
-    // pgbench asks this.
+    // pgbench sends this query.
     let partitions = "select o.n, p.partstrat, pg_catalog.count(i.inhparent) from pg_catalog.pg_class as c join pg_catalog.pg_namespace as n on (n.oid = c.relnamespace) cross join lateral (select pg_catalog.array_position(pg_catalog.current_schemas(true), n.nspname)) as o(n) left join pg_catalog.pg_partitioned_table as p on (p.partrelid = c.oid) left join pg_catalog.pg_inherits as i on (c.oid = i.inhparent) where c.relname = 't' and o.n is not null group by 1, 2 order by 1 asc limit 1";
     c.check(&[(partitions, "2|-|0")]).await;
 }

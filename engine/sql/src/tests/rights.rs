@@ -1,4 +1,4 @@
-//! Rights that statements in files cannot show: what lasts, and what becomes of plans that are kept.
+//! Tests of privileges that the SQL test files cannot cover: durability, and the effect on cached plans.
 
 use sextant_tables::txn::Isolation;
 use sextant_volume::memory::MemoryStore;
@@ -43,7 +43,7 @@ async fn a_prepared_statement_is_asked_again() {
     client.run(&["set role anna"]).await;
     let error = client.execute(&read, Vec::new()).await.unwrap_err();
     assert_eq!((error.sqlstate, error.message.as_str()), ("42501", "permission denied for table t"));
-    // Preparing it is no use of the table.
+    // Preparing the statement needs no privilege on the table.
     let own = client.prepare("select a from t", &[]).await.unwrap();
     assert_eq!(client.execute(&own, Vec::new()).await.unwrap_err().sqlstate, "42501");
 
@@ -79,6 +79,6 @@ async fn what_is_dropped_meanwhile_gets_no_owner() {
     };
     let (error, ()) = tokio::join!(other.err("alter table t owner to anna"), commits);
     assert_eq!(error.sqlstate, "42P01");
-    // Nothing of the table is left that would keep the role.
+    // The dropped table leaves no dependency that blocks DROP ROLE.
     one.sql("drop role anna").await;
 }

@@ -1,11 +1,11 @@
-//! What of a read counts under SERIALIZABLE: two transactions read and write crosswise, and one of them is refused exactly
-//! where each wrote what the other had read, or had looked for.
+//! Tests of predicate locking under SERIALIZABLE. Two transactions read and write crosswise, and one must fail exactly when each
+//! wrote something that the other read or searched for.
 
 use super::*;
 
 const REFUSED: &str = "could not serialize access due to read/write dependencies among transactions";
 
-/// Rows 10, 20, ... 20,000 in many leaves.
+/// Creates rows 10, 20, ... 20,000, which span many leaves.
 const SETUP: [&str; 4] = [
     "create table t (id int primary key, n int, word text)",
     "create index t_n on t (n, word)",
@@ -18,7 +18,7 @@ struct Crossing {
     writes: [&'static str; 2],
 }
 
-/// Whether one of the two is refused.
+/// Runs both transactions and returns whether one of them gets a serialization failure.
 async fn collide(crossing: &Crossing) -> bool {
     let mut a = fresh().await;
     a.run(&SETUP).await;
@@ -125,7 +125,7 @@ async fn tables_that_are_emptied_and_indexes_that_go() {
     a.run(&SETUP).await;
     let (mut b, mut c) = (Client::new(&a.db), Client::new(&a.db));
     for ddl in ["truncate t", "drop table t"] {
-        // a missed what b does, b missed what c did first.
+        // `a` does not see the write of `b`, and `b` does not see the earlier write of `c`.
         b.begin(Isolation::Serializable);
         b.sql("select * from other").await;
         a.begin(Isolation::Serializable);
@@ -176,7 +176,7 @@ async fn a_key_that_was_freed_meanwhile_is_not_taken_again() {
     b.sql("delete from t where id = 100").await;
     assert_eq!(a.err("insert into t values (100)").await.sqlstate, "40001");
     a.rollback();
-    // It is free for whoever freed it, and for whoever came behind.
+    // The key is free for the transaction that deleted it, and for transactions that start later.
     a.begin(Isolation::Serializable);
     a.run(&["insert into t values (100)", "delete from t where id = 200", "insert into t values (200)"])
         .await;

@@ -1,10 +1,10 @@
-//! What does not fit `work_mem` comes to the same as what does, and takes no more memory.
+//! Tests that operations that exceed `work_mem` return the same results and stay within the limit.
 
 use super::*;
 
 const SMALL: usize = 64 << 10;
 
-/// 20,000 rows with 10,000 different keys and long strings: two megabytes.
+/// Creates 20,000 rows with 10,000 distinct keys and long strings, two megabytes in total.
 async fn crowd(store: &Arc<MemoryStore>) -> Client {
     let mut c = open(store).await;
     c.run(&[
@@ -41,7 +41,7 @@ async fn spilled_or_not_results_are_the_same_and_memory_is_bounded() {
     let store = MemoryStore::new();
     let roomy = crowd(&store).await;
     let mut roomy = with_memory(&roomy, "1GB");
-    // Whether the order counts.
+    // Each query has a flag for whether row order matters.
     let queries = [
         ("select * from t order by s, id", true),
         ("select id, s from t order by k desc, f, id limit 7000", true),
@@ -82,7 +82,7 @@ async fn an_index_is_built_within_its_memory() {
     c.sql("create index on t (s, k)").await;
     assert!(db.spill.bytes() > 2 * SMALL, "{} bytes spilled", db.spill.bytes());
     assert!(db.spill.peak() < SMALL + 4096, "{} bytes held", db.spill.peak());
-    // What a rewrite fills is bounded, too.
+    // The index builds of a table rewrite also respect the limit.
     let before = db.spill.bytes();
     c.sql("alter table t alter k type bigint").await;
     assert!(db.spill.bytes() > before + 2 * SMALL && db.spill.peak() < SMALL + 4096);
@@ -126,7 +126,7 @@ async fn windows_and_sorted_aggregates_are_the_same_with_little_memory() {
         assert!(tight.sql(sql).await == wanted, "{sql}");
         assert!(db.spill.bytes() > 2 * SMALL, "{sql} spilled {} bytes", db.spill.bytes());
     }
-    // Numbers that run along need no memory for the rows behind them.
+    // Running window values need no memory for earlier rows.
     let db = Database::open(store.crash(), 32 << 20).await.unwrap();
     let mut tight = with_memory(&Client::new(&db), "64kB");
     let running =

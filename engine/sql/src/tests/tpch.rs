@@ -1,5 +1,5 @@
-//! The queries of TPC-H, as `sextant bench tpch` has them, at scale factor 0.01. `tpch/` has what PostgreSQL 15 answers
-//! (`psql --no-align --tuples-only`).
+//! Runs the TPC-H queries of `sextant bench tpch` at scale factor 0.01. `tpch/` holds the results of PostgreSQL 15 (`psql
+//! --no-align --tuples-only`).
 
 use std::fmt::Display;
 use std::fs::read_to_string;
@@ -14,7 +14,7 @@ use tpchgen::generators::{
 use super::*;
 
 const SCALE: f64 = 0.01;
-/// Without joins in the right order some take hours.
+/// The timeout for a query. With a bad join order, some would take hours.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn file(path: &str) -> String {
@@ -65,7 +65,7 @@ async fn all_queries_are_answered_as_postgresql_does() {
         let began = Instant::now();
         let found = tokio::time::timeout(PATIENCE, c.try_sql(&sql)).await;
         println!("query {n}: {:?}", began.elapsed());
-        // psql writes nothing for NULL.
+        // psql prints NULL as an empty string.
         let found = found.map(|found| found.map(|found| if found == "-" { String::new() } else { found }));
         match found {
             Ok(Ok(found)) if found == wanted.trim_end_matches('\n') => {}

@@ -1,4 +1,4 @@
-//! Types that users made: what PostgreSQL says besides the message, what a crash keeps, and how values travel.
+//! Tests of user-defined types: error fields, crash recovery, and the transfer formats of values.
 
 use sextant_values::sqlstate;
 

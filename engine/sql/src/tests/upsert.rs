@@ -1,4 +1,4 @@
-//! ON CONFLICT and MERGE while others change the same rows.
+//! Tests of ON CONFLICT and MERGE while other transactions change the same rows.
 
 use std::time::Duration;
 
@@ -76,7 +76,7 @@ async fn a_kept_snapshot_does_not_see_why_a_row_is_left_out() {
     }
 }
 
-/// Every counter is the number of those who counted: nobody is lost, nobody fails.
+/// Each counter must equal the number of increments: no update is lost and none fails.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn many_that_count_at_once_lose_nothing() {
     let (mut c, _) = table().await;
@@ -96,7 +96,7 @@ async fn many_that_count_at_once_lose_nothing() {
                 };
                 match client.try_sql(&sql).await {
                     Ok(tag) => assert_eq!(tag, "INSERT 0 1"),
-                    // The other index, which is none of its business, was quicker: as in PostgreSQL.
+                    // The conflict was found first in the other index, which is not the arbiter. PostgreSQL behaves the same way.
                     Err(error) => {
                         assert_eq!(error.sqlstate, "23505", "{error}");
                         client.sql(&format!("update t set n = n + 1 where id = {key}")).await;

@@ -1,11 +1,11 @@
-//! Scans and aggregations by columns have the answers that they have by rows. `OFFSET 0` is what keeps a query from being read by
-//! columns: nothing else about it changes.
+//! Tests that vectorized scans and aggregations return the same results as the row executor. `OFFSET 0` disables vectorization for
+//! a query without changing anything else.
 
 use super::*;
 
 const ROWS: u32 = 3000;
 
-/// Numbers that are the same in each run: xorshift.
+/// A deterministic xorshift random number generator.
 pub(super) struct Dice(pub(super) u64);
 
 impl Dice {
@@ -100,7 +100,7 @@ async fn filled(rows: u32) -> Client {
                case i % 3 when 0 then true when 1 then false end, case when i % 2 = 0 then array[i] end
              from generate_series(1, {rows}) i"
         ),
-        // Rows that are older than a column, and some that are not.
+        // Mix rows that predate an added column with rows that store it.
         "alter table v add column late int default 5",
         "insert into v (a, k, n, late) values (1, 2, 1.5, 1), (1, 2, 1.50, null), (null, null, null, 7)",
         "update v set a = a + 1 where k = 3",
@@ -119,7 +119,7 @@ async fn both(c: &mut Client, list: &str, rest: &str) {
         lines.sort();
         Ok::<_, &str>(lines)
     };
-    // Which of several errors is met first depends on how many rows are looked at together.
+    // Which of several errors occurs first depends on the batch size.
     match (sorted(by_columns), sorted(by_rows)) {
         (Err(_), Err(_)) => {}
         (ours, wanted) => assert_eq!(ours, wanted, "select {list} from v {rest}"),
@@ -171,7 +171,7 @@ async fn errors_are_those_of_the_row_that_has_them() {
     assert_eq!(c.err("select sum(a * 2000000000) from v").await.message, "integer out of range");
     assert_eq!(c.err("select sum(b + 9223372036854775807) from v").await.message, "bigint out of range");
     c.check(&[
-        // Rows that the filter leaves out are not asked further.
+        // Later expressions are not evaluated for rows that the filter rejects.
         ("select count(1 / (k - 2)) from v where k <> 2 and 1 / (k - 2) < 5", "79"),
         ("select sum(case when k <> 2 then 6 / (k - 2) end) > 0 from v", "t"),
         ("select sum(a), avg(n), min(f), max(d), count(*) from v where false", "-|-|-|-|0"),
@@ -222,7 +222,7 @@ async fn a_snapshot_is_seen_by_columns_too() {
     assert_eq!(c.sql("select count(*), sum(a), sum(b) from v").await, before);
     c.rollback();
     assert_eq!(c.sql("select sum(a), sum(b) from v").await, "0|0");
-    // What the transaction itself has written.
+    // The scan also sees the transaction's own writes.
     c.begin(Isolation::ReadCommitted);
     c.sql("insert into v (a, b) values (5, 6)").await;
     assert_eq!(c.sql("select sum(a), sum(b) from v").await, "5|6");

@@ -1,4 +1,4 @@
-//! Views: what stands behind them, what PostgreSQL says besides the message, and what a crash keeps.
+//! Tests of views: their plans, error fields, and crash recovery.
 
 use sextant_values::sqlstate;
 

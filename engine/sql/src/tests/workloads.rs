@@ -1,4 +1,4 @@
-//! What pgbench and sysbench send, statement by statement.
+//! Replays the statements that pgbench and sysbench send.
 
 use super::*;
 

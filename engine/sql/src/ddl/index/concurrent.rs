@@ -1,6 +1,7 @@
-//! CREATE and DROP INDEX CONCURRENTLY: in several transactions of their own, between which they wait for those who know the
-//! index as it was before. Whatever fails on the way, or an engine that is killed, leaves an index that is not valid, to be
-//! dropped.
+//! CREATE INDEX CONCURRENTLY and DROP INDEX CONCURRENTLY.
+//!
+//! Each runs as several transactions, and waits between them for transactions that still see the previous state of the index. A
+//! failure or crash partway leaves an invalid index, which the user must drop.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
 
-/// CREATE INDEX CONCURRENTLY.
+/// Executes CREATE INDEX CONCURRENTLY.
 pub(crate) async fn create_concurrently(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -21,7 +22,7 @@ pub(crate) async fn create_concurrently(
     lock_timeout: Option<Duration>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<()> {
-    // Held to the end: keeps other definitions and vacuum away, and lets writers through.
+    // This transaction holds the table lock until the end. It blocks other DDL and vacuum, but not writers.
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
     let mut unused = Vec::new();
@@ -31,7 +32,7 @@ pub(crate) async fn create_concurrently(
     if table.partitioning.is_some() {
         let message = format!("cannot create index on partitioned table \"{}\" concurrently", table.name);
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-            .hint("Create it ON ONLY the table, then concurrently on each partition, and attach these."));
+            .hint("Create the index ON ONLY the table, then concurrently on each partition, and attach those indexes."));
     }
 
     let mut txn = begin(db);
@@ -39,13 +40,13 @@ pub(crate) async fn create_concurrently(
     let Some(new) = ddl.index_to_make(&table, create)? else { return Ok(()) };
     let index = db.catalog.declare_index(&mut txn, &table, new).await?;
     txn.commit().await?;
-    // Whoever has the table locked since before may write rows without knowing of the index.
+    // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table(table.oid, TableLock::Share).await?;
 
     complete(db, table.oid, index, lock_timeout).await
 }
 
-/// Enters the rows into an index that all writers keep, and lets readers use it.
+/// Adds the existing rows to an index that all writers already maintain, and then marks it valid for readers.
 pub(crate) async fn complete(
     db: &Arc<OpenDatabase>,
     table: u32,
@@ -66,7 +67,8 @@ pub(crate) async fn complete(
     Ok(())
 }
 
-/// DROP INDEX CONCURRENTLY. Readers let go of the index first, while writers keep it for those who still read it; then writers do.
+/// Executes DROP INDEX CONCURRENTLY. New queries stop using the index first, while writers maintain it for the remaining readers.
+/// Then writers stop too.
 pub(crate) async fn drop_concurrently(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -92,7 +94,7 @@ pub(crate) async fn drop_concurrently(
     drop_beside(db, &mut guard, &table, &index).await
 }
 
-/// Drops an index of a table on which `guard` keeps other definitions away.
+/// Drops an index concurrently. `guard` must hold a table lock that blocks other DDL.
 pub(crate) async fn drop_beside(
     db: &Arc<OpenDatabase>,
     guard: &mut Transaction,
@@ -103,7 +105,7 @@ pub(crate) async fn drop_beside(
     db.catalog.hide_index(&mut txn, table, index).await?;
     txn.commit().await?;
     guard.wait_for_table(table.oid, TableLock::AccessExclusive).await?;
-    // Nobody reads it any more; what was read in it is still to be minded while writers tell of it.
+    // The index has no readers left. Move its predicate locks to the table while writers still report conflicts on it.
     db.txns.index_goes(index.oid, table.oid);
 
     let Some((table, index)) = current(db, table.oid, index.oid) else { return Ok(()) };
@@ -125,7 +127,7 @@ pub(crate) fn begin(db: &OpenDatabase) -> Transaction {
     txn
 }
 
-/// An index and its table as they are now.
+/// Returns the latest committed definitions of a table and its index.
 pub(crate) fn current(db: &OpenDatabase, table: u32, index: u32) -> Option<(Arc<TableInfo>, Arc<IndexInfo>)> {
     let view = db.catalog.view(None);
     let table = view.table(table)?;

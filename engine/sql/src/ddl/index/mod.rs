@@ -1,4 +1,4 @@
-//! CREATE INDEX, and the indexes of constraints.
+//! CREATE INDEX, and creation of the indexes that back constraints.
 
 pub(crate) mod concurrent;
 pub(crate) mod operator_class;
@@ -24,12 +24,12 @@ use super::collation::{by_oid, of_class};
 use super::table::create::{no_key_column, refuse_tablespace};
 use super::table::options::with_options;
 
-/// Columns of one index, as PostgreSQL limits them.
+/// The maximum number of columns in an index, as in PostgreSQL.
 const COLUMNS_MAX: usize = 32;
 
-/// A column of a key.
+/// One column or expression of an index key.
 pub(super) struct KeyColumn {
-    /// The table's column, or what an expression is called.
+    /// The name of the table column, or the name derived from the expression.
     pub(super) name: String,
     expr: Option<ast::Expr>,
     class: Option<ast::ObjectName>,
@@ -38,7 +38,7 @@ pub(super) struct KeyColumn {
 }
 
 impl KeyColumn {
-    /// A column of the table.
+    /// Creates a key column for a plain table column.
     fn named(name: &str) -> KeyColumn {
         let order = KeyOrder::default();
         KeyColumn { name: name.to_owned(), expr: None, class: None, order, collation: None }
@@ -59,7 +59,7 @@ impl KeyColumn {
     }
 }
 
-/// An index or constraint to be made.
+/// The specification of an index or index-backed constraint to create.
 pub(super) struct KeySpec {
     name: Option<String>,
     pub(super) columns: Vec<KeyColumn>,
@@ -68,7 +68,7 @@ pub(super) struct KeySpec {
     unique: bool,
     nulls_equal: bool,
     constraint: bool,
-    /// EXCLUDE: the operator of each column.
+    /// The operator for each column of an EXCLUDE constraint.
     operators: Vec<String>,
     timing: ConstraintTiming,
     include: Vec<String>,
@@ -76,7 +76,7 @@ pub(super) struct KeySpec {
 }
 
 impl KeySpec {
-    /// Of constraints of a new table that say the same the first one, with the first name that any of them has.
+    /// Merges duplicate constraints of a new table. Keeps the first of each, with the first explicit name among the duplicates.
     pub(super) fn distinct(all: Vec<KeySpec>) -> Vec<KeySpec> {
         let is_plain = |key: &KeySpec| key.constraint && key.operators.is_empty();
         let is_same = |a: &KeySpec, b: &KeySpec| {
@@ -95,7 +95,7 @@ impl KeySpec {
         kept
     }
 
-    /// A constraint of some columns.
+    /// Creates the specification of a PRIMARY KEY or UNIQUE constraint.
     pub(super) fn constraint(
         name: Option<String>,
         columns: &[String],
@@ -119,7 +119,7 @@ impl KeySpec {
         })
     }
 
-    /// An EXCLUDE constraint.
+    /// Creates the specification of an EXCLUDE constraint.
     pub(super) fn excluding(
         name: Option<String>,
         method: Option<&str>,
@@ -149,17 +149,18 @@ impl KeySpec {
         })
     }
 
-    /// The same with INCLUDE.
+    /// Sets the INCLUDE columns.
     pub(super) fn including(self, columns: &[String]) -> KeySpec {
         KeySpec { include: columns.to_vec(), ..self }
     }
 
-    /// The same with NULLS NOT DISTINCT, or without.
+    /// Sets or clears NULLS NOT DISTINCT.
     pub(super) fn with_nulls_equal(self, nulls_equal: bool) -> KeySpec {
         KeySpec { nulls_equal, ..self }
     }
 
-    /// One like that of another table, whose expressions `renamed` writes for the new one. It gets a name of its own.
+    /// Copies the definition of another table's index. `renamed` rewrites its expressions for the new table. The copy gets a
+    /// generated name.
     pub(super) fn like(
         index: &IndexInfo,
         table: &TableInfo,
@@ -196,7 +197,7 @@ impl KeySpec {
     }
 }
 
-/// What an access method other than the default cannot do.
+/// Rejects index options that a non-B-tree access method does not support.
 fn refuse_for_method(method: AccessMethod, create: &ast::CreateIndex) -> SqlResult<()> {
     use AccessMethod as M;
     let ordered = |column: &ast::IndexColumn| column.descending || column.nulls_first.is_some();
@@ -221,14 +222,14 @@ fn refuse_width(columns: usize) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message))
 }
 
-/// A key is unique in each partition: in all of them only with the columns that tell these apart.
+/// Rejects a unique key that lacks a partition key column, because uniqueness is enforced only within each partition.
 fn refuse_partial(
     table: &TableInfo,
     by: &Partitioning,
     columns: &[IndexColumn],
     primary: bool,
 ) -> SqlResult<()> {
-    // Texts that the index calls equal must go to the same partition.
+    // Strings that the index considers equal must be routed to the same partition.
     let covers = |own: &IndexColumn, key: &IndexColumn| {
         let order = own.ty.collation.order;
         own.column() == key.column() && (order.is_deterministic() || order == key.ty.collation.order)
@@ -245,7 +246,7 @@ fn refuse_partial(
 }
 
 impl Ddl<'_> {
-    /// The index that a key needs, with a name.
+    /// Resolves a key specification into an index definition, generating a name if necessary.
     fn new_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<NewIndex> {
         let mut columns: Vec<IndexColumn> = Vec::with_capacity(key.columns.len());
         for part in &key.columns {
@@ -321,7 +322,8 @@ impl Ddl<'_> {
         })
     }
 
-    /// What an EXCLUDE constraint says, and the index that serves it: columns compared by `=` come first there.
+    /// Returns the access method and definition for an EXCLUDE constraint. Reorders `columns` so that those compared with `=` come
+    /// first.
     fn exclusion(
         &mut self,
         method: AccessMethod,
@@ -368,7 +370,8 @@ impl Ddl<'_> {
         self.recollated(column, part)
     }
 
-    /// Refuses an operator class that there is not. The extensions `btree_gist` and `btree_gin` have one for each type that has an order.
+    /// Rejects an operator class that does not exist. The extensions `btree_gist` and `btree_gin` provide one for every sortable
+    /// type.
     fn refuse_class(
         &mut self,
         method: AccessMethod,
@@ -387,7 +390,7 @@ impl Ddl<'_> {
         refuse_class(method, class, ty)
     }
 
-    /// A column of an index in the order that COLLATE or its operator class gives it.
+    /// Applies the collation of the COLLATE clause or operator class to an index column.
     fn recollated(&mut self, column: IndexColumn, part: &KeyColumn) -> SqlResult<IndexColumn> {
         let of_expression = part.expr.as_ref().and_then(|expr| match &expr.kind {
             ast::ExprKind::Collate { collation, .. } => Some(collation),
@@ -404,7 +407,8 @@ impl Ddl<'_> {
     }
 
     pub(super) async fn create_index(&mut self, create: &ast::CreateIndex) -> SqlResult<()> {
-        // PostgreSQL takes SHARE, which two would have at a time: the later of two definitions would be without the other's index.
+        // PostgreSQL takes SHARE, which two sessions can hold at once. Here the later table definition would then lose the other
+        // session's index.
         let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
         if !self.alone {
             self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
@@ -414,7 +418,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Makes the index of a key. The table with it.
+    /// Creates the index for `key` and returns the updated table.
     pub(super) async fn add_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<Arc<TableInfo>> {
         let index = self.new_index(table, key)?;
         self.make_index(table, index).await
@@ -429,7 +433,7 @@ impl Ddl<'_> {
         self.index_partitions(table, &name).await
     }
 
-    /// The index that a statement wants; `None` when it is there and that is all right.
+    /// Returns the index definition for CREATE INDEX, or `None` if IF NOT EXISTS applies.
     pub(super) fn index_to_make(
         &mut self,
         table: &TableInfo,

@@ -1,12 +1,14 @@
-//! Operator classes of btree indexes, which are named and not chosen: each type is ordered in one way. The `pattern` classes order
-//! strings by their bytes, as every index does here.
+//! Validation of the operator classes named in index definitions.
+//!
+//! For B-tree indexes the name is only checked, because each type has a single ordering. The `pattern` classes order strings
+//! bytewise.
 
 use sextant_catalog::{AccessMethod, IndexColumn};
 use sextant_parser::ast::{At, ObjectName};
 use sextant_values::inverted::InvertedClass;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
 
-/// The strings' classes, which take each other's types.
+/// The operator classes for strings. Each accepts any string type.
 const OF_STRINGS: [&str; 6] = [
     "text_ops",
     "varchar_ops",
@@ -16,7 +18,7 @@ const OF_STRINGS: [&str; 6] = [
     "bpchar_pattern_ops",
 ];
 
-/// The classes of other access methods, by the one that has them.
+/// The operator classes of the non-B-tree access methods.
 const OF_OTHERS: [(AccessMethod, &[&str]); 4] = [
     (AccessMethod::Gin, &["array_ops", "jsonb_ops", "jsonb_path_ops", "tsvector_ops", "gin_trgm_ops"]),
     (
@@ -41,7 +43,8 @@ const OF_OTHERS: [(AccessMethod, &[&str]); 4] = [
     (AccessMethod::Brin, &["inet_inclusion_ops", "range_inclusion_ops"]),
 ];
 
-/// Refuses a class that is not there, or not for the type; without one a type that has none by default.
+/// Rejects an operator class that does not exist or does not accept `ty`. If no class is given, rejects a type without a default
+/// class.
 pub(crate) fn refuse_class(method: AccessMethod, class: Option<&ObjectName>, ty: SqlType) -> SqlResult<()> {
     let Some(class) = class else {
         if method.takes(ty) {
@@ -55,7 +58,7 @@ pub(crate) fn refuse_class(method: AccessMethod, class: Option<&ObjectName>, ty:
     };
     let name = class.name();
     let of_method = OF_OTHERS.iter().find(|(of, _)| *of == method).map_or(&[][..], |(_, names)| names);
-    // BRIN's are called by what they keep of a block.
+    // BRIN class names include the kind of block summary, which is stripped here.
     let name = match method {
         AccessMethod::Gin if of_method.contains(&name) && InvertedClass::named(name, ty).is_none() => {
             return Err(not_for(name, ty));
@@ -91,7 +94,7 @@ fn not_for(name: &str, ty: SqlType) -> SqlError {
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
 }
 
-/// How an index of a column makes keys of what is inside of its values, if it does.
+/// Returns the class that extracts keys from a column's values for a GIN index, or `None` if there is none.
 pub(crate) fn inverted_class(
     method: AccessMethod,
     class: Option<&ObjectName>,
@@ -104,7 +107,7 @@ pub(crate) fn inverted_class(
     }
 }
 
-/// The class of a column as a statement would name it; `None` for one that its type has by itself.
+/// Returns the name of an index column's operator class, or `None` if it is the default for the type.
 pub(crate) fn class_like(part: &IndexColumn) -> Option<ObjectName> {
     Some(ObjectName { parts: vec![part.own_class()?.to_owned()], at: At(0) })
 }

@@ -1,4 +1,4 @@
-//! REINDEX: indexes built anew, into trees of their own; the old ones go when the transaction commits.
+//! REINDEX: rebuilds indexes into new trees. The old trees are freed when the transaction commits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,8 @@ use sextant_volume::BoxFuture;
 use super::concurrent::begin;
 use crate::ddl::{Ddl, refuse_system, reindex_concurrently, undefined_schema};
 
-/// Runs REINDEX; what it wants to tell. Unlike PostgreSQL, which locks the index alone, it keeps readers from the table.
+/// Runs REINDEX and returns its notices. Unlike PostgreSQL, which locks only the index exclusively, this blocks readers of the
+/// table.
 pub fn reindex<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -43,7 +44,7 @@ async fn run(
     Ok(notices)
 }
 
-/// Runs REINDEX of a schema or of the database, outside of any transaction: each table has one of its own.
+/// Runs REINDEX of a schema or database, with one transaction per table. Must be called outside a transaction.
 pub fn reindex_all<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -74,7 +75,7 @@ async fn run_all(
         };
         match told {
             Ok(mut told) => notices.append(&mut told),
-            // It was dropped meanwhile.
+            // The table was dropped concurrently.
             Err(error) if error.sqlstate == sqlstate::UNDEFINED_TABLE => {}
             Err(error) => return Err(error),
         }
@@ -82,7 +83,7 @@ async fn run_all(
     Ok(notices)
 }
 
-/// The role's own tables with indexes that a name is about, by schema and name.
+/// Returns the schema and name of each indexed table that the current role owns in the target schema or database.
 fn tables_of(
     view: &CatalogView,
     ctx: &SessionContext,
@@ -95,7 +96,8 @@ fn tables_of(
             let message = "can only reindex the currently open database";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        // The system's own indexes are never damaged alone: they lie where all pages do.
+        // System indexes share the storage of all other pages and are never corrupted on their own, so there is nothing to
+        // rebuild.
         Reindexed::System => return Ok(Vec::new()),
         _ => None,
     };
@@ -120,7 +122,8 @@ fn tables_of(
 }
 
 impl Ddl<'_> {
-    /// The tables, locked, and which of their indexes are to be built. A partitioned table stands for its partitions.
+    /// Locks and returns the target tables, each with the OIDs of the indexes to rebuild. A partitioned table expands to its
+    /// partitions.
     pub(crate) async fn what_to_reindex(
         &mut self,
         spec: &ReindexSpec,
@@ -141,7 +144,7 @@ impl Ddl<'_> {
                 }
             };
             self.lock_with_partitions(oid, lock).await?;
-            // As it is now that the lock is had.
+            // Look the relation up again now that the lock is held.
             let view = self.view();
             let again = find_relation(&view, self.ctx, schema.as_deref(), name)?;
             let same = again.as_ref().map(Relation::oid) == found.as_ref().map(Relation::oid);

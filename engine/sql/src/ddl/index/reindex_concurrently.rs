@@ -1,5 +1,5 @@
-//! REINDEX CONCURRENTLY: beside each index another one is built while all go on; then the two exchange their entries, and the other
-//! one goes with the old.
+//! REINDEX CONCURRENTLY: builds a second index without blocking reads or writes, swaps the contents of the two, and drops the
+//! second index, which then holds the old entries.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use sextant_volume::BoxFuture;
 use super::concurrent::{begin, complete, current, drop_beside};
 use crate::ddl::Ddl;
 
-/// Runs it, outside of any transaction; what it wants to tell.
+/// Runs REINDEX CONCURRENTLY and returns its notices. Must be called outside a transaction.
 pub fn reindex_concurrently<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -30,7 +30,7 @@ async fn run(
     lock_timeout: Option<Duration>,
 ) -> SqlResult<Vec<Notice>> {
     let mut notices = Vec::new();
-    // Held to the end: keeps other definitions and vacuum away, and lets writers through.
+    // This transaction holds the table locks until the end. It blocks other DDL and vacuum, but not writers.
     let mut guard = db.txns.begin(Isolation::ReadCommitted);
     guard.set_lock_timeout(lock_timeout);
     let mut ddl = Ddl::new(db, ctx, &mut guard, &mut notices);
@@ -47,7 +47,7 @@ async fn run(
             let mut txn = begin(db);
             let beside = db.catalog.declare_index(&mut txn, &table, like(&index)).await?;
             txn.commit().await?;
-            // Whoever has the table locked since before may write rows without knowing of the index.
+            // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
             guard.wait_for_table(table.oid, TableLock::Share).await?;
             complete(db, table.oid, beside, lock_timeout).await?;
             let (Some((table, index)), Some((_, new))) =
@@ -67,7 +67,7 @@ async fn run(
     Ok(notices)
 }
 
-/// An index with the same keys, which belongs to no constraint.
+/// Returns the definition of an index with the same keys as `index` that backs no constraint.
 fn like(index: &IndexInfo) -> NewIndex {
     NewIndex {
         name: format!("{}_ccnew", index.name),

@@ -1,5 +1,5 @@
-//! What the session's role may define, change and drop. Each statement asks here once it has found and locked what it is about, so
-//! that nothing can come in its place behind the question.
+//! Privilege checks for DDL. Each statement runs its checks after it has resolved and locked its target, so that the target cannot
+//! be replaced after the check.
 
 use std::sync::Arc;
 
@@ -13,18 +13,18 @@ use super::role::denied;
 use crate::ddl::Ddl;
 
 impl Ddl<'_> {
-    /// The catalog, if the role has not all rights anyway.
+    /// Returns the catalog snapshot for privilege checks, or `None` if the current role is a superuser.
     pub(crate) fn limited(&mut self) -> Option<Arc<CatalogView>> {
         let view = self.view();
         (!view.is_superuser(self.ctx.role())).then_some(view)
     }
 
-    /// 42501 unless the role has the rights of an object's owner.
+    /// Fails with 42501 unless the current role has the privileges of the object's owner.
     pub(crate) fn must_own(&mut self, on: Commented) -> SqlResult<()> {
         let Some(view) = self.limited() else { return Ok(()) };
         let on = view.holder(on);
         match on {
-            // Who may change roles was asked before.
+            // The caller has already checked the permission to alter roles.
             Commented::Role(_) => Ok(()),
             _ if view.owns(self.ctx.role(), on) => Ok(()),
             Commented::Database(oid) => {
@@ -45,7 +45,7 @@ impl Ddl<'_> {
         self.must_own(Commented::Relation(relation.oid(), 0))
     }
 
-    /// The same, or of its schema's: enough to drop it.
+    /// Fails with 42501 unless the current role owns the object or its schema. Either is enough to drop the object.
     pub(crate) fn must_own_or_schema(&mut self, on: Commented, schema: u32) -> SqlResult<()> {
         match self.limited() {
             Some(view) if view.owns(self.ctx.role(), Commented::Schema(schema)) => Ok(()),
@@ -54,7 +54,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// 42501 without any of these rights on an object.
+    /// Fails with 42501 unless the current role has at least one of these privileges on the object.
     pub(crate) fn must_have(&mut self, on: Commented, any_of: Rights) -> SqlResult<()> {
         match self.limited() {
             Some(view) if (view.rights(self.ctx.role(), on) & any_of).is_empty() => Err(match on {
@@ -68,23 +68,23 @@ impl Ddl<'_> {
         }
     }
 
-    /// A type's name, with its schema's where the name alone does not find it.
+    /// Returns a type's name, schema-qualified if the search path would not find it.
     fn type_called(&self, view: &CatalogView, oid: u32) -> String {
         let names = Names::new(Some(view), &self.ctx.session().search_path);
         names.object_name(SqlType::REGTYPE, oid).unwrap_or_default()
     }
 
-    /// 42501 where a table may not be emptied.
+    /// Fails with 42501 without the TRUNCATE privilege on the table.
     pub(crate) fn may_empty(&mut self, table: &TableInfo) -> SqlResult<()> {
         self.must_have(Commented::Relation(table.oid, 0), Rights::TRUNCATE)
     }
 
-    /// 42501 where LIKE may not look at a relation.
+    /// Fails with 42501 without the SELECT privilege that LIKE needs on its source relation.
     pub(crate) fn may_copy(&mut self, relation: u32) -> SqlResult<()> {
         self.must_have(Commented::Relation(relation, 0), Rights::SELECT)
     }
 
-    /// 42501 where a foreign key may not refer to a table at all.
+    /// Fails with 42501 unless the role has the REFERENCES privilege on the table or on at least one of its columns.
     pub(crate) fn may_refer_to_any(&mut self, table: &TableInfo) -> SqlResult<()> {
         let columns: Vec<usize> = table.live_columns().map(|(n, _)| n).collect();
         match columns.iter().any(|n| self.may_refer(table.oid, &[*n]).is_ok()) {
@@ -93,7 +93,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// 42501 where it may not refer to these columns.
+    /// Fails with 42501 unless the role has the REFERENCES privilege on the table or on all of `columns`.
     pub(crate) fn may_refer(&mut self, table: u32, columns: &[usize]) -> SqlResult<()> {
         let Some(view) = self.limited() else { return Ok(()) };
         let role = self.ctx.role();
@@ -104,7 +104,7 @@ impl Ddl<'_> {
         Err(view.denied(Commented::Relation(table, 0)))
     }
 
-    /// 42501 where something may not be of a type.
+    /// Fails with 42501 without the USAGE privilege on a user-defined type.
     pub(crate) fn may_use_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
         match declared {
             Some(info) => self.must_have(Commented::Type(info.oid), Rights::USAGE),
@@ -112,7 +112,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// Whoever gives an object away must be able to become its new owner, who must be able to make it where it is.
+    /// Checks a change of ownership: the current role must be a member of the new owner, and the new owner needs CREATE on the
+    /// schema.
     pub(crate) fn may_give_to(&mut self, owner: u32, schema: Option<u32>) -> SqlResult<()> {
         let Some(view) = self.limited() else { return Ok(()) };
         self.must_be_member(owner)?;
@@ -123,7 +124,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// 42501 unless the session's role can become another one.
+    /// Fails with 42501 unless the current role is a member of the role `of`.
     pub(crate) fn must_be_member(&mut self, of: u32) -> SqlResult<()> {
         let view = self.view();
         if view.is_member(self.ctx.role(), of) {
@@ -132,26 +133,26 @@ impl Ddl<'_> {
         Err(denied(format!("must be member of role \"{}\"", self.ctx.role_shown(&view, of))))
     }
 
-    /// The OID of a role that a statement names.
+    /// Returns the OID of a role named in a statement.
     pub(crate) fn role(&mut self, name: &RoleName) -> SqlResult<u32> {
         let view = self.view();
         self.ctx.role_meant(&view, name)
     }
 
-    /// The same as [`Ddl::must_own_or_schema`] of a routine, which errors call as the statement does.
+    /// Applies [`Ddl::must_own_or_schema`] to a routine. The error names the routine as the statement does.
     pub(crate) fn may_drop_routine(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
         let word = routine.word();
         let owned = self.must_own_or_schema(Commented::Routine(routine.oid), routine.namespace);
         owned.map_err(|_| denied(format!("must be owner of {word} {}", identifiers::shown(name))))
     }
 
-    /// 42501 where a trigger may not call a function.
+    /// Fails with 42501 without the EXECUTE privilege on a trigger function.
     pub(crate) fn may_call(&mut self, routine: &RoutineInfo, name: &ObjectName) -> SqlResult<()> {
         let allowed = self.must_have(Commented::Routine(routine.oid), Rights::EXECUTE);
         allowed.map_err(|_| denied(format!("permission denied for function {}", identifiers::shown(name))))
     }
 
-    /// A routine that is changed.
+    /// Checks that the current role owns a routine, and returns the routine.
     pub(crate) fn own_routine(&mut self, routine: Arc<RoutineInfo>) -> SqlResult<Arc<RoutineInfo>> {
         self.must_own(Commented::Routine(routine.oid))?;
         Ok(routine)

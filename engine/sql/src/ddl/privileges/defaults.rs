@@ -1,4 +1,4 @@
-//! ALTER DEFAULT PRIVILEGES: rights on what a role makes later.
+//! ALTER DEFAULT PRIVILEGES, which sets the privileges on objects that a role creates in the future.
 
 use sextant_catalog::{Acl, Granting, INVALID_GRANT, Kind, Rights};
 use sextant_parser::ast::{AlterDefaultPrivileges, GrantTarget, ObjectKind};
@@ -11,7 +11,7 @@ impl Ddl<'_> {
     pub(crate) async fn grant_later(&mut self, alter: &AlterDefaultPrivileges) -> SqlResult<()> {
         let grant = &alter.grant;
         let GrantTarget::Later(kind) = &grant.on else {
-            return Err(SqlError::internal("rights on later objects that are there"));
+            return Err(SqlError::internal("ALTER DEFAULT PRIVILEGES names existing objects"));
         };
         let (kind, word) = match kind {
             ObjectKind::Table => (Kind::Table, "relation"),
@@ -49,7 +49,7 @@ impl Ddl<'_> {
             self.must_be_member(owner)?;
             for schema in &schemas {
                 let place = (owner, *schema, kind);
-                // In a schema there is what is given besides.
+                // Per-schema defaults are added to the global ones, so they start empty.
                 let usual = if *schema == 0 { Acl::usual(kind, owner) } else { Acl::default() };
                 let before = view.default_acl(place).map_or_else(|| usual.clone(), |acl| Acl::clone(acl));
                 let (option, cascade) = (grant.grant_option, grant.cascade);

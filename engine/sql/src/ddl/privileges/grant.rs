@@ -1,4 +1,4 @@
-//! GRANT and REVOKE of rights on what there is.
+//! GRANT and REVOKE of privileges on existing objects.
 
 use sextant_catalog::{Acl, Commented, EVERYBODY, Granting, INVALID_GRANT, Kind, Language, Relation, Rights};
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
@@ -10,15 +10,15 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use crate::ddl::{Ddl, undefined_schema};
 use crate::prepare::undefined_language;
 
-/// What a statement gives: on the whole object, and on columns of it.
+/// The privileges that a GRANT or REVOKE lists, for the whole object and for individual columns.
 pub(crate) struct Wanted<'a> {
     whole: Rights,
     columns: Vec<(&'a str, Rights)>,
-    /// ALL.
+    /// Whether the statement specified ALL PRIVILEGES.
     is_all: bool,
 }
 
-/// A kind of objects as messages about rights call it.
+/// Returns the name of an object kind as used in privilege messages.
 fn word(kind: ObjectKind) -> &'static str {
     match kind {
         ObjectKind::Table => "relation",
@@ -40,7 +40,7 @@ fn invalid(message: String) -> SqlError {
     SqlError::new(INVALID_GRANT, message)
 }
 
-/// The right that a word names, if it is among those that there are on `what`.
+/// Parses a privilege name and checks that it is in `all`, the privileges valid for the object kind `what`.
 pub(crate) fn right_on(name: &str, all: Rights, what: &str) -> SqlResult<Rights> {
     let right = Rights::named(name)
         .ok_or_else(|| SqlError::syntax(format!("unrecognized privilege type \"{name}\"")))?;
@@ -54,7 +54,7 @@ pub(crate) fn right_on(name: &str, all: Rights, what: &str) -> SqlResult<Rights>
 }
 
 impl<'a> Wanted<'a> {
-    /// Those on large objects.
+    /// Parses a list of privileges on large objects.
     pub(crate) fn of_large_objects(privileges: &'a [Privilege]) -> SqlResult<Rights> {
         Wanted::of(privileges, ObjectKind::LargeObject, Kind::LargeObject).map(|wanted| wanted.whole)
     }
@@ -66,7 +66,7 @@ impl<'a> Wanted<'a> {
         let mut wanted = Wanted { whole: Rights::NONE, columns: Vec::new(), is_all: false };
         for privilege in privileges {
             if privilege.columns.is_empty() {
-                // ON t may be about a sequence.
+                // `GRANT ... ON t` may also name a sequence.
                 let all = if of == Kind::Table { of.rights() | Kind::Sequence.rights() } else { of.rights() };
                 wanted.whole = wanted.whole | right_on(&privilege.name, all, word(kind))?;
                 continue;
@@ -85,7 +85,7 @@ impl<'a> Wanted<'a> {
 }
 
 impl Ddl<'_> {
-    /// The command tag.
+    /// Executes GRANT or REVOKE and returns the command tag.
     pub(crate) async fn grant(&mut self, grant: &Grant) -> SqlResult<&'static str> {
         if let Some(by) = &grant.granted_by
             && self.role(by)? != self.ctx.role()
@@ -106,7 +106,7 @@ impl Ddl<'_> {
         Ok(if grant.grant { "GRANT" } else { "REVOKE" })
     }
 
-    /// Who is given something; PUBLIC is everybody.
+    /// Returns the OIDs of the grantees, with `EVERYBODY` for PUBLIC.
     pub(crate) fn grantees(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         let one = |role: &RoleName| match role {
             RoleName::Public => Ok(EVERYBODY),
@@ -115,13 +115,14 @@ impl Ddl<'_> {
         roles.iter().map(one).collect()
     }
 
-    /// What rights are given on, locked so that nobody else changes them at the same time.
+    /// Resolves the target objects and locks them against concurrent privilege changes.
     async fn locked_targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<Commented>)> {
         loop {
             let (kind, targets) = self.targets(on)?;
             for on in &targets {
                 let oid = match on {
-                    // Something else has this OID in another database.
+                    // The database's OID may belong to an unrelated object in another database, so it cannot serve as the lock
+                    // key.
                     Commented::Database(_) => on.place().0,
                     _ => on.place().1,
                 };
@@ -129,7 +130,7 @@ impl Ddl<'_> {
             }
             self.txn.begin_statement();
             let places = |targets: &[Commented]| targets.iter().map(|on| on.place()).collect::<Vec<_>>();
-            // The names may mean others now.
+            // The names may resolve to other objects now that the locks are held.
             if places(&self.targets(on)?.1) == places(&targets) {
                 return Ok((kind, targets));
             }
@@ -150,7 +151,7 @@ impl Ddl<'_> {
                 }
                 Ok((*kind, found))
             }
-            GrantTarget::Later(_) => Err(SqlError::internal("rights on later objects, given now")),
+            GrantTarget::Later(_) => Err(SqlError::internal("default privileges used as the target of GRANT or REVOKE")),
         }
     }
 
@@ -210,7 +211,7 @@ impl Ddl<'_> {
         Ok(Commented::Relation(found.oid(), 0))
     }
 
-    /// ALL ... IN SCHEMA, the oldest first.
+    /// Appends the objects for ALL ... IN SCHEMA to `found`, oldest first.
     fn all_in_schema(&mut self, kind: ObjectKind, schema: &str, found: &mut Vec<Commented>) -> SqlResult<()> {
         let view = self.view();
         let schema = self.ctx.schema_named(&view, schema)?.ok_or_else(|| undefined_schema(schema))?;
@@ -251,7 +252,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let view = self.view();
         let of = view.kind_of(on);
-        // ON t says nothing about what t is: a sequence takes what it has of the rights that are named.
+        // `ON t` does not specify the kind of relation. A sequence gets those of the listed privileges that apply to sequences.
         let names_rights = !grant.privileges.is_empty();
         let said = if names_rights && kind == ObjectKind::Table { Kind::Table } else { of };
         let mut wanted = Wanted::of(&grant.privileges, kind, said)?;
@@ -273,7 +274,7 @@ impl Ddl<'_> {
         let Commented::Relation(oid, _) = on else { return Ok(()) };
         let columns = view.relation(oid).map_or(&[][..], Relation::columns);
         let mut parts: Vec<(i32, &str, Rights)> = Vec::new();
-        // What is taken on a table is taken on its columns.
+        // Revoking a privilege on a table also revokes it on the table's columns.
         if !grant.grant {
             let also = wanted.whole & Rights::OF_COLUMNS;
             let given = view.columns_given(oid).filter(|_| !also.is_empty());
@@ -309,7 +310,7 @@ impl Ddl<'_> {
         let (role, owner) = (self.ctx.role(), view.owner_of(on));
         let inherits = |role: u32, of: u32| view.inherits(role, of);
         let acl = view.acl_of(on, of).into_owned();
-        // Whoever may give something on a table may give it on its columns.
+        // A grant option on a table also applies to its columns.
         let all = match on {
             Commented::Relation(oid, 1..) => acl.and(&view.acl_of(Commented::Relation(oid, 0), Kind::Table)),
             _ => acl.clone(),

@@ -1,4 +1,4 @@
-//! GRANT and REVOKE of roles.
+//! GRANT and REVOKE of role membership.
 
 use sextant_catalog::{DATABASE_OWNER, INVALID_GRANT, Membership, RoleInfo};
 use sextant_parser::ast::{GrantRole, RoleName};
@@ -30,7 +30,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// 42501 unless the session's role may say who is a member of another.
+    /// Fails with 42501 unless the current role may grant or revoke membership in `role`.
     fn may_give_role(&mut self, role: &RoleInfo) -> SqlResult<()> {
         let own = self.ctx.role();
         if self.is_superuser() {
@@ -45,7 +45,7 @@ impl Ddl<'_> {
         Err(denied(format!("must have admin option on role \"{}\"", role.name)))
     }
 
-    /// Makes roles members of one. `by` is who is said to have done it.
+    /// Adds `members` to `role`. `by` is the grantor from GRANTED BY.
     pub(crate) async fn add_members(
         &mut self,
         role: &RoleInfo,
@@ -86,7 +86,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Ends memberships, or with `admin_only` the right to give the role on.
+    /// Removes `members` from `role`, or with `admin_only` revokes only their ADMIN OPTION.
     pub(crate) async fn remove_members(
         &mut self,
         role: &RoleInfo,

@@ -1,4 +1,4 @@
-//! DDL of roles, ownership and privileges, and the privilege checks of other DDL.
+//! DDL for roles, ownership and privileges, and the privilege checks that other DDL uses.
 
 pub(crate) mod checks;
 pub(crate) mod defaults;

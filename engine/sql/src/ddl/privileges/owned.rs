@@ -1,4 +1,4 @@
-//! REASSIGN OWNED and DROP OWNED, and what keeps a role from being dropped.
+//! REASSIGN OWNED and DROP OWNED, and the dependency check of DROP ROLE.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use crate::ddl::Ddl;
 
-/// So many objects are named that keep a role.
+/// The maximum number of dependent objects that the DROP ROLE error lists.
 const SHOWN_MAX: usize = 100;
 
-/// What belongs to a role, or has rights that were given to it, in the order of their OIDs.
+/// Describes the objects that a role owns or has privileges on, in OID order.
 fn dependents(ctx: &SessionContext, view: &CatalogView, role: u32) -> Vec<(u32, i32, String)> {
     let mut found: Vec<(u32, i32, String)> = Vec::new();
     for on in owned(view, role) {
@@ -45,7 +45,7 @@ fn dependents(ctx: &SessionContext, view: &CatalogView, role: u32) -> Vec<(u32, 
     found
 }
 
-/// How much of a database other than the session's depends on a role; what all share is left out.
+/// Counts the objects in another database that depend on a role, excluding objects shared by all databases.
 fn count_elsewhere(view: &CatalogView, role: u32) -> usize {
     let own = |place: &(u32, u32, i32)| !matches!(Commented::of_place(*place), Some(Commented::Database(_)));
     let owned = owned(view, role).into_iter().filter(|on| own(&on.place())).count();
@@ -54,14 +54,14 @@ fn count_elsewhere(view: &CatalogView, role: u32) -> usize {
     owned + given + later + view.policies().filter(|policy| policy.roles.contains(&role)).count()
 }
 
-/// The large objects of a database that have to do with a role.
+/// Returns the large objects in a database that a role owns or has privileges on.
 async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<Object>> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     large_objects::owned(&db.catalog.view(None), txn.snapshot(), role).await
 }
 
-/// 2BP01 while objects belong to a role, or rights on them were given to it, in any database.
+/// Fails with 2BP01 if the role owns objects or has privileges on objects in any database.
 pub(crate) async fn refuse_role_in_use(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -96,7 +96,7 @@ pub(crate) async fn refuse_role_in_use(
     Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message).detail(lines.join("\n")))
 }
 
-/// Whether a column, or what it is of, is still there.
+/// Returns false if `on` is a column that was dropped, or whose relation was dropped.
 fn is_there(view: &CatalogView, on: Commented) -> bool {
     match on {
         Commented::Relation(oid, column) if column > 0 => match view.relation(oid) {
@@ -109,7 +109,7 @@ fn is_there(view: &CatalogView, on: Commented) -> bool {
     }
 }
 
-/// `table t`, `column a of table s.t`, `function f(integer)`
+/// Describes an object for messages, such as `table t`, `column a of table s.t` or `function f(integer)`.
 fn described(ctx: &SessionContext, view: &CatalogView, on: Commented) -> String {
     let names = Names::new(Some(view), &ctx.session().search_path);
     let (word, plain) = view.called(on);
@@ -149,7 +149,7 @@ fn described_default(
 }
 
 impl Ddl<'_> {
-    /// The roles whose objects are meant. The session's must have their rights.
+    /// Resolves the listed roles and checks that the current role has the privileges of each.
     fn owners(&mut self, roles: &[RoleName], verb: &str) -> SqlResult<Vec<u32>> {
         let owners = self.roles_meant(roles)?;
         let view = self.view();
@@ -160,7 +160,7 @@ impl Ddl<'_> {
         Ok(owners)
     }
 
-    /// The large objects of a role.
+    /// Returns the large objects that a role owns.
     async fn objects_of(&mut self, owner: u32) -> SqlResult<Vec<Object>> {
         let (view, newest) = (self.view(), self.txn.newest());
         let mut found = Vec::new();
@@ -172,7 +172,7 @@ impl Ddl<'_> {
         Ok(found)
     }
 
-    /// The first superuser owns what there must be.
+    /// Rejects the bootstrap superuser, which owns the system objects.
     fn refuse_system_owner(&mut self, owner: u32, doing: &str) -> SqlResult<()> {
         if owner != SUPERUSER {
             return Ok(());
@@ -238,7 +238,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Drops views before what they look at, and tables together, because their keys may refer to each other.
+    /// Drops views before the relations they read. Drops all tables in one statement, because their foreign keys may reference
+    /// each other.
     async fn drop_relations(&mut self, all: &[Commented], cascade: bool) -> SqlResult<()> {
         for kind in [ObjectKind::View, ObjectKind::MaterializedView, ObjectKind::Table, ObjectKind::Sequence]
         {
@@ -263,7 +264,7 @@ impl Ddl<'_> {
             };
             let objects: Vec<ObjectReference> = relations.filter(is_wanted).map(named).collect();
             if !objects.is_empty() {
-                // One may be gone with another.
+                // Use IF EXISTS, because dropping one relation may already have dropped another.
                 let drop = Drop { kind, concurrently: false, if_exists: true, objects, cascade };
                 let before = self.notices.len();
                 self.drop(&drop).await?;
@@ -273,7 +274,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Takes from a role what it was given, and forgets what it gives on later objects.
+    /// Revokes all privileges granted to a role, and removes the role's default privileges.
     async fn take_from(&mut self, role: u32) -> SqlResult<()> {
         self.release_role(role).await?;
         let view = self.view();
@@ -301,7 +302,7 @@ impl Ddl<'_> {
     }
 }
 
-/// What belongs to a role, the oldest first.
+/// Returns the objects that a role owns, oldest first.
 fn owned(view: &CatalogView, role: u32) -> Vec<Commented> {
     let own = view.owners().filter(|(_, owner)| *owner == role);
     let mut all: Vec<Commented> =

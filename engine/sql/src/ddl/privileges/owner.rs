@@ -1,4 +1,4 @@
-//! ALTER ... OWNER TO.
+//! The ALTER ... OWNER TO statements.
 
 use sextant_catalog::{Commented, Relation, Rights, undefined_collation};
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
@@ -12,7 +12,7 @@ use crate::ddl::view::refuse_system_view;
 use crate::ddl::{Ddl, refuse_system, undefined_schema};
 
 impl Ddl<'_> {
-    /// The command tag.
+    /// Executes ALTER ... OWNER TO and returns the command tag.
     pub(crate) async fn set_owner(&mut self, set: &SetOwner) -> SqlResult<&'static str> {
         if set.kind == ObjectKind::Database {
             return self.give_database(set).await.map(|()| "ALTER DATABASE");
@@ -60,14 +60,14 @@ impl Ddl<'_> {
         Ok(tag)
     }
 
-    /// They have the owner of their table, as dumps say.
+    /// Accepts only the table's owner as the owner of a statistics object, which is what dumps specify.
     fn give_statistics(&mut self, set: &SetOwner) -> SqlResult<()> {
         let found = self.statistics_named(name_of(&set.object)?)?;
         let Some(found) = found else { return Err(self.missing(set.kind, &set.object)?) };
         let view = self.view();
         match self.role(&set.owner)? == view.owner_of(Commented::Relation(found.table.oid, 0)) {
             true => Ok(()),
-            false => Err(SqlError::unsupported("another owner of statistics than their table's")),
+            false => Err(SqlError::unsupported("a statistics object owner other than the table's owner")),
         }
     }
 
@@ -81,7 +81,7 @@ impl Ddl<'_> {
         self.give(on, &set.owner, None).await
     }
 
-    /// Gives a relation away; a table with its indexes and the sequences of its columns.
+    /// Changes the owner of a relation. A table's indexes and owned sequences follow the table.
     pub(crate) async fn give_relation(
         &mut self,
         relation: &Relation,
@@ -109,7 +109,7 @@ impl Ddl<'_> {
         }
         let oid = relation.oid();
         self.lock_oid(oid, TableLock::AccessExclusive).await?;
-        // The name may stand for another one now, or for none.
+        // The name may now refer to another relation, or to none.
         self.find(name)?.filter(|now| now.oid() == oid).ok_or_else(|| undefined_table(name))?;
         self.give(Commented::Relation(oid, 0), owner, Some(relation.name().0)).await?;
         let new = self.role(owner)?;
@@ -123,7 +123,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Gives an object in a schema to another role. Who has it already gets it in any case, as dumps say it of everything.
+    /// Changes the owner of an object. Naming the current owner always succeeds, because dumps do that for every object.
     async fn give(&mut self, on: Commented, owner: &RoleName, schema: Option<u32>) -> SqlResult<()> {
         let owner = self.role(owner)?;
         if self.view().owner_of(on) == owner {

@@ -1,4 +1,4 @@
-//! CREATE, ALTER, DROP and RENAME of roles.
+//! CREATE, ALTER and DROP ROLE, and renaming of roles.
 
 use std::mem::discriminant;
 
@@ -17,7 +17,7 @@ pub(crate) fn denied(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
 }
 
-/// Names that begin so are the system's.
+/// Rejects role names that start with `pg_`, which are reserved for the system.
 fn refuse_reserved(name: &str, detail: &str) -> SqlResult<()> {
     if name.starts_with("pg_") {
         let message = format!("role name \"{name}\" is reserved");
@@ -26,7 +26,7 @@ fn refuse_reserved(name: &str, detail: &str) -> SqlResult<()> {
     Ok(())
 }
 
-/// The same for a role that is to be altered.
+/// Rejects an attempt to alter a reserved role.
 pub(crate) fn refuse_system_role(role: &RoleName) -> SqlResult<()> {
     match role {
         RoleName::Name(name, _) => refuse_reserved(name, "Cannot alter reserved roles."),
@@ -38,7 +38,7 @@ fn refuse_new_name(name: &str) -> SqlResult<()> {
     refuse_reserved(name, "Role names starting with \"pg_\" are reserved.")
 }
 
-/// Each option can stand once.
+/// Rejects an option that is specified more than once.
 fn refuse_twice(options: &[RoleOption]) -> SqlResult<()> {
     let told = |one: &&RoleOption| !matches!(one, RoleOption::SystemId(_));
     let mut seen = Vec::with_capacity(options.len());
@@ -51,24 +51,24 @@ fn refuse_twice(options: &[RoleOption]) -> SqlResult<()> {
     Ok(())
 }
 
-/// Whether a password is none: empty, or a verifier of an empty one.
+/// Whether a password is empty, or is the verifier of an empty password.
 fn is_empty(role: &str, text: &str) -> bool {
     text.is_empty() || Verifier::parse(text).is_some_and(|verifier| verifier.admits(role, ""))
 }
 
 impl Ddl<'_> {
-    /// Whether the session's role has every right.
+    /// Whether the current role is a superuser.
     pub(crate) fn is_superuser(&mut self) -> bool {
         self.view().is_superuser(self.ctx.role())
     }
 
-    /// Whether it may make roles and change them.
+    /// Whether the current role is a superuser or has the CREATEROLE attribute.
     pub(crate) fn makes_roles(&mut self) -> bool {
         let (view, own) = (self.view(), self.ctx.role());
         view.is_superuser(own) || view.role(own).is_some_and(|role| role.create_role)
     }
 
-    /// A role that statements name, as it is now.
+    /// Returns the current definition of a role named in a statement, or fails if it does not exist.
     pub(crate) fn role_there(&mut self, role: &RoleName) -> SqlResult<RoleInfo> {
         let view = self.view();
         let oid = self.ctx.role_meant(&view, role)?;
@@ -78,7 +78,7 @@ impl Ddl<'_> {
         Ok(RoleInfo::clone(role))
     }
 
-    /// What is kept of a password: its verifier, whatever text was given.
+    /// Returns the verifier to store for a password, which may be given as plain text or already as a verifier.
     fn verifier(&mut self, role: &str, text: Option<&str>) -> SqlResult<Option<String>> {
         let Some(text) = text else { return Ok(None) };
         if is_empty(role, text) {
@@ -95,7 +95,7 @@ impl Ddl<'_> {
         Ok(Some(Verifier::new(text, salt).to_string()))
     }
 
-    /// Does to a description what an option says of the role itself.
+    /// Applies one option to a role's attributes. Membership options are ignored here.
     fn describe_role(&mut self, role: &mut RoleInfo, option: &RoleOption) -> SqlResult<()> {
         match option {
             RoleOption::Superuser(on) => role.superuser = *on,
@@ -177,7 +177,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// ALTER ROLE with options, and ALTER GROUP.
+    /// Executes ALTER ROLE with options, and ALTER GROUP.
     pub(crate) async fn alter_role(&mut self, alter: &AlterRole) -> SqlResult<()> {
         refuse_system_role(&alter.role)?;
         refuse_twice(&alter.options)?;
@@ -222,7 +222,7 @@ impl Ddl<'_> {
         if says(|option| matches!(option, RoleOption::BypassRowSecurity(_))) {
             return Err(denied("must be superuser to change bypassrls attribute"));
         }
-        // Everybody can give himself a new password.
+        // Every role may change its own password.
         let is_own_password = role.oid == self.ctx.role()
             && !options.is_empty()
             && options.iter().all(|option| matches!(option, RoleOption::Password(_)));
@@ -288,7 +288,7 @@ impl Ddl<'_> {
             return Err(denied("permission denied to rename role"));
         }
         let mut new = RoleInfo { name: to.to_owned(), ..RoleInfo::clone(role) };
-        // Such a hash has the name in it.
+        // An MD5 hash is salted with the role name, so renaming invalidates it.
         if matches!(new.password.as_deref().and_then(Verifier::parse), Some(Verifier::Md5(_))) {
             new.password = None;
             self.notices.push(Notice::note("MD5 password cleared because of role rename"));
@@ -296,7 +296,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_role(self.txn, new).await
     }
 
-    /// What COMMENT ON ROLE is about.
+    /// Resolves the target of COMMENT ON ROLE and checks permissions.
     pub(crate) fn role_commented(&mut self, name: &str) -> SqlResult<Commented> {
         let view = self.view();
         let role = self.ctx.role_named(&view, name)?;

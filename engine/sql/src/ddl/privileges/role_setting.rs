@@ -1,4 +1,4 @@
-//! ALTER ROLE and ALTER DATABASE with SET and RESET: what sessions begin with.
+//! ALTER ROLE and ALTER DATABASE with SET and RESET, which define the initial settings of new sessions.
 
 use sextant_catalog::SettingsPlace;
 use sextant_parser::ast::{AlterRoleSet, SetValue, SetVariable};
@@ -10,7 +10,7 @@ use super::role::{denied, refuse_system_role};
 use crate::ddl::Ddl;
 
 impl Ddl<'_> {
-    /// The OID of a database.
+    /// Returns the OID of the database with this name.
     pub(crate) fn database_named(&mut self, name: &str) -> SqlResult<u32> {
         let view = self.view();
         let is_only = !view.has_several_databases() && self.db.name().is_some_and(|own| *own == *name);
@@ -43,7 +43,7 @@ impl Ddl<'_> {
         self.change_settings((database.unwrap_or(0), role), alter.variable.as_ref()).await
     }
 
-    /// Sets or resets one of the settings of a place; all are reset without a variable.
+    /// Sets or resets one setting for a combination of database and role. Resets all of its settings if `to` is `None`.
     pub(crate) async fn change_settings(
         &mut self,
         place: SettingsPlace,

@@ -1,4 +1,4 @@
-//! CREATE AGGREGATE.
+//! The CREATE AGGREGATE statement.
 
 use sextant_catalog::{
     AggregateInfo, Body, CacheSlot, DeclaredType, Language, Parameter, RoutineInfo, Steps, Way, identifiers,
@@ -13,7 +13,7 @@ use super::definition::{Found, example, is_alike, name_of, type_of};
 use super::invalid;
 use crate::ddl::Ddl;
 
-/// The options that there are.
+/// The recognized options of CREATE AGGREGATE.
 const KNOWN: &[&str] = &[
     "sfunc",
     "sfunc1",
@@ -42,7 +42,7 @@ const KNOWN: &[&str] = &[
     "parallel",
 ];
 
-/// What a definition says.
+/// Accessors for the options of a CREATE AGGREGATE statement.
 struct Said<'a>(&'a CreateAggregate);
 
 impl<'a> Said<'a> {
@@ -73,7 +73,7 @@ impl<'a> Said<'a> {
         self.text(name).and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 
-    /// FINALFUNC_MODIFY, as the catalog has it.
+    /// Returns the catalog's one-letter code for FINALFUNC_MODIFY or MFINALFUNC_MODIFY.
     fn modify(&self, name: &str) -> SqlResult<String> {
         let letter = match self.text(name).as_deref() {
             None | Some("read_only") => "r",
@@ -99,7 +99,7 @@ impl<'a> Said<'a> {
         Ok(letter.to_owned())
     }
 
-    /// What belongs together is there, or is not.
+    /// Checks that the required options are present, and that moving-aggregate options are used only together with `mstype`.
     fn check(&self) -> SqlResult<()> {
         if self.value("stype").is_none() {
             return Err(invalid("aggregate stype must be specified"));
@@ -205,7 +205,7 @@ impl Ddl<'_> {
         self.define_routine(new, create.or_replace).await.map(drop)
     }
 
-    /// What it takes of each row.
+    /// Returns the aggregate's input parameters.
     fn aggregate_inputs(&mut self, create: &CreateAggregate, said: &Said<'_>) -> SqlResult<Vec<Parameter>> {
         if create.parameters != AggregateParameters::BaseType && said.value("basetype").is_some() {
             return Err(invalid("basetype is redundant with aggregate input type specification"));
@@ -228,8 +228,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// One of its ways from row to row, whose options begin with `kind`, and the type of what it comes to. Of the arguments the first
-    /// `direct` are the same for a whole group.
+    /// Resolves the support functions and result type of the plain (`kind` is "") or moving (`kind` is "m") implementation. The
+    /// first `direct` arguments are direct arguments, which are constant for a group.
     fn steps(
         &mut self,
         said: &Said<'_>,
@@ -293,7 +293,7 @@ impl Ddl<'_> {
                 let is_open =
                     is_polymorphic(finish.declared.ty) && !inputs.iter().any(|ty| is_polymorphic(*ty));
                 let given = DeclaredType { ty: finish.given, oid: finish.given.oid };
-                // The state's type says it then.
+                // With no polymorphic input, the state type determines a polymorphic result type.
                 (Some(finish.text), if is_open { given } else { finish.declared })
             }
             None => (None, state),
@@ -306,7 +306,7 @@ impl Ddl<'_> {
         Ok((Steps { state, initial, transition, inverse, finish, modify, space }, result))
     }
 
-    /// 42804 unless a function gives what the state is.
+    /// Fails with 42804 unless a support function returns the state type.
     fn must_give(
         &mut self,
         what: &str,

@@ -28,7 +28,7 @@ pub(crate) async fn check_sql_body(
         }
     };
     let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
-    // What the arguments are is known only when it is called.
+    // With pseudo-type parameters, the argument types are known only at call time.
     if types.iter().any(|ty| ty.class() == TypeClass::Pseudo) {
         return Ok(());
     }

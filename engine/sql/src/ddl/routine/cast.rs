@@ -96,7 +96,7 @@ impl Ddl<'_> {
         Ok(self.binder()?.shown(of.ty))
     }
 
-    /// The conversion that two types name; `None` when nobody made it.
+    /// Returns the user-defined cast between two types, or `None` if there is none.
     pub(crate) fn cast_meant(
         &mut self,
         from: &TypeName,

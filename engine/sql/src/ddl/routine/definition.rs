@@ -1,5 +1,7 @@
-//! The functions and types that CREATE AGGREGATE and CREATE OPERATOR name. A function is looked for with the types of the definition;
-//! where these are `anyelement` or its kin, with types that might stand for them.
+//! Resolves the functions and types named in CREATE AGGREGATE and CREATE OPERATOR.
+//!
+//! A function is looked up with the argument types of the definition. Polymorphic types such as `anyelement` are replaced with
+//! representative concrete types for the lookup.
 
 use sextant_catalog::{DeclaredType, stored_expr};
 use sextant_parser::ast::{
@@ -12,19 +14,19 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use crate::ddl::Ddl;
 
-/// A function as it was found.
+/// A resolved support function of an aggregate, operator or cast.
 pub(crate) struct Found {
-    /// The call that is kept.
+    /// The text of the call, as stored in the catalog.
     pub(crate) text: String,
     pub(crate) strict: bool,
     pub(crate) volatility: Volatility,
-    /// What it gives for the types that it was looked for with.
+    /// The result type for the argument types used in the lookup.
     pub(crate) given: SqlType,
-    /// The same as it declares it.
+    /// The result type that the function declares, which may be polymorphic.
     pub(crate) declared: DeclaredType,
 }
 
-/// A name that is the value of an option.
+/// Interprets an option value as an object name.
 pub(crate) fn name_of(value: &OptionValue) -> Option<ObjectName> {
     Some(match value {
         OptionValue::Type(ty) => ty.name.clone(),
@@ -32,7 +34,7 @@ pub(crate) fn name_of(value: &OptionValue) -> Option<ObjectName> {
     })
 }
 
-/// The same of a type.
+/// Interprets an option value as a type name.
 pub(crate) fn type_of(value: &OptionValue) -> Option<TypeName> {
     if let OptionValue::Type(ty) = value {
         return Some(ty.clone());
@@ -47,7 +49,7 @@ pub(crate) fn type_of(value: &OptionValue) -> Option<TypeName> {
     })
 }
 
-/// A type that a pseudo-type might stand for.
+/// Returns a representative concrete type for a polymorphic type. Returns other types unchanged.
 pub(crate) fn example(ty: SqlType) -> SqlType {
     match ty.oid {
         oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY => SqlType::INT4.array().unwrap_or(ty),
@@ -59,12 +61,12 @@ pub(crate) fn example(ty: SqlType) -> SqlType {
     }
 }
 
-/// Whether values of one type are values of the other as they are.
+/// Whether values of type `one` can be used as type `other` without conversion.
 pub(crate) fn is_alike(one: SqlType, other: SqlType) -> bool {
     one.oid == other.oid || one.is_string() && other.is_string() && other.oid != oids::BPCHAR
 }
 
-/// `name($1, $2)`.
+/// Builds the call expression `name($1, $2, ...)`.
 fn call_of(name: ObjectName, args: usize, variadic: bool) -> Tree {
     let at = At(0);
     let arg = |n| Argument { name: None, value: Tree { kind: ExprKind::Parameter(n), at }, at };
@@ -84,7 +86,7 @@ fn call_of(name: ObjectName, args: usize, variadic: bool) -> Tree {
 }
 
 impl Ddl<'_> {
-    /// A function for values of these types; 42883 where there is none.
+    /// Resolves a function for these argument types. Fails with 42883 if there is none.
     pub(crate) fn function_of(
         &mut self,
         name: &ObjectName,
@@ -95,7 +97,7 @@ impl Ddl<'_> {
         let (step, given) = self.binder()?.step(&call, types)?;
         let plain = |ty: SqlType| DeclaredType { ty, oid: ty.oid };
         let systems = || vec!["pg_catalog".to_owned(), name.name().to_owned()];
-        // Kept so that neither a new name nor another function of this one changes what it means.
+        // Store the call so that neither a rename nor a new overload changes which function it refers to.
         let (parts, declared, volatility) = match &step.expr {
             Expr::Routine(call) => {
                 let routine = call.callee.routine.clone();

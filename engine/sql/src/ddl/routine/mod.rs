@@ -1,4 +1,4 @@
-//! CREATE FUNCTION, CREATE PROCEDURE, ALTER FUNCTION.
+//! CREATE, ALTER and DROP of functions and procedures.
 
 pub(crate) mod aggregate;
 pub(crate) mod body;
@@ -31,12 +31,12 @@ use super::cascade::others_depend;
 use crate::prepare::{may_use_language, undefined_language};
 use crate::routines::check_body;
 
-/// A definition that cannot be.
+/// Returns an invalid-function-definition error (42P13).
 pub(super) fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_FUNCTION_DEFINITION, message)
 }
 
-/// `"f" is an aggregate function`, where only others are meant.
+/// Rejects an aggregate in a statement that applies only to other routines.
 fn refuse_aggregate(routine: &RoutineInfo) -> SqlResult<()> {
     match routine.aggregate() {
         Some(_) => {
@@ -47,7 +47,7 @@ fn refuse_aggregate(routine: &RoutineInfo) -> SqlResult<()> {
     }
 }
 
-/// What the words of a definition say, where they say it.
+/// The options of CREATE or ALTER FUNCTION. `None` means that an option was not specified.
 #[derive(Default)]
 struct Said {
     language: Option<String>,
@@ -63,7 +63,7 @@ struct Said {
     resets: bool,
 }
 
-/// Says something once.
+/// Sets an option, and fails if it was already specified.
 fn once<T>(place: &mut Option<T>, value: T) -> SqlResult<()> {
     match place.replace(value) {
         None => Ok(()),
@@ -115,7 +115,7 @@ impl Said {
                     said.settings.push((set.name.clone(), value));
                 }
                 FunctionOption::ResetAll => said.resets = true,
-                FunctionOption::Window => return Err(SqlError::unsupported("a window function of your own")),
+                FunctionOption::Window => return Err(SqlError::unsupported("a user-defined window function")),
                 FunctionOption::Transform(_) => return Err(SqlError::unsupported("TRANSFORM")),
                 FunctionOption::Support(_) => return Err(SqlError::unsupported("SUPPORT")),
             }
@@ -123,7 +123,7 @@ impl Said {
         Ok(said)
     }
 
-    /// Settings as a routine keeps them, over those that it has.
+    /// Applies the SET and RESET clauses to the settings in `before`. Returns the `name=value` entries to store.
     fn settings(&self, before: &[String]) -> Vec<String> {
         let mut all = if self.resets { Vec::new() } else { before.to_vec() };
         for (name, value) in &self.settings {
@@ -134,7 +134,7 @@ impl Said {
     }
 }
 
-/// `42P13` for what only functions have.
+/// Fails with 42P13 if a procedure has an option that only functions accept.
 fn refuse_for_procedure(is_procedure: bool, options: &[FunctionOption]) -> SqlResult<()> {
     use FunctionOption as O;
     let is_of_functions = |option: &FunctionOption| {
@@ -156,7 +156,7 @@ fn refuse_for_procedure(is_procedure: bool, options: &[FunctionOption]) -> SqlRe
     }
 }
 
-/// What says what a pseudo-type stands for.
+/// Lists the input types that can determine a polymorphic result type, for an error detail.
 fn needed_for(ty: SqlType) -> &'static str {
     match ty.oid {
         oids::ANYRANGE | oids::ANYMULTIRANGE => "anyrange or anymultirange",
@@ -171,7 +171,7 @@ fn needed_for(ty: SqlType) -> &'static str {
 }
 
 impl Ddl<'_> {
-    /// A type as a routine declares it.
+    /// Resolves a type name in a routine's signature.
     pub(super) fn routine_type(&mut self, name: &TypeName) -> SqlResult<DeclaredType> {
         let binder = self.binder()?;
         if name.of_column {
@@ -235,7 +235,7 @@ impl Ddl<'_> {
         binder.kept_text(value)
     }
 
-    /// What it gives: the type, whether rows, and the parameters that RETURNS TABLE adds.
+    /// Returns the result type and whether the routine returns a set. Appends the columns of RETURNS TABLE to `parameters`.
     fn routine_result(
         &mut self,
         create: &CreateFunction,
@@ -339,7 +339,7 @@ impl Ddl<'_> {
             if !parameters.is_empty() {
                 return Err(invalid("event trigger functions cannot have declared arguments"));
             }
-            // Builds that do not know the type could not read the catalog.
+            // Raise the volume format: older builds do not know this type and could not read the catalog.
             self.db.catalog.allow_large_objects().await?;
         }
         if matches!(result.oid, oids::TRIGGER | oids::EVENT_TRIGGER) && language == Language::Sql {
@@ -378,7 +378,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Makes a routine, or puts it in the place of one with the same arguments; its OID.
+    /// Creates a routine, or replaces the one with the same argument types. Returns its OID.
     pub(super) async fn define_routine(&mut self, new: RoutineInfo, or_replace: bool) -> SqlResult<u32> {
         let view = self.view();
         let types = new.input_oids();
@@ -399,7 +399,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// What callers count on stays as it was.
+    /// Checks that CREATE OR REPLACE keeps what callers rely on: the kind, result type, parameter names and defaults.
     fn check_replaced(&mut self, old: &RoutineInfo, new: &RoutineInfo) -> SqlResult<()> {
         let shown = self.binder()?.signature(old);
         if old.kind() != new.kind() {
@@ -418,7 +418,7 @@ impl Ddl<'_> {
         let outputs = |of: &RoutineInfo| -> Vec<(Option<String>, u32)> {
             of.outputs().map(|one| (one.name.clone(), one.of.oid)).collect()
         };
-        // One OUT parameter is the result itself, whatever it is called.
+        // A single OUT parameter is the result itself, so its name does not matter.
         if outputs(old) != outputs(new) && outputs(old).len().max(outputs(new).len()) > 1 {
             return Err(invalid("cannot change return type of existing function")
                 .detail("Row type defined by OUT parameters is different.")
@@ -436,7 +436,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Reads a body, and binds what is SQL, for its mistakes.
+    /// Validates a routine's body: parses PL/pgSQL, and parses and binds SQL.
     async fn check_routine(&mut self, oid: u32) -> SqlResult<()> {
         let view = self.view();
         let Some(routine) = view.routine(oid).cloned() else { return Ok(()) };
@@ -451,7 +451,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// The routine that a signature means.
+    /// Returns the routine that a signature refers to, if it exists.
     pub(super) fn routine_meant(
         &mut self,
         kind: ObjectKind,
@@ -514,7 +514,7 @@ impl Ddl<'_> {
         Ok(routine)
     }
 
-    /// The same where it must be there, to be changed by its owner.
+    /// Resolves a routine that must exist and that the current role must own.
     pub(super) fn routine_there(
         &mut self,
         kind: ObjectKind,
@@ -551,7 +551,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// Gives a routine another name or schema.
+    /// Renames a routine or moves it to another schema.
     pub(super) async fn move_routine(
         &mut self,
         old: &RoutineInfo,
@@ -574,7 +574,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_routine(self.txn, new).await
     }
 
-    /// DROP FUNCTION and its kin.
+    /// Executes DROP FUNCTION, PROCEDURE, AGGREGATE and ROUTINE.
     pub(super) async fn drop_routines(&mut self, drop: &ast::Drop) -> SqlResult<&'static str> {
         for object in &drop.objects {
             let ast::ObjectReference::Function(signature) = object else { continue };
@@ -601,7 +601,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// `function f(integer)`, as messages about what depends on what have it.
+    /// Describes a routine for dependency messages, such as `function f(integer)`.
     pub(super) fn routine_shown(&mut self, routine: &RoutineInfo) -> SqlResult<String> {
         let signature = self.binder()?.signature(routine);
         Ok(match routine.kind() {
@@ -625,7 +625,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// Removes a routine, and with CASCADE what needs it; 2BP01 without.
+    /// Drops a routine. Dependent objects are dropped with `cascade`, and cause error 2BP01 without it.
     pub(super) fn drop_routine<'s>(
         &'s mut self,
         routine: &'s RoutineInfo,
@@ -690,7 +690,8 @@ impl Ddl<'_> {
         self.db.catalog.drop_routine(self.txn, routine.oid).await
     }
 
-    /// Removes the routines that use a type which goes; 2BP01 without CASCADE. `what` is what goes, and `on` the type as they see it.
+    /// Drops the routines that use a dropped type, or fails with 2BP01 without `cascade`. `what` describes the dropped object, and
+    /// `on` the type that the routines depend on.
     pub(super) fn release_routines<'s>(
         &'s mut self,
         types: &'s [u32],
@@ -707,7 +708,7 @@ impl Ddl<'_> {
         cascade: bool,
     ) -> SqlResult<()> {
         let view = self.view();
-        // The rows of a relation have a type; a text names the relation itself.
+        // A relation has a row type, but stored SQL text refers to the relation itself.
         let names = |text: &str, oid: u32| {
             oid.checked_sub(ROW_OF)
                 .is_some_and(|relation| sextant_catalog::stored_expr::names_relation(text, relation))
@@ -715,7 +716,7 @@ impl Ddl<'_> {
         let uses = |routine: &&Arc<RoutineInfo>| {
             types.iter().any(|oid| routine.uses_type(*oid) || routine.texts().any(|text| names(text, *oid)))
         };
-        // The rules of what goes are its own.
+        // A dropped relation's own rules do not count as dependents.
         let is_own = |routine: &RoutineInfo| {
             routine.rule().is_some_and(|rule| types.contains(&(rule.relation + ROW_OF)))
         };

@@ -16,7 +16,7 @@ use super::definition::{example, name_of, type_of};
 use super::invalid;
 use crate::ddl::Ddl;
 
-/// The options that there are.
+/// The recognized options of CREATE OPERATOR.
 const KNOWN: &[&str] = &[
     "leftarg",
     "rightarg",
@@ -39,7 +39,7 @@ fn flag(options: &[DefinitionOption], name: &str) -> bool {
     found.is_some_and(|option| boolean(option.value.as_ref()).unwrap_or(true))
 }
 
-/// Another operator, by its symbol.
+/// Returns the symbol of the operator that an option, such as COMMUTATOR, names.
 fn symbol(options: &[DefinitionOption], name: &str) -> Option<String> {
     match value(options, name)? {
         OptionValue::Operator(operator) => Some(operator.symbol.to_string()),
@@ -47,7 +47,7 @@ fn symbol(options: &[DefinitionOption], name: &str) -> Option<String> {
     }
 }
 
-/// The name of an operator as routines have it.
+/// Returns the routine name under which an operator is stored.
 fn named(operator: &ast::Operator) -> ObjectName {
     let mut parts = operator.qualifier.clone();
     parts.push(operator.symbol.to_string());
@@ -121,7 +121,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// The operator of a user's that a signature means.
+    /// Returns the user-defined operator that a signature refers to, if it exists.
     fn operator_meant(&mut self, signature: &OperatorSignature) -> SqlResult<Option<Arc<RoutineInfo>>> {
         let mut types = Vec::new();
         for side in [&signature.left, &signature.right].into_iter().flatten() {
@@ -145,7 +145,7 @@ impl Ddl<'_> {
         Ok(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message))
     }
 
-    /// The same where it must be there, to be changed by its owner.
+    /// Resolves an operator that must exist and that the current role must own.
     pub(crate) fn operator_there(&mut self, signature: &OperatorSignature) -> SqlResult<Arc<RoutineInfo>> {
         match self.operator_meant(signature)? {
             Some(operator) => {
@@ -156,7 +156,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// ALTER OPERATOR ... SET.
+    /// Executes ALTER OPERATOR ... SET.
     pub(crate) async fn alter_operator(&mut self, alter: &AlterOperator) -> SqlResult<()> {
         let old = self.operator_there(&alter.operator)?;
         let Some(of) = old.operator() else { return Ok(()) };
@@ -199,7 +199,7 @@ impl Ddl<'_> {
     }
 }
 
-/// What only operators with two sides, or with a truth for a result, can have.
+/// Rejects options that require a binary operator or a boolean result.
 fn check(of: &OperatorInfo, is_binary: bool, is_boolean: bool) -> SqlResult<()> {
     let refused = [
         (!is_binary && of.commutator.is_some(), "only binary operators can have commutators"),

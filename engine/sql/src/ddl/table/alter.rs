@@ -1,4 +1,4 @@
-//! ALTER TABLE: its actions, and those on constraints.
+//! ALTER TABLE: dispatches its actions, and adds and validates constraints.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::ddl::object::{not_a, takes};
 use crate::ddl::{Ddl, refuse_pending};
 
 impl Ddl<'_> {
-    /// Runs ALTER TABLE, and what other relations share with it; the command tag.
+    /// Executes ALTER TABLE, VIEW, MATERIALIZED VIEW, INDEX or SEQUENCE, and returns the command tag.
     pub(crate) async fn alter_table(&mut self, alter: &AlterTable) -> SqlResult<&'static str> {
         let tag = match alter.kind {
             ObjectKind::Table => "ALTER TABLE",
@@ -46,7 +46,7 @@ impl Ddl<'_> {
                     refuse_for_materialized(&table.name, &alter.actions)?;
                 }
             }
-            // What is unlogged elsewhere is logged here.
+            // SET LOGGED and SET UNLOGGED are accepted and ignored: every sequence is logged.
             Some(Relation::Sequence(_))
                 if matches!(alter.actions[..], [Action::SetLogged | Action::SetUnlogged]) =>
             {
@@ -66,7 +66,7 @@ impl Ddl<'_> {
             return Ok(tag);
         }
         if let Some(view) = self.lock_view(name).await? {
-            // RENAME and OWNER TO are statements of their own.
+            // RENAME and OWNER TO are parsed as separate statements.
             for action in &alter.actions {
                 match action {
                     Action::SetOptions(options) => self.set_view_options(name, options, &[]).await?,
@@ -84,13 +84,13 @@ impl Ddl<'_> {
         self.alter_in_order(name, &alter.actions).await.map(|()| tag)
     }
 
-    /// Says that there is no such relation, where that is all right.
+    /// Emits the IF EXISTS notice for a relation that does not exist.
     pub(crate) fn skip_missing(&mut self, name: &ObjectName) {
         let message = format!("relation \"{}\" does not exist, skipping", name.name());
         self.notices.push(Notice::note(message));
     }
 
-    /// ALTER VIEW is for views only; ALTER TABLE takes all.
+    /// Rejects a relation of the wrong kind. ALTER VIEW accepts only views, for example, while ALTER TABLE accepts every relation.
     pub(crate) fn refuse_other_than(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<()> {
         match self.find(name)? {
             Some(other) if !takes(kind, &other) => Err(not_a(&other, kind)),
@@ -164,13 +164,13 @@ impl Ddl<'_> {
                 let message = format!("index \"{index}\" for table \"{}\" does not exist", table.name);
                 Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
             }
-            // It is for subscribers, which there are none.
+            // REPLICA IDENTITY has no effect, because there are no logical replication subscribers.
             Action::ReplicaIdentity(_) => self.lock(name, TableLock::AccessExclusive).await.map(|_| ()),
             Action::Inherit(parent) => self.inherit(name, parent).await,
             Action::NoInherit(parent) => self.disinherit(name, parent).await,
             Action::ClusterOn(index) => self.mark_clustered(name, Some(index)).await,
             Action::SetWithoutCluster => self.mark_clustered(name, None).await,
-            // Everything is stored in one way, and is logged.
+            // These actions have no effect: all tables are stored the same way and are logged.
             Action::SetWithoutOids | Action::SetLogged | Action::SetUnlogged => Ok(()),
             Action::SetTablespace(space) => refuse_storage(None, Some(space)),
             Action::SetAccessMethod(method) => refuse_storage(Some(method), None),
@@ -225,7 +225,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Sets columns NOT NULL; 23502 when there are NULLs.
+    /// Sets columns NOT NULL. Fails with 23502 if they contain NULLs.
     pub(crate) async fn forbid_nulls<'n>(
         &mut self,
         table: Arc<TableInfo>,
@@ -258,7 +258,7 @@ impl Ddl<'_> {
     }
 
     async fn validate_constraint(&mut self, table: &ObjectName, name: &str) -> SqlResult<()> {
-        // Writers go on: they already obey a constraint that is NOT VALID.
+        // This lock does not block writers, which already enforce a NOT VALID constraint.
         let table = self.lock(table, TableLock::ShareUpdateExclusive).await?;
         let mut changed = (*table).clone();
         if let Some(check) = changed.checks.iter_mut().find(|check| check.name == name && !check.valid) {
@@ -284,7 +284,7 @@ impl Ddl<'_> {
     }
 }
 
-/// What can be said about an index changes nothing here.
+/// Validates an ALTER INDEX action. The accepted actions have no effect.
 fn alter_index(index: &str, action: &Action) -> SqlResult<()> {
     match action {
         Action::SetOptions(options) => with_options(Vec::new(), options, true).map(|_| ()),
@@ -300,7 +300,7 @@ fn refused(action: &Action, relation: &str, kind: &str) -> SqlError {
         .detail(format!("This operation is not supported for {kind}."))
 }
 
-/// Of a materialized view only that can be changed which says how it is stored.
+/// Rejects actions on a materialized view, except those that concern storage or ownership.
 fn refuse_for_materialized(name: &str, actions: &[Action]) -> SqlResult<()> {
     let is_storage = |action: &&Action| {
         matches!(
@@ -336,7 +336,7 @@ pub(crate) fn contains_nulls(table: &TableInfo, n: usize) -> SqlError {
     .column(column.clone())
 }
 
-/// An action as PostgreSQL's errors name it.
+/// Returns the name of an action as PostgreSQL's error messages spell it.
 fn words(action: &Action) -> &'static str {
     match action {
         Action::AddColumn { .. } => "ADD COLUMN",

@@ -1,4 +1,4 @@
-//! What ALTER TABLE does to the tables below one: its partitions, and those that inherit it.
+//! Propagation of ALTER TABLE to partitions and child tables.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use super::partition::name_of;
 use crate::ddl::Ddl;
 
 impl Ddl<'_> {
-    /// ALTER TABLE ONLY: partitions have the columns and conditions of their table, and heirs nearly so.
+    /// Rejects ALTER TABLE ONLY actions that must also apply to the table's partitions or child tables.
     pub(crate) fn refuse_parent_alone(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
         if self.view().followers_of(table.oid).is_empty() {
@@ -49,7 +49,7 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
     }
 
-    /// What comes from a parent changes with it.
+    /// Rejects changes to inherited columns and constraints, which can be changed only through the parent.
     pub(crate) fn refuse_on_inherited(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
         match action {
@@ -97,7 +97,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// What changes the columns and conditions of a table changes its partitions and heirs.
+    /// Applies an action to a table and, if it changes columns or constraints, recursively to its partitions and child tables.
     pub(crate) fn alter_with_parts<'s>(
         &'s mut self,
         name: &'s ObjectName,
@@ -155,7 +155,7 @@ impl Ddl<'_> {
             self.alter_table_by(name, action).await?;
             let named = self.with_name(&table, action);
             for follower in followers {
-                // A foreign key gets another name where a constraint of the partition has that.
+                // A foreign key gets a different name in a partition that already has a constraint with that name.
                 let named = named.as_ref().filter(|named| !is_key_named_as_another(named, &follower));
                 let on_key = on_key_of(&table, action, &follower);
                 let action = on_key.as_ref().or(named).unwrap_or(action);
@@ -165,7 +165,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// Adds a column to a table and its followers. Its constraints reach them as those of ADD CONSTRAINT do.
+    /// Adds a column to a table and to its partitions and child tables. The column's constraints propagate as with ADD CONSTRAINT.
     async fn add_column_with_parts(
         &mut self,
         name: &ObjectName,
@@ -180,7 +180,7 @@ impl Ddl<'_> {
         self.alter_table_by(name, &Action::AddColumn { if_not_exists: false, column: column.clone() })
             .await?;
         self.share_sequence(name, &mut column).await?;
-        // Heirs get no keys, only the NOT NULL of a primary key.
+        // Child tables inherit no keys, only the NOT NULL constraint of a primary key.
         column
             .constraints
             .retain(|constraint| !matches!(constraint.kind, ColumnConstraintKind::Unique { .. }));
@@ -200,7 +200,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Rewrites a serial column that was just added to a table, so that its child tables draw from the same sequence.
+    /// Rewrites the definition of a just-added serial column so that child tables use the parent's sequence.
     async fn share_sequence(&mut self, name: &ObjectName, column: &mut ColumnDefinition) -> SqlResult<()> {
         let Some(ty) = &mut column.ty else { return Ok(()) };
         let Some(integer) = serial(ty) else { return Ok(()) };
@@ -214,7 +214,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// What heirs have defined before their parent does stays their own, and so does what is dropped of ONLY the parent.
+    /// Marks a column or CHECK constraint as local in child tables that defined it before the parent did, or that keep it after a
+    /// drop with ONLY.
     async fn keep_heirs_own(&mut self, table: &Arc<TableInfo>, action: &Action) -> SqlResult<()> {
         let (column, check, is_dropped) = match action {
             Action::AddColumn { column, .. } => (Some(&*column.name), None, false),
@@ -239,7 +240,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Whether a table below has already, or keeps, what is to be changed above.
+    /// Whether a child table needs no change, because it already has what the parent adds or keeps what the parent drops.
     fn is_done(&mut self, table: &TableInfo, action: &Action) -> SqlResult<bool> {
         match action {
             Action::AddColumn { column, .. } => {
@@ -256,7 +257,7 @@ impl Ddl<'_> {
                 self.notices.push(Notice::note(message));
                 Ok(true)
             }
-            // It is the heir's own, or another parent gives it, too.
+            // The child keeps a column that it defines locally or also inherits from another parent.
             Action::DropColumn { name, .. } => {
                 let stays = |n: usize| table.columns[n].merged && table.partition_of.is_none();
                 Ok(table.column(name).is_none_or(stays) || self.view().is_inherited(table, name))
@@ -283,7 +284,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// A condition or foreign key has one name in all tables that have it.
+    /// Returns ADD CONSTRAINT with the name that was generated for the parent, so that all tables use the same constraint name.
     fn with_name(&mut self, before: &TableInfo, action: &Action) -> Option<Action> {
         let Action::AddConstraint(constraint) = action else { return None };
         if constraint.name.is_some() {
@@ -300,7 +301,7 @@ impl Ddl<'_> {
     }
 }
 
-/// Splits a column's CHECK and REFERENCES off as constraints of its table.
+/// Splits a column's CHECK and REFERENCES clauses off as table constraints.
 fn without_table_constraints(column: &ColumnDefinition) -> (ColumnDefinition, Vec<TableConstraint>) {
     let mut bare = ColumnDefinition { constraints: Vec::new(), ..column.clone() };
     let mut split = Vec::new();
@@ -327,7 +328,7 @@ fn without_table_constraints(column: &ColumnDefinition) -> (ColumnDefinition, Ve
     (bare, split)
 }
 
-/// An action on a foreign key, by the name that a partition has for it.
+/// Rewrites an action on a foreign key to use the name that the key has in partition `part`.
 fn on_key_of(table: &TableInfo, action: &Action, part: &TableInfo) -> Option<Action> {
     let mut own = action.clone();
     let (Action::DropConstraint { name, .. }
@@ -347,7 +348,7 @@ fn is_key_named_as_another(action: &Action, table: &TableInfo) -> bool {
         && constraint.name.as_ref().is_some_and(|name| table.has_constraint(name))
 }
 
-/// Whether an action is one for the tables below, too.
+/// Whether an action also applies to partitions and child tables.
 fn is_inherited(action: &Action) -> bool {
     match action {
         Action::AddColumn { .. }
@@ -360,7 +361,7 @@ fn is_inherited(action: &Action) -> bool {
         | Action::ValidateConstraint { .. }
         | Action::DropExpression { .. }
         | Action::DropNotNull { .. } => true,
-        // The indexes of keys are made with the table's.
+        // Key constraints are excluded: their indexes on partitions are created together with the parent's index.
         Action::AddConstraint(constraint) => matches!(
             constraint.kind,
             TableConstraintKind::Check { .. } | TableConstraintKind::ForeignKey { .. }

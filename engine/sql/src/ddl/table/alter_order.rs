@@ -1,5 +1,7 @@
-//! The order of the actions of one ALTER TABLE. As in PostgreSQL it is not the one in which they are written: what is dropped goes first;
-//! then all types change at once, so that each USING sees the old row; then columns come, and then what may name them.
+//! The order in which the actions of one ALTER TABLE run.
+//!
+//! As in PostgreSQL, this is not the written order. Drops run first. Then all type changes run together, so that each USING
+//! expression sees the old row. Then columns are added, and finally the actions that may refer to them run.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -16,13 +18,13 @@ use crate::ddl::Ddl;
 enum Pass {
     Drops,
     Types,
-    /// Of columns that a USING reads.
+    /// Drops of columns that a USING expression reads.
     LateDrops,
     Columns,
     Others,
 }
 
-/// All that may be columns in an expression.
+/// Returns every name in an expression that could refer to a column.
 fn names_in(expr: &ast::Expr) -> Vec<String> {
     let mut all = Vec::new();
     walk_expression(&mut expr.clone(), &mut |node| {
@@ -35,7 +37,8 @@ fn names_in(expr: &ast::Expr) -> Vec<String> {
     all
 }
 
-/// What names something that the statement itself makes stays behind that. `read` are the names in all USINGs.
+/// Assigns an action to a pass. An action on an object that this statement creates runs after the creation. `read` holds the names
+/// in all USING expressions.
 fn pass_of(action: &Action, table: &TableInfo, read: &[String]) -> Pass {
     let is_there = |column: &str| table.column(column).is_some();
     match action {
@@ -59,7 +62,7 @@ fn pass_of(action: &Action, table: &TableInfo, read: &[String]) -> Pass {
 }
 
 impl Ddl<'_> {
-    /// Runs them all, on the table that is named and on those below.
+    /// Runs all actions in pass order, on the named table and its descendants.
     pub(crate) async fn alter_in_order(&mut self, name: &ObjectName, actions: &[Action]) -> SqlResult<()> {
         let mut read = Vec::new();
         for action in actions {
@@ -94,7 +97,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// A table that inherits by two ways is converted once.
+    /// Changes column types in a table and its descendants. A table that is reachable through two parents is converted only once.
     async fn set_types_below(&mut self, name: &ObjectName, types: &[&Action]) -> SqlResult<()> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
         let (mut todo, mut seen) = (VecDeque::from([name.clone()]), BTreeSet::from([table.oid]));

@@ -1,4 +1,5 @@
-//! CHECK constraints, and dropping constraints. Whoever writes rows asks them: [`sextant_executor::check_row`].
+//! Adding CHECK constraints, and dropping constraints of any kind. Writers enforce CHECK constraints with
+//! [`sextant_executor::check_row`].
 
 use std::sync::Arc;
 
@@ -15,7 +16,8 @@ use crate::ddl::Ddl;
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
-    /// Adds a CHECK constraint; if it is to be valid, 23514 when a row breaks it. `alone`: NO INHERIT. The table is locked, or new.
+    /// Adds a CHECK constraint to a locked or new table. If `valid` is set, fails with 23514 when an existing row violates it.
+    /// `alone` means NO INHERIT.
     pub(crate) async fn add_check(
         &mut self,
         table: Arc<TableInfo>,
@@ -41,7 +43,7 @@ impl Ddl<'_> {
         self.db.catalog.add_check(self.txn, &table, (check.name, text), (valid, alone)).await
     }
 
-    /// Asks the rows that are there for a constraint that the table has.
+    /// Validates the existing rows against the table's CHECK constraint called `name`.
     pub(crate) async fn ask_stored_check(&mut self, table: &TableInfo, name: &str) -> SqlResult<()> {
         let rules = self.binder()?.rules(table)?;
         match rules.checks.iter().find(|check| check.name == name) {
@@ -50,7 +52,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// 23514 if a committed row breaks a check.
+    /// Scans the table and fails with 23514 if a committed row violates `check`.
     pub(crate) async fn ask_rows(&mut self, table: &TableInfo, check: &Check) -> SqlResult<()> {
         let snapshot = self.txn.latest();
         let mut scan = TableScan::new(snapshot.clone());
@@ -82,7 +84,7 @@ impl Ddl<'_> {
         } else if let Some(index) = table.indexes.iter().find(|i| i.constraint && i.name == name).cloned() {
             let (what, on) = (format!("constraint {name} on table {}", table.name), format!("index {name}"));
             self.release_referrers(table.oid, Some(index.oid), &[], (&what, &on), cascade).await?;
-            // One of its own foreign keys may be gone.
+            // The cascade may have dropped one of this table's own foreign keys.
             table = self.view().table(table.oid).cloned().unwrap_or(table);
             self.drop_index_with_parts(&table, &index, cascade).await?;
         } else {
@@ -96,7 +98,7 @@ impl Ddl<'_> {
     }
 }
 
-/// What PostgreSQL says of a row that was there before the constraint.
+/// Converts a check violation to PostgreSQL's error for an existing row that violates a new constraint.
 pub(crate) fn broken(error: SqlError, table: &TableInfo, check: &Check) -> SqlError {
     if error.sqlstate != sqlstate::CHECK_VIOLATION {
         return error;
@@ -109,8 +111,8 @@ pub(crate) fn broken(error: SqlError, table: &TableInfo, check: &Check) -> SqlEr
         .constraint(check.name.clone())
 }
 
-/// The name that was given, 42710 when another constraint of the table has it; else one made of the columns and the label that
-/// `usual` gives.
+/// Returns the given constraint name, or fails with 42710 if the table already uses it. Without a given name, generates one from
+/// the columns and suffix that `usual` returns.
 pub(crate) fn name_of_constraint(
     table: &TableInfo,
     given: Option<String>,
@@ -130,8 +132,8 @@ pub(crate) fn name_of_constraint(
     }
 }
 
-/// What a condition's name has between the table's and the label: `t_a_check` for one on the column a, `t_check` for one on
-/// several.
+/// Returns the column part of a generated constraint name: `t_a_check` for a condition on column `a` alone, `t_check` for one on
+/// several columns.
 fn column_of_check(table: &TableInfo, columns: &[usize]) -> String {
     match columns {
         [first, rest @ ..] if rest.iter().all(|column| column == first) => table.columns[*first].name.clone(),

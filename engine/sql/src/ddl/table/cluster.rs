@@ -1,5 +1,5 @@
-//! CLUSTER: a table's rows copied in the order of one of its indexes. The table remembers which that was, for the next time.
-//! Rows are copied with their history, so older snapshots see what they saw before.
+//! CLUSTER: rewrites a table in the order of one of its indexes, and records that index for the next CLUSTER. Rows are copied with
+//! their older versions, so existing snapshots see the same data as before.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::ddl::{Ddl, refuse_pending};
 use crate::routines::plain_cx;
 
 impl Ddl<'_> {
-    /// CLUSTER; without a table all that were clustered before and are the role's own.
+    /// Executes CLUSTER. Without a table name, reclusters all previously clustered tables that the current role owns.
     pub(crate) async fn cluster(&mut self, cluster: &Cluster) -> SqlResult<()> {
         if let Some(name) = &cluster.table {
             return self.cluster_table(name, cluster.index.as_deref()).await;
@@ -76,7 +76,7 @@ impl Ddl<'_> {
             Rel::Project(Box::new(sorted), vec![Expr::Column(table.columns.len())]),
             self.ctx.paths().rewrites,
         );
-        // A snapshot from before the lock would lose what was committed since.
+        // Use a fresh snapshot: one taken before the lock would miss rows committed since.
         let (snapshot, remembered) = (self.txn.newest(), Remembered::default());
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = Cx { remembered: Some(&remembered), ..plain };
@@ -89,7 +89,7 @@ impl Ddl<'_> {
         Ok(copy.store.copy_deleted_from(cx.txn, &table.store).await?)
     }
 
-    /// ALTER TABLE ... CLUSTER ON, SET WITHOUT CLUSTER: says what the next CLUSTER goes by.
+    /// Executes ALTER TABLE ... CLUSTER ON or SET WITHOUT CLUSTER, which selects the index for the next CLUSTER.
     pub(crate) async fn mark_clustered(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
         let table = self.lock(name, TableLock::ShareUpdateExclusive).await?;
         let index = index.map(|index| to_cluster_by(&table, index)).transpose()?;
@@ -98,7 +98,7 @@ impl Ddl<'_> {
     }
 }
 
-/// The index that a table was clustered by.
+/// Returns the index that is marked as the table's clustering index.
 fn marked(table: &TableInfo) -> Option<&Arc<IndexInfo>> {
     table.indexes.iter().find(|index| index.clustered)
 }
@@ -114,7 +114,7 @@ fn with_mark(table: &TableInfo, clustered_by: Option<u32>) -> TableInfo {
     changed
 }
 
-/// An index of the table in whose order all of its rows can be.
+/// Looks up an index of the table and checks that it can order all rows.
 fn to_cluster_by(table: &TableInfo, name: &str) -> SqlResult<Arc<IndexInfo>> {
     if table.partitioning.is_some() {
         return Err(SqlError::unsupported("CLUSTER of a partitioned table"));

@@ -1,7 +1,8 @@
 //! ALTER TABLE ADD COLUMN and ALTER COLUMN.
 //!
-//! Mostly no row is touched: a row says how many columns it has, and the catalog what older rows have in a newer column. That
-//! is DEFAULT, evaluated once, as in PostgreSQL. For what differs from row to row the rows are copied (`rewrite`).
+//! Adding a column usually touches no rows. Each row records its number of columns, and the catalog stores the value that older
+//! rows have in the new column: the default, evaluated once, as in PostgreSQL. If the value differs between rows, the table is
+//! rewritten (see `rewrite`).
 
 use std::sync::Arc;
 
@@ -93,7 +94,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Checks what the columns of a new table are generated of, which takes all of its columns, and keeps that as it was read.
+    /// Validates and stores the generation expressions of a new table. This must wait until all of its columns exist.
     pub(crate) async fn settle_generated(&mut self, mut table: Arc<TableInfo>) -> SqlResult<Arc<TableInfo>> {
         let given = table.clone();
         for (n, column) in given.live_columns().filter(|(_, column)| column.generated) {
@@ -105,7 +106,7 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Checks what a new column of a table is generated of; that as the catalog keeps it.
+    /// Validates the generation expression of a new column and returns the text to store.
     fn kept_generation(&mut self, table: &TableInfo, column: &ColumnInfo) -> SqlResult<String> {
         let text = column.default.as_deref().unwrap_or("NULL");
         let value = stored_expr::expression(text)?;
@@ -115,7 +116,7 @@ impl Ddl<'_> {
         binder.kept_text(&value)
     }
 
-    /// A table, locked, and its column of this name.
+    /// Locks a table, and returns it with the number of the named column.
     pub(crate) async fn lock_column(
         &mut self,
         name: &ObjectName,
@@ -144,7 +145,7 @@ impl Ddl<'_> {
         self.db.catalog.set_not_null(self.txn, &table, &[n], false).await.map(|_| ())
     }
 
-    /// SET DEFAULT, or DROP DEFAULT without a value.
+    /// Executes SET DEFAULT, or DROP DEFAULT if `value` is `None`.
     pub(crate) async fn set_default(
         &mut self,
         name: &ObjectName,
@@ -176,7 +177,7 @@ impl Ddl<'_> {
         self.db.catalog.set_default(self.txn, &table, n, text).await.map(|_| ())
     }
 
-    /// The table with a new last column, which has its value in every row.
+    /// Appends a column, gives existing rows their value for it, and returns the updated table.
     async fn with_column(
         &mut self,
         table: Arc<TableInfo>,
@@ -191,7 +192,7 @@ impl Ddl<'_> {
             changed.columns.push(column);
             return self.rewrite(&table, changed, &values).await;
         }
-        // Without rows nothing has it, and a domain that refuses it refuses nothing.
+        // An empty table has no row with the default, so a domain that rejects the default must not cause an error.
         if value.is_stable() && (has_rows || column.domain().is_none()) {
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);

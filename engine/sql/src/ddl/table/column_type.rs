@@ -1,4 +1,4 @@
-//! ALTER COLUMN TYPE.
+//! ALTER TABLE ... ALTER COLUMN TYPE.
 
 use std::sync::Arc;
 
@@ -15,10 +15,10 @@ use super::partition::refuse_of_partition_key;
 use crate::ddl::Ddl;
 use crate::ddl::sequence::{Options, ask_identity};
 
-/// What is said about a column's next type.
+/// The clauses of one ALTER COLUMN TYPE action.
 #[derive(Clone, Copy)]
 pub(crate) struct NewType<'t> {
-    /// The column, from 0.
+    /// The 0-based column number.
     pub(crate) n: usize,
     pub(crate) ty: &'t ast::TypeName,
     pub(crate) collation: Option<&'t ObjectName>,
@@ -26,7 +26,7 @@ pub(crate) struct NewType<'t> {
 }
 
 impl Ddl<'_> {
-    /// Runs actions that change types on one table; its OID.
+    /// Runs ALTER COLUMN TYPE actions on one table and returns the table's OID.
     pub(crate) async fn set_types(&mut self, name: &ObjectName, actions: &[&Action]) -> SqlResult<u32> {
         let mut all = Vec::new();
         for action in actions {
@@ -39,7 +39,7 @@ impl Ddl<'_> {
         self.alter_types(&table, &all).await.map(|()| table.oid)
     }
 
-    /// Gives columns other types, in one pass over the rows. The table is locked.
+    /// Changes the types of columns of a locked table in one pass over its rows.
     pub(crate) async fn alter_types(&mut self, table: &Arc<TableInfo>, all: &[NewType<'_>]) -> SqlResult<()> {
         let mut changed = (**table).clone();
         let mut values: Vec<(usize, Expr)> = Vec::new();
@@ -79,7 +79,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// A column's new type, and its value over the old row.
+    /// Returns a column's new type, and the expression that computes its new value from the old row.
     async fn converted(&mut self, table: &TableInfo, new: &NewType<'_>) -> SqlResult<(Declared, Expr)> {
         let NewType { n, ty, collation, using } = *new;
         refuse_of_partition_key(table, n, "alter")?;
@@ -110,7 +110,7 @@ impl Ddl<'_> {
         Ok((to, value))
     }
 
-    /// What is computed of a column, or keeps its type.
+    /// Rejects a type change of a column that a view, trigger or generated column uses.
     fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let name = &table.columns[n].name;
         self.refuse_viewed(table.oid, n, name)?;
@@ -133,7 +133,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Foreign keys of the column, in both directions, must still compare.
+    /// Checks that foreign keys from and to the column still have comparable types.
     fn refuse_key_types(&mut self, changed: &TableInfo, n: usize) -> SqlResult<()> {
         let view = self.view();
         for key in changed.foreign_keys.iter().filter(|key| key.columns.contains(&n)) {
@@ -143,7 +143,7 @@ impl Ddl<'_> {
                 refuse_types(&key.name, changed, *own, parent, *other)?;
             }
         }
-        // Keys to a table above this partition were checked there, with that table's column numbers.
+        // Foreign keys that reference an ancestor of this partition were checked there, with the ancestor's column numbers.
         for (child, key) in
             view.referring(changed.oid).into_iter().filter(|(_, key)| key.parent == changed.oid)
         {
@@ -155,7 +155,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Asks the rows of both ends of the column's foreign keys again.
+    /// Revalidates the existing rows against the foreign keys from and to the column.
     async fn ask_keys_of(&mut self, table: &Arc<TableInfo>, n: usize) -> SqlResult<()> {
         for key in table.foreign_keys.iter().filter(|key| key.valid && key.columns.contains(&n)) {
             self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;

@@ -1,4 +1,4 @@
-//! Constraints that there are already, changed; and indexes that become constraints.
+//! ALTER CONSTRAINT, and ADD CONSTRAINT ... USING INDEX.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use super::create::{several_primary_keys, timing};
 use crate::ddl::Ddl;
 
 impl Ddl<'_> {
-    /// ALTER CONSTRAINT: when a foreign key is asked.
+    /// Executes ALTER CONSTRAINT, which changes the deferrability of a foreign key.
     pub(crate) async fn alter_constraint(
         &mut self,
         name: &ObjectName,
@@ -33,7 +33,8 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 
-    /// ADD CONSTRAINT ... USING INDEX: an index that there is becomes a key, and has its name.
+    /// Executes ADD CONSTRAINT ... USING INDEX. The existing index becomes a PRIMARY KEY or UNIQUE constraint and takes the
+    /// constraint's name.
     pub(crate) async fn key_of_index(
         &mut self,
         mut table: Arc<TableInfo>,

@@ -1,4 +1,4 @@
-//! CREATE TABLE.
+//! The CREATE TABLE statement.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -22,43 +22,43 @@ use super::options::with_options;
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
 
-/// As many columns as PostgreSQL allows.
+/// The maximum number of columns in a table, as in PostgreSQL.
 pub(crate) const COLUMNS_MAX: usize = 1600;
 
-/// A column's definition, taken apart.
+/// A column definition, split into the column and its constraints.
 pub(crate) struct Definition<'a> {
     pub(crate) column: NewColumn,
-    /// The sequence that gives its values.
+    /// The sequence options, if this is a serial or identity column.
     pub(crate) sequence: Option<&'a [SequenceOption]>,
     pub(crate) keys: Vec<KeySpec>,
-    /// CHECK constraints, by name if they have one.
+    /// The CHECK constraints, each with its optional name.
     pub(crate) checks: Vec<(Option<String>, &'a Expr)>,
-    /// The same with NO INHERIT.
+    /// The CHECK constraints that are marked NO INHERIT.
     pub(crate) alone: Vec<(Option<String>, &'a Expr)>,
     pub(crate) foreign_keys: Vec<ForeignSpec<'a>>,
 }
 
-/// What a new table is made of.
+/// The columns, constraints and other parts collected for a new table.
 #[derive(Default)]
 pub(crate) struct Pieces<'a> {
     pub(crate) columns: Vec<NewColumn>,
-    /// The names of those that it inherits and has not defined itself.
+    /// The names of the columns that are inherited and not also defined locally.
     pub(crate) inherited: Vec<String>,
-    /// The names of those that inherit several defaults, and have none of their own.
+    /// The names of the columns that inherit conflicting defaults and have no local default.
     pub(crate) disputed: Vec<String>,
-    /// The sequences that columns (from 0) draw from.
+    /// The sequences of serial and identity columns, with 0-based column numbers.
     pub(crate) sequences: Vec<(usize, Arc<SequenceInfo>)>,
     pub(crate) keys: Vec<KeySpec>,
     pub(crate) checks: Vec<(Option<String>, Cow<'a, Expr>)>,
-    /// The same with NO INHERIT.
+    /// The CHECK constraints that are marked NO INHERIT.
     pub(crate) alone: Vec<(Option<String>, &'a Expr)>,
     pub(crate) foreign_keys: Vec<ForeignSpec<'a>>,
     pub(crate) partition_by: Option<&'a ast::PartitionBy>,
-    /// Comments on columns (from 0).
+    /// The column comments, with 0-based column numbers.
     pub(crate) comments: Vec<(usize, Arc<str>)>,
 }
 
-/// `42701` for a column that comes a second time.
+/// Returns error 42701 for a column that is specified more than once.
 pub(crate) fn twice(name: &str) -> SqlError {
     SqlError::new(sqlstate::DUPLICATE_COLUMN, format!("column \"{name}\" specified more than once"))
 }
@@ -131,7 +131,7 @@ impl Ddl<'_> {
         self.note_on_commit(table.oid, create.on_commit, create.persistence)
     }
 
-    /// A condition that was inherited, and is said once more under the same name, is one. Gives the names of these.
+    /// Merges inherited CHECK constraints with identical ones of the same name. Returns the names of the merged constraints.
     fn merge_checks<'a>(&mut self, table: &str, pieces: &mut Pieces<'a>) -> SqlResult<Vec<String>> {
         let mut names = Vec::new();
         let mut merged: Vec<(Option<String>, Cow<'a, Expr>)> = Vec::with_capacity(pieces.checks.len());
@@ -154,7 +154,7 @@ impl Ddl<'_> {
         Ok(names)
     }
 
-    /// The columns and conditions of the table that a new one is a partition of.
+    /// Adds the columns and CHECK constraints of a new partition's parent to `pieces`.
     fn add_parent(&mut self, parent: &TableInfo, name: &str, pieces: &mut Pieces<'_>) -> SqlResult<()> {
         let renamed = |text: &str| rename(text, Renaming::Table { from: &parent.name, to: name });
         for (_, column) in parent.live_columns() {
@@ -179,7 +179,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// What a partition says about a column of its table, or a typed table about one of its type; `of` names these.
+    /// Applies the column options of a partition or typed table to a column that comes from its parent or type. `of` names the
+    /// kind of table in errors.
     fn refine_column<'a>(
         &mut self,
         column: &'a ast::ColumnDefinition,
@@ -288,7 +289,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Makes a table of its pieces.
+    /// Creates a table with the collected columns, indexes and constraints.
     async fn make_table(&mut self, new: NewTable, mut pieces: Pieces<'_>) -> SqlResult<Arc<TableInfo>> {
         if pieces.keys.iter().filter(|k| k.primary).count() > 1 {
             return Err(several_primary_keys(&new.name));
@@ -311,7 +312,7 @@ impl Ddl<'_> {
         for key in KeySpec::distinct(pieces.keys) {
             table = self.add_index(&table, key).await?;
         }
-        // Those with names first, so that no name is made up that is given below.
+        // Add named constraints first, so that a generated name cannot collide with a later explicit one.
         pieces.checks.sort_by_key(|(name, _)| name.is_none());
         for (name, condition) in pieces.checks {
             table = self.add_check(table, name, &condition, (true, false)).await?;
@@ -468,7 +469,7 @@ impl Ddl<'_> {
         Ok(definition)
     }
 
-    /// A DEFAULT as the catalog keeps it.
+    /// Validates a DEFAULT expression and returns the text to store in the catalog.
     pub(crate) fn kept_default(&mut self, column: &NewColumn, value: &Expr) -> SqlResult<String> {
         let info =
             ColumnInfo { declared: column.declared.clone(), ..ColumnInfo::of_type(&column.name, column.ty) };
@@ -486,7 +487,7 @@ impl Ddl<'_> {
     }
 }
 
-/// serial and its sizes.
+/// Returns the integer type for `smallserial`, `serial` or `bigserial`, and `None` for other types.
 pub(crate) fn serial(ty: &TypeName) -> Option<SqlType> {
     if !ty.modifiers.is_empty() || !ty.array_bounds.is_empty() {
         return None;
@@ -502,7 +503,7 @@ pub(crate) fn serial(ty: &TypeName) -> Option<SqlType> {
     }
 }
 
-/// A constraint that an index keeps; others are not implemented.
+/// Converts an index-backed table constraint to a key specification. Fails for other constraints.
 pub(crate) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
     match &constraint.kind {
         TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters } => {
@@ -518,7 +519,7 @@ pub(crate) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
             let key = KeySpec::excluding(name, access_method.as_deref(), elements, filter.as_ref(), timing)?;
             Ok(key.including(&parameters.include))
         }
-        _ => Err(SqlError::internal("a constraint that no index keeps")),
+        _ => Err(SqlError::internal("expected a constraint that is backed by an index")),
     }
 }
 
@@ -527,7 +528,7 @@ fn refuse_parameters(parameters: &IndexParameters) -> SqlResult<()> {
     refuse_tablespace(parameters.tablespace.as_ref())
 }
 
-/// PostgreSQL's methods are taken, and change nothing.
+/// Validates a compression method. PostgreSQL's methods are accepted and ignored.
 pub(crate) fn refuse_compression(method: &str) -> SqlResult<()> {
     if ["default", "pglz", "lz4"].iter().any(|known| method.eq_ignore_ascii_case(known)) {
         return Ok(());
@@ -544,7 +545,7 @@ pub(crate) fn refuse_tablespace(name: Option<&String>) -> SqlResult<()> {
     }
 }
 
-/// DEFERRABLE and INITIALLY.
+/// Converts the DEFERRABLE and INITIALLY clauses to their catalog form.
 pub(crate) fn timing(given: ast::ConstraintTiming) -> ConstraintTiming {
     ConstraintTiming::of_flags(given.deferrable, given.initially_deferred)
 }
@@ -560,7 +561,7 @@ pub(crate) fn no_key_column(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column \"{name}\" named in key does not exist"))
 }
 
-/// A constraint of the table.
+/// Adds a table constraint to `pieces`.
 fn add_constraint<'a>(constraint: &'a TableConstraint, pieces: &mut Pieces<'a>) -> SqlResult<()> {
     let name = &constraint.name;
     match &constraint.kind {
@@ -579,7 +580,7 @@ fn add_constraint<'a>(constraint: &'a TableConstraint, pieces: &mut Pieces<'a>) 
     Ok(())
 }
 
-/// Refuses what is stored otherwise than everything else.
+/// Rejects a non-default table access method or tablespace.
 pub(crate) fn refuse_storage(access_method: Option<&str>, tablespace: Option<&String>) -> SqlResult<()> {
     if access_method.is_some_and(|method| method != "heap") {
         return Err(SqlError::unsupported("a table access method"));

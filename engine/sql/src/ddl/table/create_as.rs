@@ -1,4 +1,4 @@
-//! CREATE TABLE AS, SELECT INTO and CREATE MATERIALIZED VIEW: a relation with the rows of a query.
+//! CREATE TABLE AS, SELECT INTO and CREATE MATERIALIZED VIEW, which fill a new relation from a query.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -18,29 +18,29 @@ use crate::ddl::collation::refuse_indeterminate;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 
-/// What is asked for the rows.
+/// The query that supplies a relation's rows.
 #[derive(Clone, Copy)]
 pub(crate) enum Asked<'q> {
-    /// The query of a statement.
+    /// The query of CREATE TABLE AS or SELECT INTO.
     Query(&'q Query),
-    /// The same, which a view keeps.
+    /// The query of a new materialized view, which is also stored in the catalog.
     Kept(&'q Query),
-    /// What a view shows.
+    /// The stored query of an existing view.
     View(&'q Arc<ViewInfo>),
 }
 
-/// A query whose tables are locked.
+/// A bound query whose tables are locked.
 pub(crate) struct Source {
     pub(crate) rel: Rel,
     pub(crate) columns: Vec<Column>,
     pub(crate) before: Before,
     pub(crate) tables: Vec<(u32, TableLock)>,
-    /// What the names of one that is kept mean.
+    /// The resolved names, if the query will be stored in the catalog.
     pub(crate) meant: Vec<Meant>,
 }
 
 impl Ddl<'_> {
-    /// The command tag.
+    /// Executes CREATE TABLE AS or CREATE MATERIALIZED VIEW and returns the command tag.
     pub(crate) async fn create_table_as(&mut self, create: &CreateTableAs) -> SqlResult<Cow<'static, str>> {
         let CreateTableSource::Query(query, _) = &create.source else {
             return Err(SqlError::unsupported("CREATE TABLE AS EXECUTE"));
@@ -96,7 +96,7 @@ impl Ddl<'_> {
             };
             lock_tables(self.txn, &tables).await?;
             self.txn.begin_statement();
-            // What was waited for may have changed what the query means, also if it was an error.
+            // DDL that committed during the lock wait may have changed the query's meaning, even if binding failed.
             if self.view().version == version {
                 return source;
             }
@@ -134,7 +134,7 @@ impl Ddl<'_> {
         Ok(columns)
     }
 
-    /// Gives a table without entries in indexes the rows of a query; how many there are.
+    /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: Source) -> SqlResult<u64> {
         let plan = plan::plan(source.rel, self.ctx.paths().rewrites);
         let snapshot = self.txn.snapshot();

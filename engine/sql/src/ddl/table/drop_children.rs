@@ -1,4 +1,4 @@
-//! What dropping a table or an index does to those below it.
+//! Propagation of DROP TABLE and DROP INDEX to partitions and child tables.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::ddl::cascade::others_depend;
 use crate::ddl::{Ddl, refuse_pending};
 
 impl Ddl<'_> {
-    /// Partitions go with their table.
+    /// Drops all partitions of a table, recursively.
     pub(crate) fn drop_parts<'s>(
         &'s mut self,
         table: u32,
@@ -27,7 +27,7 @@ impl Ddl<'_> {
                 self.release_views(part.oid, None, &what, along, cascade).await?;
                 self.release_referrers(part.oid, None, along, (&what, &what), cascade).await?;
                 self.drop_parts(part.oid, along, cascade).await?;
-                // A foreign key of its own may be gone.
+                // The cascade may have dropped one of the partition's own foreign keys.
                 let part = self.view().table(part.oid).cloned().unwrap_or(part);
                 self.db.catalog.drop_table(self.txn, &part).await?;
             }
@@ -35,7 +35,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// Drops an index, and the one that each partition has for it.
+    /// Drops an index and the corresponding index of each partition.
     pub(crate) fn drop_index_with_parts<'s>(
         &'s mut self,
         table: &'s TableInfo,
@@ -49,7 +49,8 @@ impl Ddl<'_> {
                 let view = self.view();
                 let Some(part) = view.table(part.oid) else { continue };
                 let like = part.indexes.iter().filter(|own| is_index_like((part, own), (table, index)));
-                // Of several the oldest became a part of it; one that is no constraint where it is none.
+                // Among several matching indexes, the attached one is the oldest, preferring those that agree with the parent
+                // index on backing a constraint.
                 let own = like.min_by_key(|own| (own.constraint != index.constraint, own.oid));
                 let Some(own) = own.filter(|own| view.needs_index(own).is_none()) else { continue };
                 let what = format!("index {}", own.name);
@@ -61,7 +62,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// Tables that inherit one go with it, with CASCADE; 2BP01 without.
+    /// Drops the child tables that inherit from `table`, or fails with 2BP01 without `cascade`.
     pub(crate) async fn drop_heirs(
         &mut self,
         table: &TableInfo,
@@ -71,7 +72,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let view = self.view();
         let mut heirs = view.heirs_of(table.oid);
-        // What is dropped by the same statement is dropped in its turn, and has its parent no more.
+        // A child that the same statement also names is dropped later. For now it is only detached from its parent.
         let (alongside, others): (Vec<_>, Vec<_>) =
             heirs.drain(..).partition(|heir| along.contains(&heir.oid));
         for heir in alongside {
@@ -99,7 +100,7 @@ impl Ddl<'_> {
         }
         self.note_cascade(&below.iter().map(|heir| format!("table {}", heir.name)).collect::<Vec<_>>());
         let along: Vec<u32> = along.iter().copied().chain(below.iter().map(|heir| heir.oid)).collect();
-        // Heirs before those whose heirs they are.
+        // Drop children before their parents.
         for heir in below.iter().rev() {
             self.lock_oid(heir.oid, TableLock::AccessExclusive).await?;
             let Some(heir) = self.view().table(heir.oid).cloned() else { continue };

@@ -1,5 +1,7 @@
-//! ALTER TABLE DROP COLUMN. The column's place in the rows stays; what stands on it goes: the table's own indexes and
-//! constraints by themselves, others' foreign keys and generated columns with CASCADE.
+//! ALTER TABLE DROP COLUMN.
+//!
+//! The column keeps its position in stored rows. The table's own indexes and constraints on the column are dropped automatically.
+//! Dropping generated columns and other tables' foreign keys that depend on it requires CASCADE.
 
 use std::sync::Arc;
 
@@ -14,7 +16,8 @@ use super::partition::refuse_of_partition_key;
 use crate::ddl::Ddl;
 use crate::ddl::cascade::others_depend;
 
-/// Whether a stored expression reads one of the columns. An expression that no longer binds must not keep a column from being dropped.
+/// Whether a stored expression reads one of the columns. An expression that no longer binds must not prevent a column from being
+/// dropped.
 fn reads_any(bound: SqlResult<Expr>, columns: &[usize]) -> bool {
     let mut read = Vec::new();
     bound.iter().for_each(|expr| expr.columns(&mut read));
@@ -51,14 +54,14 @@ impl Ddl<'_> {
             let concerned = (what.as_str(), what.as_str());
             self.release_referrers(table.oid, Some(index.oid), &[table.oid], concerned, cascade).await?;
         }
-        // Its own foreign keys may have been among them.
+        // The dropped foreign keys may include the table's own.
         table = self.view().table(table.oid).cloned().unwrap_or(table);
         let changed = self.without(&table, &gone)?;
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
         self.drop_sequences_of(table.oid, &gone).await
     }
 
-    /// Triggers that name such a column go with it; 2BP01 without CASCADE.
+    /// Drops the triggers that use a dropped column, or fails with 2BP01 without `cascade`.
     async fn release_triggers(
         &mut self,
         table: &TableInfo,
@@ -78,7 +81,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// The generated columns that are computed of a column; 2BP01 without CASCADE.
+    /// Returns the generated columns that depend on column `n`. Fails with 2BP01 if there are any and `cascade` is not set.
     fn computed_of(&mut self, table: &TableInfo, n: usize, cascade: bool) -> SqlResult<Vec<usize>> {
         let mut computed = Vec::new();
         for (generated, column) in table.live_columns().filter(|(_, column)| column.generated) {
@@ -97,7 +100,7 @@ impl Ddl<'_> {
         Ok(computed)
     }
 
-    /// The table without some columns and all of its own that stands on them.
+    /// Returns the table definition without the columns in `gone` and without its own indexes and constraints on them.
     fn without(&mut self, table: &TableInfo, gone: &[usize]) -> SqlResult<TableInfo> {
         let mut changed = table.clone();
         let mut binder = self.binder()?;

@@ -1,4 +1,4 @@
-//! FOREIGN KEY constraints: defining them, checking the rows that are there, and what depends on them.
+//! FOREIGN KEY constraints: creation, validation of existing rows, and dependency handling.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::ddl::Ddl;
 use crate::ddl::cascade::others_depend;
 use crate::routines::plain_cx;
 
-/// A constraint to be made.
+/// The specification of a foreign key to create.
 pub(crate) struct ForeignSpec<'a> {
     name: Option<String>,
     columns: Vec<String>,
@@ -38,7 +38,7 @@ impl<'a> ForeignSpec<'a> {
 }
 
 impl Ddl<'_> {
-    /// Adds a constraint; if it is to be valid, 23503 when a row breaks it. The table is locked, or new.
+    /// Adds a foreign key to a locked or new table. If `valid` is set, fails with 23503 when an existing row violates it.
     pub(crate) async fn add_foreign_key(
         &mut self,
         table: Arc<TableInfo>,
@@ -48,7 +48,7 @@ impl Ddl<'_> {
         let references = spec.references;
         let parent = match self.find(&references.table)? {
             Some(Relation::Table(parent)) if parent.oid == table.oid => table.clone(),
-            // Nobody may take a key away while the rows are checked.
+            // This lock prevents the removal of referenced keys while the rows are validated.
             _ => {
                 let lock = TableLock::ShareRowExclusive;
                 self.lock_if(&references.table, lock, |ddl, parent| ddl.may_refer_to_any(parent)).await?
@@ -69,7 +69,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message));
         }
         let set = columns_set(&table, &columns, &references.on_delete)?;
-        // `t_a_b_fkey`.
+        // Generated names look like `t_a_b_fkey`.
         let usual = || (spec.columns.join("_"), "fkey");
         let name = name_of_constraint(&table, spec.name, usual)?;
         for (own, other) in columns.iter().zip(&parent_columns) {
@@ -96,8 +96,8 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Checks the rows that are there against a foreign key. No row need be locked: both tables are read with one snapshot, and later
-    /// writers know the key.
+    /// Validates the existing rows against a foreign key. No row locks are needed: both tables are read with one snapshot, and
+    /// later writers enforce the constraint.
     pub(crate) async fn ask_keys(
         &mut self,
         table: &Arc<TableInfo>,
@@ -107,7 +107,7 @@ impl Ddl<'_> {
         let latest = self.txn.latest();
         let mut scan = TableScan::new(latest.clone());
         let mut batch = RowBatch::new();
-        // Rows that lie together often refer to the same.
+        // Adjacent rows often reference the same key, so skip repeated lookups.
         let mut last: Option<Vec<Datum>> = None;
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
@@ -123,14 +123,14 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// 23503 if a row of a partition, which is about to be none, is referred to.
+    /// Fails with 23503 if a foreign key references a row of a partition that is being detached.
     pub(crate) async fn refuse_referred(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
         let parts = self.view().partitions(table);
         let referential = self.binder()?.linked(table, parts.as_deref(), |_, _, _| true)?;
         let view = self.view();
         let detached = view.with_descendants(table.oid);
         for linked in referential.tables.values().filter(|linked| detached.contains(&linked.table.oid)) {
-            // Keys that refer to the partition itself go on doing so.
+            // Foreign keys that reference the partition directly remain valid.
             let keys = view.referring(linked.table.oid).into_iter();
             let above = keys.filter(|(_, key)| !detached.contains(&key.parent));
             let above: Vec<u32> = above.map(|(_, key)| key.oid).collect();
@@ -154,8 +154,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Takes away, with CASCADE, the foreign keys of other tables that refer to a table, or by an index of its; 2BP01
-    /// without. `what` is what goes, and `on` what the keys depend on.
+    /// Drops the foreign keys that reference a dropped table or index, or fails with 2BP01 without `cascade`. `what` describes the
+    /// dropped object, and `on` the object that the keys depend on.
     pub(crate) async fn release_referrers(
         &mut self,
         parent: u32,
@@ -182,7 +182,7 @@ impl Ddl<'_> {
         self.note_cascade(&depend);
         for (child, key) in others {
             self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
-            // As it is now that the lock is had.
+            // Look the table up again now that the lock is held.
             let Some(child) = self.view().table(child.oid).cloned() else { continue };
             if child.foreign_keys.iter().any(|other| other.oid == key.oid) {
                 self.db.catalog.drop_foreign_key(self.txn, &child, key).await?;
@@ -191,7 +191,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// 0A000 when rows of tables that are not truncated could refer to those that are.
+    /// Fails with 0A000 if a table that is not being truncated has a foreign key to one of `tables`.
     pub(crate) fn refuse_truncate(&mut self, tables: &[u32]) -> SqlResult<()> {
         let view = self.view();
         for parent in tables {
@@ -221,7 +221,7 @@ fn action(action: &ForeignKeyAction) -> ForeignAction {
     }
 }
 
-/// The columns that ON DELETE SET names.
+/// Returns the columns listed in ON DELETE SET NULL or SET DEFAULT.
 fn columns_set(table: &TableInfo, of_key: &[usize], action: &ForeignKeyAction) -> SqlResult<Vec<usize>> {
     let (ForeignKeyAction::SetNull(names) | ForeignKeyAction::SetDefault(names)) = action else {
         return Ok(Vec::new());
@@ -247,7 +247,7 @@ fn columns_of(table: &TableInfo, names: &[String]) -> SqlResult<Vec<usize>> {
     names.iter().map(one).collect()
 }
 
-/// The index that a key refers to, and its columns in the order in which they were named.
+/// Returns the unique index that a foreign key references, and the referenced columns in the order they were listed.
 fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, Vec<usize>)> {
     if named.is_empty() {
         let key = parent.primary_key().filter(|key| key.valid).ok_or_else(|| {
@@ -280,7 +280,7 @@ fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, 
     Ok((index.clone(), columns))
 }
 
-/// A key that may be there twice for a while is none to refer to.
+/// Rejects a deferrable key as the target of a foreign key, because it may temporarily contain duplicates.
 fn refuse_deferrable(index: &IndexInfo, what: &str, parent: &TableInfo) -> SqlResult<()> {
     if index.is_always_unique() {
         return Ok(());
@@ -289,7 +289,7 @@ fn refuse_deferrable(index: &IndexInfo, what: &str, parent: &TableInfo) -> SqlRe
     Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message))
 }
 
-/// The types of which values can be compared: as they are, or because the own becomes the other's by itself.
+/// Checks that a referencing column is comparable with the referenced column, either directly or through an implicit cast.
 pub(crate) fn refuse_types(
     name: &str,
     table: &TableInfo,
@@ -312,7 +312,7 @@ pub(crate) fn refuse_types(
     )))
 }
 
-/// An action cannot write what is computed.
+/// Rejects referential actions that would write to a generated column.
 fn refuse_generated(table: &TableInfo, new: &NewForeignKey) -> SqlResult<()> {
     use ForeignAction as A;
     if !new.columns.iter().any(|n| table.columns[*n].generated) {

@@ -1,4 +1,4 @@
-//! ALTER TABLE ... ALTER COLUMN: identity columns, and generated ones that become plain.
+//! ALTER TABLE ... ALTER COLUMN for identity columns, and DROP EXPRESSION for generated columns.
 
 use sextant_catalog::{NewColumn, Relation, SequenceInfo, TableInfo};
 use sextant_parser::ast::{ObjectName, SequenceOption};
@@ -13,7 +13,7 @@ fn refused(table: &TableInfo, n: usize, what: &str) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// ADD GENERATED ... AS IDENTITY.
+    /// Executes ADD GENERATED ... AS IDENTITY.
     pub(crate) async fn add_identity(
         &mut self,
         name: &ObjectName,
@@ -51,7 +51,7 @@ impl Ddl<'_> {
         self.db.catalog.own_sequence(self.txn, &sequence, table.oid, n).await
     }
 
-    /// SET GENERATED, SET of the sequence's options, RESTART.
+    /// Executes SET GENERATED, SET with sequence options, and RESTART on an identity column.
     pub(crate) async fn set_identity(
         &mut self,
         name: &ObjectName,
@@ -74,7 +74,6 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// DROP IDENTITY.
     pub(crate) async fn drop_identity(
         &mut self,
         name: &ObjectName,
@@ -94,7 +93,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// DROP EXPRESSION: the values that are there stay.
+    /// Executes DROP EXPRESSION. Existing values are kept.
     pub(crate) async fn drop_expression(
         &mut self,
         name: &ObjectName,
@@ -110,7 +109,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 
-    /// The sequence that goes with a column.
+    /// Returns the sequence that column `n` of a table owns.
     pub(crate) fn sequence_of(&mut self, table: u32, n: usize) -> Option<std::sync::Arc<SequenceInfo>> {
         self.view().relations().find_map(|relation| match relation {
             Relation::Sequence(sequence) if sequence.owner == Some((table, n as i16 + 1)) => {

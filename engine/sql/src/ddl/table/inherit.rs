@@ -1,4 +1,4 @@
-//! INHERITS, INHERIT and NO INHERIT: tables that have the columns and conditions of others, and whose rows are theirs, too.
+//! Table inheritance: CREATE TABLE ... INHERITS, and ALTER TABLE ... INHERIT and NO INHERIT.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ fn mismatch(message: String) -> SqlError {
 }
 
 impl Ddl<'_> {
-    /// The columns and conditions of the tables that a new one inherits.
+    /// Adds the columns and CHECK constraints of a new table's parents to `pieces`. Returns the parents' OIDs.
     pub(crate) async fn add_parents(
         &mut self,
         names: &[ObjectName],
@@ -71,7 +71,7 @@ impl Ddl<'_> {
         Ok(parents)
     }
 
-    /// A column of a parent, which another one may have, too.
+    /// Adds an inherited column, merging it with a column of the same name from another parent.
     fn merge_inherited(&mut self, new: NewColumn, pieces: &mut Pieces<'_>) -> SqlResult<()> {
         let name = &new.name;
         let Some(known) = pieces.columns.iter_mut().find(|known| known.name == *name) else {
@@ -93,7 +93,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// A column of the table's own that it inherits, too: its place, once types agree.
+    /// Merges a locally defined column with an inherited one of the same name and type. Returns its position, or `None` if it is
+    /// not inherited.
     pub(crate) fn merge_own(&mut self, own: &NewColumn, pieces: &mut Pieces<'_>) -> SqlResult<Option<usize>> {
         let Some(before) = pieces.inherited.iter().position(|known| *known == own.name) else {
             return Ok(None);
@@ -110,7 +111,7 @@ impl Ddl<'_> {
         Ok(Some(at))
     }
 
-    /// Says of a table which others it inherits.
+    /// Stores a table's list of inheritance parents.
     pub(crate) async fn set_parents(
         &mut self,
         table: &Arc<TableInfo>,
@@ -121,7 +122,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 
-    /// Has columns and conditions of a table, by their names, stay when those of a parent go.
+    /// Marks the selected columns and CHECK constraints as locally defined, so that they remain when a parent drops them.
     pub(crate) async fn keep_as_own(
         &mut self,
         table: &Arc<TableInfo>,
@@ -137,7 +138,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, table, changed).await
     }
 
-    /// ALTER TABLE ... INHERIT.
+    /// Executes ALTER TABLE ... INHERIT.
     pub(crate) async fn inherit(&mut self, name: &ObjectName, parent: &ObjectName) -> SqlResult<()> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
         let parent = self.lock(parent, TableLock::ShareUpdateExclusive).await?;
@@ -184,7 +185,7 @@ impl Ddl<'_> {
         self.set_parents(&table, inherits).await.map(|_| ())
     }
 
-    /// ALTER TABLE ... NO INHERIT: the columns stay.
+    /// Executes ALTER TABLE ... NO INHERIT. The table keeps its columns.
     pub(crate) async fn disinherit(&mut self, name: &ObjectName, parent: &ObjectName) -> SqlResult<()> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
         if table.partition_of.is_some() {
@@ -202,7 +203,7 @@ impl Ddl<'_> {
         self.set_parents(&table, inherits).await.map(|_| ())
     }
 
-    /// 42P16 for a column that comes from a parent; `verb` says what was to become of it.
+    /// Fails with 42P16 if a column is inherited. `verb` names the attempted operation.
     pub(crate) fn refuse_inherited(&mut self, table: &TableInfo, column: &str, verb: &str) -> SqlResult<()> {
         if !self.view().is_inherited(table, column) {
             return Ok(());
@@ -212,7 +213,7 @@ impl Ddl<'_> {
     }
 }
 
-/// A table that is to be a partition or an heir has its parent's columns, each as that has it.
+/// Checks that a future partition or child table has all columns of its parent, with matching definitions.
 pub(crate) fn refuse_unlike_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
     for (_, column) in parent.live_columns() {
         let name = &column.name;

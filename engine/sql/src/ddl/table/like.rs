@@ -1,4 +1,4 @@
-//! CREATE TABLE (LIKE ...): columns of another relation, and what else of it is asked for.
+//! CREATE TABLE (LIKE ...): copies the columns of another relation, and the properties listed in INCLUDING.
 
 use std::borrow::Cow;
 
@@ -15,7 +15,7 @@ use super::create::{Pieces, twice};
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
 
-/// What is copied beside names, types and NOT NULL.
+/// The INCLUDING options. Column names, types and NOT NULL are always copied.
 #[derive(Debug, Default)]
 struct Including {
     comments: bool,
@@ -39,7 +39,7 @@ impl Including {
                 "generated" => vec![generated],
                 "identity" => vec![identity],
                 "indexes" => vec![indexes],
-                // Compression, storage and statistics are the same for all columns.
+                // COMPRESSION, STORAGE and STATISTICS are ignored, because they are the same for all columns.
                 _ => Vec::new(),
             };
             meant.into_iter().for_each(|one| *one = *included);
@@ -49,7 +49,7 @@ impl Including {
 }
 
 impl Ddl<'_> {
-    /// Adds what LIKE asks for to the pieces of a new table, which is called `name`.
+    /// Adds the columns and constraints that a LIKE clause copies to the new table `name`.
     pub(crate) async fn add_like(
         &mut self,
         like: &LikeClause,
@@ -123,7 +123,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Adds a column of the same name and type; its place. `comment`: the column whose comment it gets.
+    /// Adds a column with the same name and type, and returns its position. `comment` identifies the column whose comment to copy.
     fn add_column_like(
         &mut self,
         column: &ColumnInfo,
@@ -155,7 +155,7 @@ impl Ddl<'_> {
         Ok(at)
     }
 
-    /// A sequence with the options of the one that gives an identity column its values.
+    /// Creates a sequence with the same options as that of an existing identity column.
     async fn sequence_like(
         &mut self,
         (table, n): (&TableInfo, usize),

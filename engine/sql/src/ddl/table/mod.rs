@@ -1,4 +1,4 @@
-//! CREATE, ALTER and TRUNCATE of tables, including partitions and inheritance.
+//! CREATE TABLE, ALTER TABLE and TRUNCATE, including partitioning and inheritance.
 
 pub(crate) mod alter;
 pub(crate) mod alter_children;

@@ -1,5 +1,4 @@
-//! Storage parameters: WITH (fillfactor = 70). They are kept and shown, and change nothing: what they are about is done otherwise
-//! here.
+//! Storage parameters, such as `WITH (fillfactor = 70)`. They are stored and displayed for compatibility, but have no effect.
 
 use sextant_parser::ast::{DefinitionOption, ObjectName};
 use sextant_tables::txn::TableLock;
@@ -7,7 +6,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::ddl::Ddl;
 
-/// Those of tables; the ones of autovacuum come with a prefix.
+/// The storage parameters of tables, in addition to those that start with `autovacuum_`.
 const OF_TABLES: &[&str] = &[
     "fillfactor",
     "toast_tuple_target",
@@ -18,7 +17,7 @@ const OF_TABLES: &[&str] = &[
     "log_autovacuum_min_duration",
 ];
 
-/// Those of indexes.
+/// The storage parameters of indexes.
 const OF_INDEXES: &[&str] = &["fillfactor", "deduplicate_items", "buffering"];
 
 fn is_known(name: &str, of_index: bool) -> bool {
@@ -29,7 +28,7 @@ fn is_known(name: &str, of_index: bool) -> bool {
     }
 }
 
-/// `name=value`, each once: the later ones count. Options as they were before stand in front.
+/// Validates `given` and appends it to the `name=value` entries in `before`. A later value for an option replaces an earlier one.
 pub(crate) fn with_options(
     mut before: Vec<String>,
     given: &[DefinitionOption],
@@ -38,7 +37,7 @@ pub(crate) fn with_options(
     for option in given {
         let name = option.name.to_ascii_lowercase();
         let value = option.value.as_ref().map_or(Some("true"), |value| value.text()).unwrap_or_default();
-        // What every table says that was dumped by older servers.
+        // Old dumps specify `oids = false`.
         if name == "oids" && matches!(value.to_ascii_lowercase().as_str(), "false" | "off" | "0") {
             continue;
         }
@@ -73,7 +72,7 @@ fn without(options: &mut Vec<String>, name: &str) {
 }
 
 impl Ddl<'_> {
-    /// ALTER TABLE ... SET (...) and RESET (...).
+    /// Executes ALTER TABLE ... SET (...) and RESET (...).
     pub(crate) async fn set_options(
         &mut self,
         name: &ObjectName,

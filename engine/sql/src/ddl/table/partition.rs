@@ -1,5 +1,6 @@
-//! Partitioned tables: PARTITION BY, PARTITION OF, ATTACH and DETACH PARTITION. What is done to a partitioned table is done to its
-//! partitions: an index of it is one of each of them.
+//! Partitioned tables: PARTITION BY, PARTITION OF, ATTACH PARTITION and DETACH PARTITION.
+//!
+//! Changes to a partitioned table apply to all its partitions. For example, each partition gets its own copy of an index.
 
 use std::sync::Arc;
 
@@ -25,12 +26,12 @@ fn invalid(message: String) -> SqlError {
     SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
 }
 
-/// A table as statements name it.
+/// Returns a table's schema-qualified name as a syntax node.
 pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
     ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: At(0) }
 }
 
-/// A partition has all conditions of its table.
+/// Checks that a future partition has all CHECK constraints of its parent.
 fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
     for check in &parent.checks {
         let name = &check.name;
@@ -65,7 +66,7 @@ fn refuse_other_checks(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
 }
 
 impl Ddl<'_> {
-    /// PARTITION BY of a new table.
+    /// Resolves the PARTITION BY clause of a new table.
     pub(crate) fn partitioning(
         &mut self,
         table: &TableInfo,
@@ -89,7 +90,7 @@ impl Ddl<'_> {
             let part = KeyColumn::of(column)?;
             let key = self.index_column(table, &part, (AccessMethod::Btree, false));
             let key = key.and_then(|key| match key.recollated {
-                true => Err(SqlError::unsupported("a partition key that is not ordered as its column")),
+                true => Err(SqlError::unsupported("a partition key whose collation differs from its column's")),
                 false => Ok(key),
             });
             key.map_err(|error| match error.sqlstate {
@@ -118,7 +119,7 @@ impl Ddl<'_> {
         Ok(Partitioning { strategy, keys })
     }
 
-    /// Locks a table that is about to get or lose a partition, and its default partition.
+    /// Locks a partitioned table that is about to gain or lose a partition, and also its default partition.
     pub(crate) async fn lock_partitioned(
         &mut self,
         name: &ObjectName,
@@ -135,7 +136,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// FOR VALUES, of the keys' types.
+    /// Resolves a FOR VALUES clause to a bound with the types of the partition key.
     pub(crate) fn bound(
         &mut self,
         by: &Partitioning,
@@ -210,7 +211,7 @@ impl Ddl<'_> {
         limits.collect()
     }
 
-    /// Refuses a bound that has nothing, or something of another partition.
+    /// Rejects a partition bound that is empty or overlaps another partition.
     pub(crate) fn refuse_overlap(
         &mut self,
         parent: &TableInfo,
@@ -261,7 +262,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Makes a table that has the columns a partition of another one.
+    /// Makes `table`, whose columns already match, a partition of `parent`, and copies the parent's indexes and foreign keys to
+    /// it.
     pub(crate) async fn join_partition(
         &mut self,
         (parent, by): (&Arc<TableInfo>, &Partitioning),
@@ -286,7 +288,7 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Rows that are in the default partition do not move to a new one.
+    /// Fails if the default partition contains rows that belong in the new partition, because they are not moved.
     async fn ask_default(
         &mut self,
         parent: &TableInfo,
@@ -304,7 +306,8 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// The first partition of `table`, or `table` itself, with a row that passes a test. The test gets rows with the columns of `parent`.
+    /// Returns the first leaf partition of `table`, or `table` itself, that has a row satisfying `test`. Rows are passed in the
+    /// column order of `parent`.
     pub(crate) async fn leaf_with(
         &mut self,
         parent: &TableInfo,
@@ -334,7 +337,8 @@ impl Ddl<'_> {
         Ok(None)
     }
 
-    /// Gives a partition, and those below it, a foreign key of its table. One that it has already is validated if need be.
+    /// Copies a parent's foreign key to a partition and its subpartitions. An existing matching key is reused, and validated if
+    /// necessary.
     async fn foreign_key_like(
         &mut self,
         parent: &TableInfo,
@@ -399,7 +403,7 @@ impl Ddl<'_> {
         self.db.catalog.add_foreign_key(self.txn, table, new).await
     }
 
-    /// ATTACH PARTITION.
+    /// Executes ALTER TABLE ... ATTACH PARTITION.
     pub(crate) async fn attach_partition(
         &mut self,
         name: &ObjectName,
@@ -440,7 +444,7 @@ impl Ddl<'_> {
             (PartitionBound::Default, Some(others)) => others.part_of(key).is_none(),
             (bound, _) => bound.has(key, &by),
         };
-        // The rows must also be within the bounds of the tables further up.
+        // The rows must also satisfy the partition bounds of all ancestors.
         let above = self.binder()?.membership(&parent);
         let is_outside = |row: &[Datum]| {
             Ok(!fits(&by.key(row)?) || !above.as_ref().map_or(Ok(true), |above| above.admits(row))?)
@@ -453,7 +457,7 @@ impl Ddl<'_> {
         self.join_partition((&parent, &by), table, bound).await.map(|_| ())
     }
 
-    /// A table cannot be a partition of its own partitions.
+    /// Rejects attaching a table to one of its own partitions.
     fn refuse_circle(&mut self, parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
         let view = self.view();
         let (mut above, mut of) = (parent.oid, parent.partition_of.clone());
@@ -466,7 +470,8 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::DUPLICATE_TABLE, "circular inheritance not allowed").detail(detail))
     }
 
-    /// DETACH PARTITION: the table stays, with its rows and indexes. CONCURRENTLY is atomic too, so there is never one to `finalize`.
+    /// Executes DETACH PARTITION. The table keeps its rows and indexes. CONCURRENTLY is atomic too, so there is never a pending
+    /// detach to `finalize`.
     pub(crate) async fn detach_partition(
         &mut self,
         name: &ObjectName,
@@ -492,7 +497,7 @@ impl Ddl<'_> {
     }
 }
 
-/// 42P16 for what a table is divided by; `verb` says what was to become of it.
+/// Fails with 42P16 if column `n` is part of the partition key. `verb` names the attempted operation.
 pub(crate) fn refuse_of_partition_key(table: &TableInfo, n: usize, verb: &str) -> SqlResult<()> {
     let is_of = |key: &IndexColumn| {
         let mut columns: Vec<usize> = key.column().into_iter().collect();

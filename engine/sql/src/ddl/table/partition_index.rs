@@ -1,8 +1,8 @@
-//! Indexes of partitioned tables.
+//! Indexes on partitioned tables.
 //!
-//! Such an index has no entries: it stands for a matching index on every partition. It is valid only if each partition has a valid one,
-//! because ON CONFLICT and foreign keys rely on that. CREATE INDEX ON ONLY leaves it invalid until ALTER INDEX ... ATTACH PARTITION finds
-//! it complete.
+//! Such an index has no entries: it represents a matching index on every partition. It is valid only if each partition has a valid
+//! matching index, because ON CONFLICT and foreign keys rely on that. CREATE INDEX ON ONLY leaves it invalid until ALTER INDEX ...
+//! ATTACH PARTITION finds it complete.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;
 
 impl Ddl<'_> {
-    /// Gives the partitions of a table a new index of its own, unless the statement says ONLY. Returns the table as it is then.
+    /// Creates a copy of a table's new index on each partition, unless ONLY was specified. Returns the updated table.
     pub(crate) async fn index_partitions(
         &mut self,
         table: Arc<TableInfo>,
@@ -38,7 +38,7 @@ impl Ddl<'_> {
         Ok(table)
     }
 
-    /// Gives a partition, and those below it, an index like one of its table, unless it has a valid one.
+    /// Creates a copy of the parent's index on a partition and its subpartitions, unless a valid matching index exists.
     pub(crate) fn index_like<'s>(
         &'s mut self,
         parent: &'s TableInfo,
@@ -58,7 +58,7 @@ impl Ddl<'_> {
                 let names: Vec<String> = key.columns.iter().map(|column| column.name.clone()).collect();
                 table = self.forbid_nulls(table, names.iter().map(String::as_str)).await?;
             }
-            // ONLY speaks of the table that the statement names.
+            // ONLY applies just to the table that the statement names.
             let alone = std::mem::take(&mut self.alone);
             let made = self.add_index(&table, key).await;
             self.alone = alone;
@@ -66,7 +66,7 @@ impl Ddl<'_> {
         })
     }
 
-    /// ALTER INDEX ... ATTACH PARTITION.
+    /// Executes ALTER INDEX ... ATTACH PARTITION.
     pub(crate) async fn attach_index(&mut self, index: &IndexInfo, part: &ObjectName) -> SqlResult<()> {
         let own = match self.find(part)? {
             Some(Relation::Index(own)) => own,
@@ -97,14 +97,14 @@ impl Ddl<'_> {
                 let error = SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
                 return Err(error.detail("The index definitions do not match."));
             }
-            // A primary key and a plain unique index do not stand for each other here.
+            // A primary key and a plain unique index are not interchangeable here, so create an exact match.
             self.lock_tree(table.oid, TableLock::ShareRowExclusive).await?;
             self.index_like(parent, index, table.clone()).await?;
         }
         self.validate_upward(index.oid).await
     }
 
-    /// Marks an index valid if every partition has a valid one for it, and then does the same for the index above it.
+    /// Marks a partitioned index valid if every partition has a valid matching index, and then does the same for its parent index.
     async fn validate_upward(&mut self, mut oid: u32) -> SqlResult<()> {
         loop {
             let view = self.view();

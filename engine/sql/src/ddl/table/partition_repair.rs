@@ -1,7 +1,7 @@
-//! ATTACH PARTITION of a table that is a partition already, but whose stored bound cannot be read: the statement replaces the bound.
+//! Repair of a partition whose stored bound is unreadable: ATTACH PARTITION on such a partition replaces the bound.
 //!
-//! Rows may have been routed to the wrong partition while the bound was lost. They cannot be moved before it is known again, so they
-//! cause a warning here instead of an error.
+//! Rows may have been routed to the wrong partition while the bound was lost. They cannot be moved until the bound is known again,
+//! so they cause a warning here instead of an error.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ pub(crate) fn has_lost_bound(parent: &TableInfo, table: &TableInfo) -> bool {
 }
 
 impl Ddl<'_> {
-    /// Gives a partition its bound back. Both tables are locked.
+    /// Replaces a partition's unreadable bound. Both tables must be locked.
     pub(crate) async fn replace_lost_bound(
         &mut self,
         (parent, by): (&TableInfo, &Partitioning),

@@ -1,6 +1,7 @@
-//! Changes of a column's type that leave its stored bytes as they are, such as a longer `varchar` or a wider `numeric`.
+//! Column type changes that leave the stored bytes unchanged, such as a longer `varchar` or a wider `numeric`.
 //!
-//! They need no rewrite, so they are quick and older snapshots keep their rows. They are the changes for which PostgreSQL rewrites nothing.
+//! They need no table rewrite, so they are fast and older snapshots still see their rows. PostgreSQL skips the rewrite for the
+//! same changes.
 
 use std::sync::Arc;
 
@@ -25,11 +26,11 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
     if !is_same_kind || from.typmod == to.typmod {
         return is_same_kind;
     }
-    // The low half of a modifier is the digits of a second; the high half of an interval's is its fields.
+    // The low 16 bits of a type modifier hold the fractional-second precision. For intervals, the high bits hold the field mask.
     let fields = |ty: SqlType| (ty.typmod >> 16) & 0x7fff;
     let digits = |ty: SqlType| (ty.typmod & 0xffff).min(6);
     match to.oid {
-        // Its padding is not stored, but follows from the length.
+        // The padding of char(n) is not stored but derived from the declared length.
         _ if to.element().unwrap_or(to).oid == oids::BPCHAR => false,
         _ if to.typmod < 0 => true,
         TIMESTAMP | TIMESTAMPTZ | oids::TIME | oids::TIMETZ => digits(to) >= digits(from),
@@ -43,7 +44,7 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
 }
 
 impl Ddl<'_> {
-    /// Whether `value`, the new value of column `n`, is always stored as the old one is.
+    /// Whether `value`, the new value of column `n`, always has the same stored bytes as the old value.
     pub(crate) fn is_stored_alike(&self, n: usize, value: &Expr) -> bool {
         let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
         let mut value = value;
@@ -55,7 +56,8 @@ impl Ddl<'_> {
         *value == Expr::Column(n)
     }
 
-    /// Describes a locked table as `changed` does, without copying its rows. `values` are the columns that have other types.
+    /// Changes a locked table's definition to `changed` without rewriting its rows. `values` holds the conversions of the retyped
+    /// columns.
     pub(crate) async fn retype(
         &mut self,
         table: &Arc<TableInfo>,
@@ -73,7 +75,7 @@ impl Ddl<'_> {
         for index in &mut changed.indexes {
             *index = index.over(index.store.tree.root, &changed.columns);
         }
-        // These columns may compare differently now.
+        // Find the columns that may now compare differently: their constraints and indexes must be checked or rebuilt.
         let compares =
             |ty: SqlType| (if ty.oid == oids::VARCHAR { oids::TEXT } else { ty.oid }, ty.text_order());
         let differs = |n: &usize| compares(table.columns[*n].ty) != compares(changed.columns[*n].ty);

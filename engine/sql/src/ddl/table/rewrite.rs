@@ -1,5 +1,7 @@
-//! Copying a table's rows where an ALTER TABLE changes their bytes: a column's type, a new column whose value differs from row
-//! to row. As in PostgreSQL the copies are rows of this transaction: a snapshot from before finds the table empty.
+//! Table rewrites, for an ALTER TABLE that changes stored bytes: a column type change, or a new column whose value differs between
+//! rows.
+//!
+//! As in PostgreSQL, the copied rows belong to this transaction, so an older snapshot sees the table as empty.
 
 use std::sync::Arc;
 
@@ -15,19 +17,19 @@ use super::check::broken;
 use crate::ddl::Ddl;
 use crate::routines::plain_cx;
 
-/// Bytes of strings that are enough for writing the copies of some rows.
+/// Copied rows are written out once their string data reaches this many bytes.
 const COPIED_AT_ONCE: usize = 1 << 20;
 
 impl Ddl<'_> {
-    /// Makes `table`, which is locked, the one that `changed` describes; `values` are those of its columns that differ from
-    /// the old row's, over that. Generated columns are computed, NOT NULL and CHECK asked.
+    /// Rewrites a locked table to match `changed`. `values` computes the changed columns from the old row. Recomputes generated
+    /// columns and checks NOT NULL and CHECK constraints.
     pub(crate) async fn rewrite(
         &mut self,
         table: &Arc<TableInfo>,
         mut changed: TableInfo,
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
-        // Every copy has all columns.
+        // Every rewritten row stores all columns, so no missing values are needed.
         changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
         changed.layout = TableInfo::layout_of(&changed.columns);
         let rules = self.binder()?.rules(&changed)?;

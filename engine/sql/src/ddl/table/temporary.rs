@@ -1,5 +1,7 @@
-//! Temporary tables and views. They lie in a schema of their session, `pg_temp_N`, which nobody else searches. They are kept as
-//! others are; when the session ends they are dropped, and what a crash leaves is dropped when the database is opened.
+//! Temporary tables and views.
+//!
+//! They live in their session's schema `pg_temp_N`, which other sessions do not search, and are stored like permanent relations.
+//! They are dropped when the session ends or, after a crash, when the database is next opened.
 
 use std::sync::Arc;
 
@@ -15,7 +17,7 @@ use super::partition::name_of;
 use crate::ddl::Ddl;
 
 impl Ddl<'_> {
-    /// The schema to make something in that may be temporary, and the name there.
+    /// Resolves the schema and name for a new relation that may be temporary. Creates the session's temporary schema if needed.
     pub(crate) async fn place_for(
         &mut self,
         persistence: Persistence,
@@ -38,7 +40,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         if self.view().namespace(own).is_none() {
-            // It is nobody's in particular: the session may go on as another role.
+            // The bootstrap superuser owns the schema, because the session may later switch roles.
             self.db.catalog.make_as(self.txn, SUPERUSER);
             self.db.catalog.create_namespace(self.txn, own).await?;
             self.db.catalog.make_as(self.txn, self.ctx.role());
@@ -47,7 +49,8 @@ impl Ddl<'_> {
         Ok((namespace, name.name().to_owned()))
     }
 
-    /// Temporary tables have no permanent partitions, nor the other way round. The schemas are the partition's and its table's.
+    /// Rejects mixing temporary and permanent tables in a partition hierarchy. `part` and `of` are the schemas of the partition
+    /// and its parent.
     pub(crate) fn refuse_mixed(&mut self, parent: &str, (part, of): (u32, u32), verb: &str) -> SqlResult<()> {
         let view = self.view();
         let kind = |schema: u32| match view.namespace_name(schema) {
@@ -65,7 +68,7 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
     }
 
-    /// A view of temporary relations is one, too.
+    /// Returns the persistence of a new view. A view that uses temporary relations is temporary too.
     pub(crate) fn persistence_of_view(
         &mut self,
         create: &CreateView,
@@ -89,7 +92,7 @@ impl Ddl<'_> {
         Ok(Persistence::Temporary)
     }
 
-    /// Notes what becomes of a new table when the transaction commits.
+    /// Records the ON COMMIT action of a new table.
     pub(crate) fn note_on_commit(
         &mut self,
         table: u32,
@@ -107,7 +110,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Drops what is temporary in this session.
+    /// Drops all temporary objects of this session.
     pub(crate) async fn drop_temporary(&mut self) -> SqlResult<()> {
         let own = self.ctx.temporary_schema();
         let before = self.notices.len();
@@ -116,15 +119,15 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// ON COMMIT DROP and DELETE ROWS.
+    /// Applies ON COMMIT DROP and ON COMMIT DELETE ROWS.
     async fn end_temporary(&mut self) -> SqlResult<()> {
         let (committed, own) = (self.db.catalog.view(None), self.view());
-        // Gone for good, or its transaction was rolled back.
+        // Forget tables whose drop has committed or whose creation was rolled back.
         self.ctx.forget_on_commit(|table| committed.table(table).is_none() && own.table(table).is_none());
         for (oid, action) in self.ctx.on_commit() {
             let Some(table) = self.view().table(oid).cloned() else { continue };
             if action == OnCommit::Drop {
-                // With what is part of it, or looks at it.
+                // Cascade to partitions and dependent objects.
                 self.drop_relation(ObjectKind::Table, &name_of(&table), &[], true).await?;
                 continue;
             }
@@ -137,7 +140,7 @@ impl Ddl<'_> {
     }
 }
 
-/// What temporary tables want to be done before a transaction commits.
+/// Applies the ON COMMIT actions of temporary tables before a transaction commits.
 pub(crate) async fn before_commit(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
@@ -152,7 +155,7 @@ pub(crate) async fn before_commit(
     Box::pin(ddl.end_temporary()).await
 }
 
-/// Drops the temporary tables of a session, outside of any transaction: at its end, and for DISCARD.
+/// Drops a session's temporary tables, at session end and for DISCARD. Must be called outside a transaction.
 pub fn drop_temporary<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
@@ -173,7 +176,7 @@ pub fn has_temporary(db: &OpenDatabase, ctx: &SessionContext) -> bool {
     own.is_some_and(|own| view.relations().any(|relation| relation.name().0 == own))
 }
 
-/// Drops what sessions have left that ended with their engine.
+/// Drops the temporary schemas left by sessions that were still open when the engine stopped.
 pub(crate) async fn drop_leftovers(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let ctx = SessionContext::new("", "");
     let view = db.catalog.view(None);

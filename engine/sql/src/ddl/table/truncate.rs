@@ -1,4 +1,4 @@
-//! TRUNCATE.
+//! The TRUNCATE statement.
 
 use std::sync::Arc;
 
@@ -76,7 +76,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// TRUNCATE CASCADE: all tables whose rows refer to those of the tables, or to theirs.
+    /// Adds the tables that reference `tables` through foreign keys, directly or indirectly, for TRUNCATE CASCADE.
     async fn add_referrers(&mut self, tables: &mut Vec<Arc<TableInfo>>) -> SqlResult<()> {
         let mut n = 0;
         while let Some(table) = tables.get(n) {
@@ -86,7 +86,7 @@ impl Ddl<'_> {
                 }
                 self.notices.push(Notice::note(format!("truncate cascades to table \"{}\"", child.name)));
                 self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
-                // As it is now that the lock is had.
+                // Look the table up again now that the lock is held.
                 if let Some(child) = self.view().table(child.oid).cloned() {
                     refuse_pending("TRUNCATE", &child, self.txn)?;
                     tables.push(child);

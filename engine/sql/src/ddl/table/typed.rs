@@ -1,4 +1,4 @@
-//! Tables that have a type's columns (CREATE TABLE OF), and tables whose rows are a type of columns elsewhere.
+//! Typed tables (CREATE TABLE OF), and tables whose row type is used as a column type elsewhere.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ fn wrong_object(message: String) -> SqlError {
     SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
 }
 
-/// Whether a new column is NULL in rows that are there, and may be.
+/// Whether a new column is nullable and will be NULL in existing rows.
 fn is_null_at_first(column: &ColumnDefinition) -> bool {
     column.constraints.iter().all(|constraint| match &constraint.kind {
         ColumnConstraintKind::Null => true,
@@ -35,7 +35,7 @@ fn mismatch(message: String) -> SqlError {
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
 }
 
-/// A column whose values are rows of a table, or have them in them.
+/// Whether a column's type is, or contains, the row type of `table`.
 fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
     let row = table + ROW_OF;
     let of_type = |info: &Arc<TypeInfo>| match &info.kind {
@@ -46,7 +46,7 @@ fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
     column.ty.oid == row || column.ty.oid == row + ARRAY_OF || column.declared.as_ref().is_some_and(of_type)
 }
 
-/// The tables that have a type's columns, the oldest first.
+/// Returns the typed tables of a composite type, oldest first.
 pub(crate) fn typed(view: &CatalogView, oid: u32) -> Vec<Arc<TableInfo>> {
     let tables = view.relations().filter_map(|relation| match relation {
         Relation::Table(table) if table.of_type == oid => Some(table.clone()),
@@ -58,7 +58,7 @@ pub(crate) fn typed(view: &CatalogView, oid: u32) -> Vec<Arc<TableInfo>> {
 }
 
 impl Ddl<'_> {
-    /// The type that a table is of.
+    /// Resolves and locks the composite type named in an OF clause. Returns the type and its fields.
     pub(crate) async fn type_of_table(
         &mut self,
         name: &ObjectName,
@@ -84,7 +84,7 @@ impl Ddl<'_> {
         Ok((info, fields))
     }
 
-    /// The columns that CREATE TABLE OF gives; the type's OID.
+    /// Adds the columns of CREATE TABLE OF to `pieces` and returns the type's OID.
     pub(crate) async fn add_typed(&mut self, name: &ObjectName, pieces: &mut Pieces<'_>) -> SqlResult<u32> {
         let (info, fields) = self.type_of_table(name).await?;
         pieces.columns.extend(fields.iter().map(|field| NewColumn {
@@ -99,7 +99,7 @@ impl Ddl<'_> {
         Ok(info.oid)
     }
 
-    /// ALTER TABLE OF and NOT OF.
+    /// Executes ALTER TABLE ... OF and NOT OF.
     pub(crate) async fn set_type_of_table(
         &mut self,
         name: &ObjectName,
@@ -121,7 +121,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 
-    /// Refuses to change the columns of a table that must have those of a type, or of which there are rows elsewhere.
+    /// Rejects column changes to a typed table, or to a table whose row type is used by other columns.
     pub(crate) fn refuse_shaped(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let message = match action {
             Action::AddColumn { .. } => "cannot add column to typed table",
@@ -140,7 +140,7 @@ impl Ddl<'_> {
         if let Action::AddColumn { column: ColumnDefinition { ty: Some(ty), .. }, .. }
         | Action::SetType { ty, .. } = action
         {
-            // serial is no type.
+            // Ignore lookup errors, because `serial` is not a real type.
             let declared = self.binder()?.type_named(ty).ok();
             let column = declared.map(|declared| ColumnInfo {
                 declared: declared.user,
@@ -151,7 +151,7 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }
         }
-        // Rows that are there keep the fields that they have. New ones are NULL in them, which the keys of an index do not know.
+        // Stored composite values keep their old fields and read new ones as NULL, but index keys do not reflect that.
         let may_grow = |(other, n): &(Arc<TableInfo>, usize)| {
             let row = table.oid + ROW_OF;
             let is_direct = other.columns[*n].ty.oid == row || other.columns[*n].ty.oid == row + ARRAY_OF;
@@ -171,18 +171,18 @@ impl Ddl<'_> {
         }
     }
 
-    /// Tells the tables that have rows of a table in them that these have another column.
+    /// Refreshes the definitions of the tables that use a table's row type, after that table has gained a column.
     pub(crate) async fn know_rows(&mut self, name: &ObjectName) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
         for (other, _) in self.columns_of_rows(&table) {
-            // Its description is replaced, so no other DDL may change it meanwhile.
+            // The table's definition is replaced, so block concurrent DDL on it.
             self.lock_oid(other.oid, TableLock::ShareUpdateExclusive).await?;
             self.db.catalog.know_rows(self.txn, &other);
         }
         Ok(())
     }
 
-    /// The columns of other tables that have rows of a table in them.
+    /// Returns the columns whose type is, or contains, the row type of `table`.
     pub(crate) fn columns_of_rows(&mut self, table: &TableInfo) -> Vec<(Arc<TableInfo>, usize)> {
         let view = self.view();
         let mut found = Vec::new();
@@ -191,13 +191,13 @@ impl Ddl<'_> {
             let uses = other.live_columns().filter(|(_, column)| has_rows_of(column, table.oid));
             found.extend(uses.map(|(n, _)| (other.clone(), n)));
         }
-        // Those with arrays of them first, as PostgreSQL names them.
+        // Sort array columns first, because PostgreSQL reports them first.
         let row = table.oid + ROW_OF;
         found.sort_by_key(|(other, n)| (other.columns[*n].ty.oid == row, other.oid, *n));
         found
     }
 
-    /// Takes away, with CASCADE, the columns that have rows of a table in them; 2BP01 without.
+    /// Drops the columns that use a dropped table's row type, or fails with 2BP01 without `cascade`.
     pub(crate) async fn release_rows(
         &mut self,
         table: &TableInfo,
@@ -223,7 +223,7 @@ impl Ddl<'_> {
                 Some(format!("column {field} of composite type {}", info.name))
             })
             .collect();
-        // The fields of a type stay even with CASCADE.
+        // Fields of composite types are not dropped, even with CASCADE.
         if !fields.is_empty() || !cascade && !shown.is_empty() {
             let on = format!("type {}", table.name);
             let lines = shown.iter().chain(&fields).map(|one| format!("{one} depends on {on}"));
@@ -236,7 +236,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Changes the tables of a type along with it; 2BP01 without CASCADE.
+    /// Applies a change of a composite type to its typed tables, or fails with 2BP01 without CASCADE.
     pub(crate) async fn alter_typed(&mut self, info: &TypeInfo, change: &AttributeChange) -> SqlResult<()> {
         let (AttributeChange::Add { cascade, .. }
         | AttributeChange::Drop { cascade, .. }
@@ -265,7 +265,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// The tables of a type that is about to change.
+    /// Returns the typed tables of a type that is about to change. Fails with 2BP01 if there are any and `cascade` is not set.
     pub(crate) fn typed_tables(&mut self, info: &TypeInfo, cascade: bool) -> SqlResult<Vec<Arc<TableInfo>>> {
         let tables = typed(&self.view(), info.oid);
         if tables.is_empty() || cascade {
@@ -289,7 +289,7 @@ fn definition_of(attribute: &ColumnDeclaration) -> sextant_parser::ast::ColumnDe
     }
 }
 
-/// A table of a type has its columns, and no others.
+/// Checks that a table has exactly the columns of a composite type.
 fn same_columns(table: &TableInfo, fields: &[ColumnInfo]) -> SqlResult<()> {
     let mut own = table.live_columns().map(|(_, column)| column);
     for field in fields {

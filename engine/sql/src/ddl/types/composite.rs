@@ -1,4 +1,4 @@
-//! CREATE TYPE AS (...), and what ALTER TYPE makes of its attributes.
+//! Composite types: CREATE TYPE AS (...), and ALTER TYPE on their attributes.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ impl Ddl<'_> {
         Ok(ColumnInfo { declared: declared.user, ..ColumnInfo::of_type(&attribute.name, ty) })
     }
 
-    /// ADD, DROP and ALTER ATTRIBUTE.
+    /// Executes ADD, DROP and ALTER ATTRIBUTE.
     pub(crate) async fn alter_composite(&mut self, alter: &AlterCompositeType) -> SqlResult<()> {
         let info = self.composite(&alter.name).await?;
         let is_add = |change: &AttributeChange| matches!(change, AttributeChange::Add { .. });
@@ -48,7 +48,7 @@ impl Ddl<'_> {
             let message = format!("column \"{name}\" of relation \"{}\" does not exist", info.name);
             SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
         };
-        // As PostgreSQL does it: what goes first, what is new last.
+        // As in PostgreSQL, drops run first and additions last.
         let mut changes: Vec<&AttributeChange> = alter.changes.iter().collect();
         changes.sort_by_key(|change| match change {
             AttributeChange::Drop { .. } => 0,
@@ -91,7 +91,7 @@ impl Ddl<'_> {
         self.refuse_stale_defaults(&info)
     }
 
-    /// A default that spells out the fields of a type no longer fits it when it has more.
+    /// Rejects the change if a column default lists the type's fields and no longer matches the type.
     fn refuse_stale_defaults(&mut self, info: &TypeInfo) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
@@ -111,7 +111,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// RENAME ATTRIBUTE.
+    /// Executes RENAME ATTRIBUTE.
     pub(crate) async fn rename_attribute(
         &mut self,
         name: &ObjectName,
@@ -137,7 +137,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_type(self.txn, &info, changed).await
     }
 
-    /// A table's stored expressions name fields, and could not be loaded again after the name has changed.
+    /// Rejects renaming a field that a table's stored expressions select, because they could not be loaded afterwards.
     fn refuse_selected(&mut self, info: &TypeInfo, field: &str) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };
@@ -168,8 +168,8 @@ impl Ddl<'_> {
         }
     }
 
-    /// Rows that are there keep the fields that they have: a type of which there are any gets new ones at most. Those are NULL there,
-    /// which index keys, partition bounds and the values of added columns do not know.
+    /// Rejects changes to a type that table columns use, except adding attributes. Stored values read added attributes as NULL,
+    /// but index keys, partition bounds and the missing values of added columns do not, so those uses are rejected too.
     fn refuse_used(&mut self, info: &TypeInfo, only_adds: bool) -> SqlResult<()> {
         for relation in self.view().relations() {
             let Relation::Table(table) = relation else { continue };

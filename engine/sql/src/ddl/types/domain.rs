@@ -1,4 +1,4 @@
-//! CREATE and ALTER DOMAIN. Whoever changes what values must meet asks the values that are there, of every table that has some.
+//! CREATE and ALTER DOMAIN. A new constraint is validated against the existing values in every table that uses the domain.
 
 use std::sync::Arc;
 
@@ -28,10 +28,10 @@ impl Ddl<'_> {
         self.hold_type(base.user.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
         self.hold_collation(ty).await?;
-        // The catalog knows domains before tables.
+        // The catalog loads domains before tables, so a domain cannot be based on a table's row type.
         let row = ty.element().unwrap_or(ty).oid.checked_sub(ROW_OF);
         if row.is_some_and(|relation| self.view().relation(relation).is_some()) {
-            return Err(SqlError::unsupported("a domain over the rows of a table"));
+            return Err(SqlError::unsupported("a domain over the row type of a table"));
         }
         let mut domain =
             DomainInfo { base: ty, below: base.user, not_null: false, default: None, checks: Vec::new() };
@@ -58,7 +58,7 @@ impl Ddl<'_> {
         }
         domain.not_null = nullable == Some(false);
         domain.default = domain.default.or(inherited);
-        // Those with names first, so that no name is made up that is given below.
+        // Add named constraints first, so that a generated name cannot collide with a later explicit one.
         checks.sort_by_key(|(name, _)| name.is_none());
         for (given, condition) in checks {
             let check = self.new_check(&name, &domain, given, condition, true)?;
@@ -94,7 +94,7 @@ impl Ddl<'_> {
         Ok(DomainCheck { oid: self.db.catalog.part_oid(), name, condition, valid })
     }
 
-    /// A domain, locked: tables that are being made with it are waited for, for they have values, too.
+    /// Locks a domain. This waits for transactions that are creating tables with the domain, whose values must be validated too.
     async fn lock_domain(&mut self, name: &ObjectName) -> SqlResult<(Arc<TypeInfo>, DomainInfo)> {
         let info = self.lock_own_type(name, TableLock::AccessExclusive).await?;
         let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
@@ -165,8 +165,8 @@ impl Ddl<'_> {
         self.change_domain(&info, changed).await
     }
 
-    /// Asks the values of a domain, and of those over it, that are in tables: 23514 for one that a condition forbids, 23502 for
-    /// a NULL when there is none. Their tables take no rows until the transaction ends.
+    /// Validates the stored values of a domain and of the domains based on it. Fails with 23514 if a value violates `condition`,
+    /// or with 23502 for a NULL if there is no condition. Blocks writes to the affected tables until the transaction ends.
     async fn ask_values(&mut self, info: &TypeInfo, condition: Option<&str>) -> SqlResult<()> {
         let condition = match condition {
             Some(text) => {
@@ -189,7 +189,7 @@ impl Ddl<'_> {
         tables.sort_unstable();
         for oid in tables {
             self.lock_oid(oid, TableLock::Share).await?;
-            // As it is now that the lock is had.
+            // Look the table up again now that the lock is held.
             let Some(table) = self.view().table(oid).cloned() else { continue };
             let columns: Vec<usize> = table
                 .columns
@@ -198,7 +198,7 @@ impl Ddl<'_> {
                 .filter(|(_, column)| is_of(column))
                 .map(|(n, _)| n)
                 .collect();
-            // Of arrays nobody asks the elements.
+            // Array elements are not validated, so reject arrays of the domain.
             let is_array = |n: &&usize| {
                 let column = &table.columns[**n];
                 column.declared.as_ref().is_some_and(|declared| declared.is_element_of(column.ty))

@@ -13,9 +13,9 @@ use crate::ddl::Ddl;
 use crate::ddl::cascade::others_depend;
 use crate::ddl::table::typed::typed;
 
-/// What of a table needs a type or a routine.
+/// A part of a table that depends on a type, routine or collation.
 pub(crate) enum Need {
-    /// The table itself: its columns are the type's.
+    /// The whole table, because it is a typed table or its partition key has the dependency.
     Table,
     Column(usize),
     Default(usize),
@@ -44,7 +44,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Drops a type that is locked; what needs it goes along, or is 2BP01.
+    /// Drops a locked type. Dependent objects are dropped with `cascade`, and cause error 2BP01 without it.
     pub(crate) async fn drop_type(&mut self, info: &TypeInfo, cascade: bool) -> SqlResult<()> {
         let view = self.view();
         let path = &self.ctx.session().search_path;
@@ -86,7 +86,7 @@ impl Ddl<'_> {
 
     pub(crate) async fn release_need(&mut self, table: u32, need: &Need) -> SqlResult<()> {
         self.lock_oid(table, TableLock::AccessExclusive).await?;
-        // As it is now that the lock is had.
+        // Look the table up again now that the lock is held.
         let Some(table) = self.view().table(table).cloned() else { return Ok(()) };
         let catalog = &self.db.catalog;
         match need {
@@ -134,7 +134,7 @@ fn name_of(table: &TableInfo) -> ObjectName {
     ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: At(0) }
 }
 
-/// The domains over a type, the youngest first: each before what it is over.
+/// Returns the domains based on a type, newest first, so that each precedes its base type.
 fn over(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
     let is_over = |info: &&Arc<TypeInfo>| info.oid != oid && info.is_over(oid);
     let mut domains: Vec<Arc<TypeInfo>> = view.types().filter(is_over).cloned().collect();
@@ -142,7 +142,7 @@ fn over(view: &CatalogView, oid: u32) -> Vec<Arc<TypeInfo>> {
     domains
 }
 
-/// Other types that have fields of some types, and domains whose expressions name one: they do not go along.
+/// Returns the other types that use one of `types` in a field or a domain expression. CASCADE does not drop these.
 fn naming(view: &CatalogView, types: &[u32]) -> Vec<Arc<TypeInfo>> {
     let names = |text: &str| types.iter().any(|oid| names_type(text, *oid));
     let is_naming = |info: &&Arc<TypeInfo>| {
@@ -153,7 +153,7 @@ fn naming(view: &CatalogView, types: &[u32]) -> Vec<Arc<TypeInfo>> {
     view.types().filter(is_naming).cloned().collect()
 }
 
-/// What needs one of some types, the oldest tables first; views apart.
+/// Returns the table parts that depend on one of `types`, oldest table first. Views are not included.
 fn needs(view: &CatalogView, types: &[u32]) -> Vec<(Arc<TableInfo>, Need)> {
     let declared =
         |column: &ColumnInfo| column.declared.as_ref().is_some_and(|declared| types.contains(&declared.oid));
@@ -163,7 +163,7 @@ fn needs(view: &CatalogView, types: &[u32]) -> Vec<(Arc<TableInfo>, Need)> {
     needs
 }
 
-/// The same of what has a text that names something.
+/// Returns the table parts whose stored SQL text satisfies `names`.
 pub(crate) fn needs_of(view: &CatalogView, names: &dyn Fn(&str) -> bool) -> Vec<(Arc<TableInfo>, Need)> {
     of_tables(view, names, &|_| false)
 }

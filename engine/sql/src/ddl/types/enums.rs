@@ -12,7 +12,7 @@ use sextant_values::{EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlsta
 
 use crate::ddl::Ddl;
 
-/// Bytes that a label may have, as many as a name.
+/// The maximum length of an enum label in bytes, the same as for an identifier.
 const LABEL_MAX: usize = 63;
 
 impl Ddl<'_> {
@@ -35,7 +35,7 @@ impl Ddl<'_> {
         self.db.catalog.create_enum(self.txn, (namespace, name), labels).await
     }
 
-    /// 42710 for a name that a type has, or a relation with rows, which is a type of its own.
+    /// Fails with 42710 if a type has this name, including the row type of a table or view.
     pub(crate) fn refuse_type_name(&mut self, namespace: u32, name: &str) -> SqlResult<()> {
         use sextant_catalog::Relation;
         let view = self.view();
@@ -47,7 +47,7 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, format!("type \"{name}\" already exists")))
     }
 
-    /// A type that a user made, locked, as it is then.
+    /// Locks a user-defined type and returns its current definition.
     pub(crate) async fn lock_type(
         &mut self,
         name: &ObjectName,
@@ -59,7 +59,7 @@ impl Ddl<'_> {
                 return Ok(None);
             };
             self.lock_oid(found.oid, lock).await?;
-            // The name may stand for another type now, or for none.
+            // The name may now refer to another type, or to none.
             let again = find_type(&self.view(), self.ctx, schema, name)?;
             if let Some(again) = again.filter(|again| again.oid == found.oid) {
                 return Ok(Some(again));
@@ -67,7 +67,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// The same to change it, which is for its owner.
+    /// Locks a user-defined type and checks that the current role owns it.
     pub(crate) async fn lock_own_type(
         &mut self,
         name: &ObjectName,
@@ -78,11 +78,11 @@ impl Ddl<'_> {
         Ok(info)
     }
 
-    /// Keeps a type that a column is about to have; 42704 when it is gone.
+    /// Locks a type that a column will use, so that it cannot be dropped. Fails with 42704 if it no longer exists.
     pub(crate) async fn hold_type(&mut self, declared: Option<&Arc<TypeInfo>>) -> SqlResult<()> {
         let Some(declared) = declared else { return Ok(()) };
         if let Some(relation) = declared.oid.checked_sub(ROW_OF) {
-            // The rows of a relation: nobody may change its columns meanwhile.
+            // For a row type, lock the relation so that its columns cannot change.
             self.lock_oid(relation, TableLock::AccessShare).await?;
             let is_there = self.view().relation(relation).is_some();
             return if is_there { Ok(()) } else { Err(undefined_type(None, &declared.name)) };
@@ -95,7 +95,7 @@ impl Ddl<'_> {
         }
     }
 
-    /// ADD VALUE and RENAME VALUE.
+    /// Executes ALTER TYPE ... ADD VALUE and RENAME VALUE.
     pub(crate) async fn alter_enum(&mut self, alter: &AlterEnum) -> SqlResult<()> {
         let info = self.lock_own_type(&alter.name, TableLock::ShareUpdateExclusive).await?;
         let info = info.ok_or_else(|| undefined_type(alter.name.schema(), alter.name.name()))?;
@@ -130,7 +130,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_type(self.txn, &info, changed).await
     }
 
-    /// A new label BEFORE (true) or AFTER another one; last when there is none.
+    /// Adds an enum label. `beside` places it BEFORE (true) or AFTER (false) another label; by default it goes last.
     async fn add_value(
         &mut self,
         info: &TypeInfo,
@@ -160,7 +160,7 @@ impl Ddl<'_> {
         self.relabel(info, of, labels).await
     }
 
-    /// Describes a type with these labels.
+    /// Stores a new list of labels for an enum type.
     pub(crate) async fn relabel(
         &mut self,
         info: &TypeInfo,
@@ -172,7 +172,7 @@ impl Ddl<'_> {
     }
 }
 
-/// The type with these labels.
+/// Returns a copy of an enum type with these labels.
 pub(crate) fn with_labels(info: &TypeInfo, of: &EnumType, labels: Vec<EnumLabel>) -> TypeInfo {
     TypeInfo { kind: TypeKind::Enum(Arc::new(of.with(of.name(), labels))), ..info.clone() }
 }
@@ -199,8 +199,8 @@ pub(crate) fn refuse_label(label: &str) -> SqlResult<()> {
         .detail(format!("Labels must be {LABEL_MAX} bytes or less.")))
 }
 
-/// A type's labels with a new one at a place. What pg_enum shows of their order is numbered anew when floats have no room there;
-/// keys always have.
+/// Returns an enum's labels with a new one inserted at `at`. Renumbers the sort orders shown in `pg_enum` if no float fits between
+/// the neighbors. The internal sort keys never need renumbering.
 fn with_label(of: &EnumType, at: usize, oid: u32, name: &str) -> Vec<EnumLabel> {
     let mut labels: Vec<EnumLabel> = of.labels().iter().map(|label| (**label).clone()).collect();
     let (low, high) = (at.checked_sub(1).map(|n| &labels[n]), labels.get(at));

@@ -1,5 +1,5 @@
-//! ALTER TYPE RENAME VALUE. Rows and keys do not have a label's name; expressions that the catalog keeps as text do, and there
-//! the new name is written into them.
+//! ALTER TYPE ... RENAME VALUE. Rows and index keys do not contain label names, but expressions stored as text in the catalog do,
+//! so those are rewritten.
 
 use std::sync::Arc;
 
@@ -16,13 +16,13 @@ use sextant_values::{EnumLabel, SqlError, SqlResult, sqlstate};
 use super::enums::{enum_of, no_label, refuse_label, with_labels};
 use crate::ddl::Ddl;
 
-/// A label's name, and the name that it is to have.
+/// A label's old and new name.
 type Names<'a> = (&'a str, &'a str);
 
-/// The catalog with the old name, and with the new one.
+/// The catalog before and after the rename.
 type Views<'a> = (&'a Arc<CatalogView>, &'a Arc<CatalogView>);
 
-/// What a text means.
+/// A function that binds the text of a stored expression.
 type Bind<'a> = dyn Fn(&str, &mut Binder<'_>) -> SqlResult<Expr> + 'a;
 
 impl Ddl<'_> {
@@ -48,7 +48,7 @@ impl Ddl<'_> {
         self.db.catalog.alter_type(self.txn, info, changed).await?;
         for table in tables {
             self.lock_oid(table.oid, TableLock::AccessExclusive).await?;
-            // As it is now that the lock is had.
+            // Look the table up again now that the lock is held.
             let Some(table) = self.view().table(table.oid).cloned() else { continue };
             let changed = self.with_label_in(&table, (&before, &after), (from, to))?;
             self.db.catalog.alter_table(self.txn, &table, changed).await?;
@@ -79,7 +79,7 @@ impl Ddl<'_> {
         let mut domains = view.types().filter(|other| other.oid != info.oid && other.is_over(info.oid));
         let named = |text: &str| has_literal(text, label);
         if let Some(over) = domains.find(|over| over.domain().is_some_and(|of| of.texts().any(named))) {
-            let message = format!("another name for a label that domain \"{}\" has as a literal", over.name);
+            let message = format!("renaming an enum label used by domain \"{}\"", over.name);
             return Err(SqlError::unsupported(message));
         }
         let has_it = |policy: &&Arc<PolicyInfo>| {
@@ -88,7 +88,7 @@ impl Ddl<'_> {
         };
         if let Some(policy) = view.policies().find(has_it) {
             let message =
-                format!("another name for a label that {} has as a literal", view.policy_shown(policy));
+                format!("renaming an enum label used by {}", view.policy_shown(policy));
             return Err(SqlError::unsupported(message));
         }
         let mut views = view.views_on(info.oid, None).into_iter();
@@ -99,14 +99,14 @@ impl Ddl<'_> {
         match views.find(names_it) {
             Some(view) => {
                 let name = view.name().1;
-                let message = format!("another name for a label that view \"{name}\" has as a literal");
+                let message = format!("renaming an enum label used by view \"{name}\"");
                 Err(SqlError::unsupported(message))
             }
             None => Ok(()),
         }
     }
 
-    /// An expression with the label's new name, which means what it meant.
+    /// Rewrites an expression with the label's new name, and verifies that it binds to the same result.
     fn with_label(
         &self,
         text: &str,
@@ -122,10 +122,10 @@ impl Ddl<'_> {
         };
         let meant = bound(text, before)?;
         relabelled(text, from, to, &|new| bound(new, after).is_ok_and(|bound| bound == meant))
-            .ok_or_else(|| SqlError::unsupported(format!("another name for a label inside {text}")))
+            .ok_or_else(|| SqlError::unsupported(format!("renaming an enum label used in {text}")))
     }
 
-    /// The table with the label's new name in its expressions.
+    /// Returns the table definition with the label renamed in all its expressions.
     fn with_label_in(
         &self,
         table: &TableInfo,
@@ -167,7 +167,7 @@ impl Ddl<'_> {
     }
 }
 
-/// The tables that have something to do with a type and a literal like one of its labels.
+/// Returns the tables that use the enum type and whose expressions contain a literal equal to `label`.
 fn tables_naming(view: &CatalogView, oid: u32, label: &str) -> Vec<Arc<TableInfo>> {
     let of_type = |column: &ColumnInfo| column.ty.element().unwrap_or(column.ty).oid == oid;
     let concerns = |table: &TableInfo| {

@@ -1,4 +1,4 @@
-//! DDL of composite types, domains and enum types.
+//! DDL for composite types, domains and enum types.
 
 pub(crate) mod composite;
 pub(crate) mod domain;

@@ -25,7 +25,7 @@ impl Generator {
                 )
             }
             1 | 2 => {
-                // The id is unique, and stays as it is.
+                // Never update the unique `id` column.
                 let column = self.pick(&table.columns[1..]);
                 let value = match column.family {
                     Family::Int => format!("{} % 8", self.value(Family::Int, &own, 2)),
@@ -48,7 +48,7 @@ impl Generator {
         }
     }
 
-    /// The clauses that choose the rows, at times by a join that `keyword` introduces.
+    /// Generates the clauses that select the rows to change, sometimes with a join introduced by `keyword`.
     fn rows_to_change(&mut self, keyword: &str, own: &[Column]) -> String {
         if !self.dice.chance(3) {
             return format!(" where {}", self.condition(own, 2));

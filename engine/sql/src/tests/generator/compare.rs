@@ -1,4 +1,4 @@
-//! Runs a statement on every path and in every form of the database, and compares the results.
+//! Runs a statement on every execution path and in every variant of the database, and compares the results.
 
 use std::sync::Arc;
 
@@ -7,9 +7,9 @@ use sextant_volume::memory::MemoryStore;
 use super::schema::Schema;
 use crate::tests::{Client, open};
 
-/// The settings under which a statement gives the result that all others are compared with.
+/// The settings that produce the reference result, which all others are compared with.
 const REFERENCE: &[&str] = &["rewrites = off", "vectorized = off"];
-/// The other settings under which the plain database runs it.
+/// The other settings under which the unpartitioned database runs each statement.
 const PATHS: [&[&str]; 5] = [
     &["vectorized = off"],
     &["vectorized = force", "parallel = off"],
@@ -17,15 +17,16 @@ const PATHS: [&[&str]; 5] = [
     &["spill = force"],
     &["spill = force", "vectorized = force"],
 ];
-/// Rows of a result that a report shows.
+/// The maximum number of result rows shown in a failure report.
 const ROWS_SHOWN: usize = 12;
 
 /// A generated statement.
 pub(super) enum Statement {
     Query(String),
-    /// A query that may fail for its data, but then on every path.
+    /// A query that may raise a data exception, but must then do so on every path.
     Fallible(String),
-    /// A change, and the query that reads the changed table. Each path rolls it back; then it may be committed in all databases.
+    /// A data-modifying statement, and a query that reads the changed table. Each path rolls it back; afterwards it may be
+    /// committed in all databases.
     Change {
         sql: String,
         contents: String,
@@ -41,7 +42,7 @@ struct Session {
     name: String,
     client: Client,
     is_partitioned: bool,
-    /// It commits changes for all sessions of its database.
+    /// Whether this session commits the changes for its database.
     is_first: bool,
 }
 
@@ -49,7 +50,7 @@ struct Session {
 pub(super) struct Databases {
     seed: u64,
     sessions: Vec<Session>,
-    /// The statements that lead to their present state.
+    /// The statements that reproduce the current state of the databases.
     history: Schema,
 }
 
@@ -80,7 +81,7 @@ async fn run(client: &mut Client, statement: &Statement) -> Outcome {
     }
 }
 
-/// An outcome for a report: its error, or those of its rows that the other outcome lacks.
+/// Formats an outcome for a failure report: its error, or the rows that `other` lacks.
 fn difference(outcome: &Outcome, other: &Outcome) -> String {
     let rows = match outcome {
         Ok(rows) => rows,
@@ -145,7 +146,7 @@ impl Databases {
         format!("-- seed {seed} ({again})\n{script};\n-- failing statement of seed {seed}: {what}\n{sql};")
     }
 
-    /// Runs a statement in all sessions. Returns whether it gave rows, or a report of the first difference.
+    /// Runs a statement in all sessions. Returns whether it returned rows, or a report of the first difference.
     pub(super) async fn compare(&mut self, statement: Statement) -> Result<bool, String> {
         let (Statement::Query(sql) | Statement::Fallible(sql) | Statement::Change { sql, .. }) = &statement;
         log(sql);

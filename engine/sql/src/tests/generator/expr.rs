@@ -8,7 +8,7 @@ const COMPARISONS: [&str; 10] =
     ["=", "=", "=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"];
 
 impl Generator {
-    /// A family, mostly that of a column in scope.
+    /// Picks a type family, usually that of a column in scope.
     pub(super) fn family(&mut self, scope: &[Column]) -> Family {
         if scope.is_empty() || self.dice.chance(10) { self.pick(&FAMILIES) } else { self.pick(scope).family }
     }
@@ -25,7 +25,7 @@ impl Generator {
         (!fitting.is_empty()).then(|| self.pick(&fitting).clone())
     }
 
-    /// A column of the family, or a literal where there is none.
+    /// Picks a column of the type family, or a literal if there is none.
     pub(super) fn operand(&mut self, family: Family, scope: &[Column]) -> String {
         match self.column(family, scope) {
             Some(column) => column.name,
@@ -76,7 +76,7 @@ impl Generator {
         }
     }
 
-    /// A condition of the kind that indexes, partitions, vectors and storage can answer.
+    /// Generates a condition that index scans, partition pruning, vectorized filters and storage pushdown can use.
     fn simple_condition(&mut self, scope: &[Column]) -> String {
         let family = self.family(scope);
         let Some(column) = self.column(family, scope) else { return self.literal(Family::Bool) };
@@ -100,7 +100,7 @@ impl Generator {
         }
     }
 
-    /// An equality between the two scopes, of columns if they have a family in common.
+    /// Generates an equality between the two scopes, using columns if they share a type family.
     pub(super) fn equality(&mut self, left: &[Column], right: &[Column]) -> String {
         let is_shared = |column: &&Column| right.iter().any(|other| other.family == column.family);
         let shared: Vec<&Column> = left.iter().filter(is_shared).collect();
@@ -108,8 +108,8 @@ impl Generator {
         format!("{} = {}", self.operand(family, left), self.operand(family, right))
     }
 
-    /// An aggregate whose result does not depend on the order of its rows. Its argument names a column of `own`, so that it belongs to
-    /// that query and not to one around it.
+    /// Generates an aggregate whose result does not depend on row order. Its argument uses a column of `own`, so that it belongs
+    /// to that query and not to an outer one.
     pub(super) fn aggregate(&mut self, family: Family, own: &[Column]) -> Option<String> {
         let call = match self.column(family, own) {
             _ if family == Family::Int && self.dice.chance(2) => {
@@ -138,7 +138,7 @@ impl Generator {
             true => format!("{call} filter (where {})", self.simple_condition(own)),
             false => call,
         };
-        // The sum of bigints is a numeric.
+        // Cast the result, because the sum of bigints has type numeric.
         Some(if family == Family::Int && call.starts_with("sum") {
             format!("({call})::bigint")
         } else {
@@ -146,7 +146,7 @@ impl Generator {
         })
     }
 
-    /// FROM and WHERE of a sub-query that is mostly tied to the row around it, and its own columns.
+    /// Generates FROM and WHERE of a subquery that is usually correlated. Also returns its columns.
     fn correlated(&mut self, scope: &[Column], depth: usize) -> (String, Vec<Column>) {
         let (from, own) = self.from(scope, depth);
         let mut conditions = Vec::new();

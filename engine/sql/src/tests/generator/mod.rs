@@ -1,17 +1,18 @@
-//! A seeded generator of schemas and statements that needs no second server. Each statement runs on every execution path, on partitioned
-//! tables, and on databases that were opened anew from their stores. All results must equal those of the plan without rewrites.
+//! A seeded generator of schemas and statements for differential testing without a second server. Each statement runs on every
+//! execution path, on partitioned tables, and on databases reopened from their stores. All results must equal those of the plan
+//! without rewrites.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `types` | the types of columns and their values |
+//! | `types` | column types and their values |
 //! | `schema` | tables, rows, indexes, partitions and views |
 //! | `expr`, `query`, `change` | expressions, queries, and INSERT, UPDATE and DELETE |
 //! | `compare` | runs a statement everywhere and reports differences |
 //!
-//! A generated statement is valid and has one right result: it cannot overflow, it sorts by all columns before a LIMIT, and it never shows
-//! which of several equal values (`1.0` and `1.00`, `'a'` and `'A'`) a grouping has kept.
+//! A generated statement is valid and has exactly one correct result: it cannot overflow, it sorts by all columns before a LIMIT,
+//! and it never reveals which of several equal values (`1.0` and `1.00`, `'a'` and `'A'`) a grouping has kept.
 //!
-//! `SEXTANT_QUERY_SEEDS=FROM..TO` chooses the seeds, and `SEXTANT_QUERY_LOG=1` prints every statement before it runs.
+//! `SEXTANT_QUERY_SEEDS=FROM..TO` selects the seeds, and `SEXTANT_QUERY_LOG=1` prints every statement before it runs.
 
 mod change;
 mod compare;
@@ -28,19 +29,19 @@ use super::vectors::Dice;
 
 /// The seeds of an ordinary test run.
 const SEEDS: Range<u64> = 0..8;
-/// Statements for each seed.
+/// The number of statements generated per seed.
 const STATEMENTS: usize = 60;
 /// The product of the sizes of all relations in a statement stays below this.
 const ROW_BUDGET: usize = 6000;
 
-/// The state of one seed.
+/// The generator's state for one seed.
 struct Generator {
     dice: Dice,
-    /// Tables first, then views, then the queries of the WITH clause that is being written.
+    /// The available relations: tables, then views, then the CTEs of the query being generated.
     relations: Vec<Relation>,
-    /// How many aliases have been handed out.
+    /// The number of aliases generated so far.
     aliases: usize,
-    /// By what factor further relations may still multiply the rows of the statement.
+    /// The factor by which further relations may still multiply the statement's row count.
     budget: usize,
 }
 
@@ -78,7 +79,7 @@ fn seeds() -> Range<u64> {
     from.parse().unwrap()..to.parse().unwrap()
 }
 
-/// Runs the statements of a seed. Returns how many of them gave rows, or the report of the first difference.
+/// Runs the statements of a seed. Returns how many returned rows, or the report of the first difference.
 async fn play(seed: u64) -> Result<usize, String> {
     let mut generator = Generator::new(seed);
     let mut databases = Databases::create(seed, generator.schema()).await?;

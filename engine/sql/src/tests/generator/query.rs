@@ -10,20 +10,20 @@ pub(super) struct Query {
     pub(super) columns: Vec<Column>,
 }
 
-/// A select list that writes equal values alike. It begins with a constant, so that no row is printed as an empty line.
+/// Returns a select list that prints equal values identically. It begins with a constant, so that no row prints as an empty line.
 pub(super) fn canonical(columns: &[Column]) -> String {
     columns
         .iter()
         .fold("1".to_owned(), |list, column| format!("{list}, {}", column.family.canonical(&column.name)))
 }
 
-/// A select list with the names of a [`Query`].
+/// Returns a select list with the column names of a [`Query`].
 fn named(values: &[String]) -> String {
     values.iter().enumerate().map(|(n, value)| format!("{value} as c{n}")).collect::<Vec<_>>().join(", ")
 }
 
 impl Generator {
-    /// The families of a query's columns. One is an integer, so that there is something to join by.
+    /// Picks the type families of a query's columns. One is an integer, so that there is a join key.
     pub(super) fn families(&mut self) -> Vec<Family> {
         let known: Vec<Column> =
             self.relations.iter().flat_map(|relation| relation.columns.clone()).collect();
@@ -32,7 +32,7 @@ impl Generator {
         families
     }
 
-    /// A whole statement.
+    /// Generates a complete top-level query.
     pub(super) fn top_query(&mut self) -> String {
         if self.dice.chance(2) {
             let (from, own) = self.from(&[], 2);
@@ -49,7 +49,7 @@ impl Generator {
         )
     }
 
-    /// An outer join whose nullable side is a join with computed columns, all of which are shown.
+    /// Generates an outer join whose nullable side is a join with computed columns, and selects all of them.
     pub(super) fn nested_outer_join(&mut self) -> String {
         let ((kept, around), (other, mut inner)) = (self.relation(false), self.relation(false));
         let (computed, columns) = self.computed(&[]);
@@ -64,7 +64,7 @@ impl Generator {
         format!("select {} from {joined} on {on}{}", canonical(&shown), self.filter(&shown, 0))
     }
 
-    /// A derived table that the planner merges into the join around it.
+    /// Generates a derived table that the planner pulls up into the enclosing join.
     fn computed(&mut self, outer: &[Column]) -> (String, Vec<Column>) {
         let (families, alias, (from, own)) = (self.families(), self.alias(), self.relation(false));
         let values: Vec<String> = families.iter().map(|family| self.value(*family, &own, 1)).collect();
@@ -75,7 +75,7 @@ impl Generator {
         )
     }
 
-    /// An aggregation over one table or a join of tables, as the vectorized executor takes it.
+    /// Generates an aggregation over one table or a join, in a form that the vectorized executor supports.
     pub(super) fn report(&mut self) -> String {
         let (mut from, mut own) = self.relation(true);
         for _ in 0..self.dice.below(3) {
@@ -90,7 +90,7 @@ impl Generator {
         format!("select {} from ({sql}) top", canonical(&outputs(&families)))
     }
 
-    /// A correlated aggregate that fails for some rows of its table. The query may only fail if it asks for such a row.
+    /// Generates a correlated aggregate that fails for some rows of its table. The query may fail only if it needs such a row.
     pub(super) fn fallible_query(&mut self) -> String {
         let ((outer, around), (inner, own)) = (self.relation(true), self.relation(true));
         let value = self.operand(Family::Int, &own);
@@ -101,7 +101,7 @@ impl Generator {
         };
         let (key, wanted) = (&own[1].name, self.dice.of(Family::Int.values()));
         let (id, outer_key) = (&around[0].name, &around[1].name);
-        // The sub-query's own condition is written after the key's, which therefore guards it.
+        // The subquery's own condition comes after the key condition, which therefore guards it.
         format!(
             "select {id} from (select * from {outer} where {outer_key} = {wanted} offset 0) {} \
              where 0 < (select max({argument}) from {inner} where {key} = {outer_key}{condition})",
@@ -113,7 +113,7 @@ impl Generator {
         if self.dice.chance(3) { String::new() } else { format!(" where {}", self.condition(scope, depth)) }
     }
 
-    /// A query with columns of these families. It may name the columns of `outer`.
+    /// Generates a query with columns of these type families. It may reference the columns of `outer`.
     pub(super) fn query(&mut self, families: &[Family], outer: &[Column], depth: usize) -> Query {
         let columns = outputs(families);
         match self.dice.below(14) {
@@ -142,7 +142,7 @@ impl Generator {
         let common = self.query(&own, outer, depth);
         let cost = before / self.budget.max(1);
         self.budget = before;
-        // It is listed several times, so that the main query is likely to read it.
+        // List the CTE several times, so that the main query is likely to read it.
         let relation = Relation { name: name.clone(), columns: common.columns, cost, is_table: false };
         let known = self.relations.len();
         self.relations.extend(std::iter::repeat_n(relation, known));
@@ -164,7 +164,7 @@ impl Generator {
             families.iter().map(|family| self.value(*family, &scope, depth.max(1))).collect();
         let distinct = self.dice.chance(7);
         if families[0] == Family::Int && self.dice.chance(6) {
-            // The partition key is a column of the result where possible, so that conditions on it can move below the window.
+            // Partition by a result column where possible, so that conditions on it can be pushed below the window.
             let key = if values.len() > 1 { self.operand(families[1], &own) } else { self.pick(&own).name };
             let (function, order) =
                 (self.dice.of(&["count(*)", "rank()", "dense_rank()"]), self.pick(&own).name);
@@ -200,13 +200,13 @@ impl Generator {
         format!("select {} {rows} group by {grouping}{having}", named(&values))
     }
 
-    /// A FROM clause and its columns. Queries in it may name the columns of `outer`.
+    /// Generates a FROM clause and returns it with its columns. Its subqueries may reference the columns of `outer`.
     pub(super) fn from(&mut self, outer: &[Column], depth: usize) -> (String, Vec<Column>) {
         let joins = self.pick(&[0, 0, 1, 1, 2, 3]).min(depth + 1);
         self.joined(joins, outer, depth)
     }
 
-    /// A tree of so many joins.
+    /// Generates a join tree with `joins` joins.
     fn joined(&mut self, joins: usize, outer: &[Column], depth: usize) -> (String, Vec<Column>) {
         if joins == 0 || self.budget <= 1 {
             return self.item(outer, depth, "");
@@ -221,7 +221,7 @@ impl Generator {
         };
         let mut on = self.equality(&columns, &right_columns);
         columns.extend(right_columns);
-        // A full join takes no sub-query in its condition.
+        // A full join does not support a subquery in its condition.
         let depth = if kind == "full join" { 0 } else { depth };
         match self.dice.below(6) {
             0 if kind != "full join" => on = self.condition(&columns, depth),
@@ -251,7 +251,7 @@ impl Generator {
         (format!("{lateral}({}) {alias}", query.sql), qualified(&alias, &query.columns))
     }
 
-    /// A table, or any named relation, under a new alias. Where the budget allows none, a single row stands in.
+    /// Picks a table or other named relation and gives it a new alias. Uses a single row instead if none fits the row budget.
     pub(super) fn relation(&mut self, only_tables: bool) -> (String, Vec<Column>) {
         let fits = |relation: &&Relation| relation.cost <= self.budget && (relation.is_table || !only_tables);
         let fitting: Vec<Relation> = self.relations.iter().filter(fits).cloned().collect();
@@ -267,7 +267,7 @@ impl Generator {
     }
 }
 
-/// The columns of a query that may give any one of several equal values.
+/// Returns the output columns of a query, which may hold any one of several equal values.
 fn outputs(families: &[Family]) -> Vec<Column> {
     let column =
         |(n, family): (usize, &Family)| Column { name: format!("c{n}"), family: *family, is_stored: false };

@@ -3,29 +3,29 @@
 use super::types::{DEFINITIONS, FAMILIES, Family};
 use super::{Generator, ROW_BUDGET};
 
-/// Rows of the large table that some schemas have: more than one batch of the vectorized executor.
+/// The row count of the large table in some schemas. It exceeds one batch of the vectorized executor.
 const LARGE: usize = 1300;
 
-/// A column that an expression may name.
+/// A column that an expression may reference.
 #[derive(Clone)]
 pub(super) struct Column {
     pub(super) name: String,
     pub(super) family: Family,
-    /// It has a stored value as it was written, and not any one of several equal values.
+    /// Whether the column has the exact stored value, rather than any one of several equal values.
     pub(super) is_stored: bool,
 }
 
-/// A table, a view or a query of WITH.
+/// A table, view or CTE.
 #[derive(Clone)]
 pub(super) struct Relation {
     pub(super) name: String,
     pub(super) columns: Vec<Column>,
-    /// An estimate of the rows that reading it takes.
+    /// The estimated number of rows processed to read the relation.
     pub(super) cost: usize,
     pub(super) is_table: bool,
 }
 
-/// The statements that create a schema, in both forms.
+/// The statements that create a schema, in its plain and its partitioned form.
 #[derive(Default)]
 pub(super) struct Schema {
     pub(super) plain: Vec<String>,
@@ -39,7 +39,7 @@ impl Schema {
     }
 }
 
-/// The columns under an alias.
+/// Returns the columns qualified with `alias`.
 pub(super) fn qualified(alias: &str, columns: &[Column]) -> Vec<Column> {
     columns
         .iter()
@@ -99,7 +99,7 @@ impl Generator {
             schema.both(format!("create index on {name} ({}){predicate}", keys.join(", ")));
         }
         if self.dice.chance(3) {
-            // The rows so far are older than this column.
+            // The rows inserted so far predate this column.
             schema.both(format!("alter table {name} add column late int default 2"));
             columns.push(column("late".to_owned(), Family::Int));
         }
@@ -109,7 +109,7 @@ impl Generator {
         self.relations.push(Relation { name, columns, cost: rows.max(2), is_table: true });
     }
 
-    /// An expression over `n` that cycles through random values of a family, and NULL.
+    /// Generates an expression over `n` that cycles through random values of a type family, and NULL.
     fn cycle(&mut self, family: Family) -> String {
         let count = self.pick(&[5, 7, 8, 9, 11]);
         let mut value = || match self.dice.chance(6) {

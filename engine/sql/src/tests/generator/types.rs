@@ -1,4 +1,4 @@
-//! The types of generated columns, and their values. The values are few, so that comparisons and joins often match.
+//! The column types that the generator uses, and their values. There are few values, so that comparisons and joins often match.
 
 /// Statements that create the types which are not built in.
 pub(super) const DEFINITIONS: [&str; 5] = [
@@ -9,7 +9,7 @@ pub(super) const DEFINITIONS: [&str; 5] = [
     "create type pair as (x int, y text)",
 ];
 
-/// Types whose values can be compared with each other.
+/// A family of types whose values can be compared with each other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Family {
     Int,
@@ -29,14 +29,14 @@ pub(super) enum Family {
 
 use Family::{AnyCase, Array, Bool, Char, Citext, Date, Enum, Float, Int, Numeric, Pair, Text};
 
-/// All families, the more useful ones several times.
+/// All type families. The more useful ones are repeated so that they are picked more often.
 pub(super) const FAMILIES: [Family; 19] = [
     Int, Int, Int, Int, Int, Text, Text, AnyCase, AnyCase, Numeric, Numeric, Float, Citext, Char, Bool, Date,
     Enum, Pair, Array,
 ];
 
 impl Family {
-    /// How a column may be declared. Literals have the first of these types.
+    /// Returns the types that a column of this family may have. Literals use the first one.
     pub(super) fn declarations(self) -> &'static [&'static str] {
         match self {
             Int => &["int", "int", "bigint", "smallint", "small_number"],
@@ -54,7 +54,7 @@ impl Family {
         }
     }
 
-    /// The values, as text.
+    /// Returns the family's sample values as text.
     pub(super) fn values(self) -> &'static [&'static str] {
         match self {
             Int => &["0", "1", "1", "2", "2", "3", "-1", "7"],
@@ -71,26 +71,26 @@ impl Family {
         }
     }
 
-    /// Gives an expression, such as a quoted value or NULL, the family's type.
+    /// Casts an expression, such as a quoted value or NULL, to the family's type.
     pub(super) fn typed(self, value: &str) -> String {
         match self {
-            // Outside of the sub-query the collation is implicit, so it cannot conflict with an explicit one.
+            // Outside the subquery the collation is implicit, so it cannot conflict with an explicit one.
             AnyCase => format!("(select {value}::text collate any_case)"),
             _ => format!("{value}::{}", self.declarations()[0]),
         }
     }
 
-    /// Whether equal values are always written alike.
+    /// Whether equal values always print identically.
     pub(super) fn is_exact(self) -> bool {
         !matches!(self, Numeric | Float | AnyCase | Citext | Char)
     }
 
-    /// Whether `min` and `max` take it.
+    /// Whether `min` and `max` accept the family's types.
     pub(super) fn has_extremes(self) -> bool {
         !matches!(self, Bool | Pair)
     }
 
-    /// An expression that is written alike for all values that equal `value`.
+    /// Returns an expression that prints identically for all values equal to `value`.
     pub(super) fn canonical(self, value: &str) -> String {
         match self {
             Numeric => format!("trim_scale({value})"),
@@ -101,7 +101,7 @@ impl Family {
         }
     }
 
-    /// Conditions on `$` that tell equal values apart.
+    /// Returns conditions on the placeholder `$` that distinguish values that compare equal.
     pub(super) fn spelling_tests(self) -> &'static [&'static str] {
         match self {
             Numeric => &["$::text = '1.0'", "scale($) > 0"],
