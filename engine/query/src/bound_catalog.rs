@@ -77,7 +77,7 @@ impl QueryLayer for Builtins {
         match result.oid {
             oids::BOOL => Ok(Box::new(step.expr)),
             _ => {
-                let message = format!("operator {symbol} does not say whether rows exclude each other");
+                let message = format!("operator {symbol} cannot be used in an exclusion constraint because it does not return boolean");
                 Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
             }
         }

@@ -1,8 +1,8 @@
-//! The encodings that COPY data can have.
+//! The character encodings supported for COPY data.
 
 macro_rules! encodings {
     ($($variant:ident, $name:literal, $label:literal, [$($spelling:literal),+];)*) => {
-        /// An encoding of COPY data, by the name that PostgreSQL has for it.
+        /// A character encoding of COPY data, named as in PostgreSQL.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum CopyEncoding {
@@ -10,10 +10,10 @@ macro_rules! encodings {
         }
 
         impl CopyEncoding {
-            /// All of them.
+            /// All supported encodings.
             pub const ALL: [CopyEncoding; [$($name),*].len()] = [$(CopyEncoding::$variant),*];
 
-            /// PostgreSQL's name.
+            /// Returns the encoding's name in PostgreSQL.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self {
@@ -21,7 +21,7 @@ macro_rules! encodings {
                 }
             }
 
-            /// Its name in the WHATWG's encoding standard.
+            /// Returns the encoding's label in the WHATWG Encoding Standard.
             #[must_use]
             pub fn label(self) -> &'static str {
                 match self {
@@ -29,7 +29,7 @@ macro_rules! encodings {
                 }
             }
 
-            /// The encoding that a statement names, in any case and with any punctuation.
+            /// Looks up an encoding by name, ignoring case and punctuation.
             #[must_use]
             pub fn named(name: &str) -> Option<CopyEncoding> {
                 let plain: String = name.chars().filter(char::is_ascii_alphanumeric).collect();
@@ -43,7 +43,7 @@ macro_rules! encodings {
 }
 
 encodings! {
-    // Data said to be SQL_ASCII has to be text of the database, too.
+    // SQL_ASCII is treated as UTF-8, because the data must be valid in the database's encoding.
     Utf8, "UTF8", "utf-8", ["utf8", "unicode", "sqlascii"];
     Latin1, "LATIN1", "iso-8859-1", ["latin1", "iso88591"];
     Latin2, "LATIN2", "iso-8859-2", ["latin2", "iso88592"];
@@ -82,7 +82,7 @@ encodings! {
 }
 
 impl CopyEncoding {
-    /// Whether it is a code page of Windows, where some bytes mean nothing.
+    /// Whether this is a Windows code page, in which some byte values are undefined.
     #[must_use]
     pub fn is_windows(self) -> bool {
         self.label().starts_with("windows-")

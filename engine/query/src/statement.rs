@@ -1,4 +1,4 @@
-//! A parsed statement, and what the session layer must know about it before anything is planned.
+//! Parsed statements, with what the session layer needs to know about them before planning.
 
 use std::sync::Arc;
 
@@ -15,79 +15,74 @@ use crate::session::transaction_modes::TransactionModes;
 /// One statement of a query string.
 #[derive(Debug, Clone)]
 pub struct ParsedStatement {
-    /// Its text, without the semicolon.
+    /// The statement's text, without the semicolon.
     pub text: Arc<str>,
-    /// What it is.
     pub kind: StatementKind,
-    /// What the planner and DDL need of it; `None` when the kind says all.
+    /// The syntax tree for the planner or DDL, or `None` if `kind` holds all the information.
     pub tree: Option<Arc<ast::Statement>>,
-    /// The whole query string, which the places in the tree refer to.
+    /// The whole query string, which the positions in the tree refer to.
     pub source: Arc<str>,
-    /// A cursor's: its rows say where they are in their tables, in columns behind those of the result.
+    /// Whether this is a cursor's query, which returns row IDs in extra columns after the result columns.
     pub with_places: bool,
-    /// What the routine that it is part of lets it name.
+    /// The variables in scope, if the statement is part of a routine.
     pub variables: Option<Arc<Variables>>,
-    /// The rules that it comes from.
+    /// The rule expansion that produced the statement, if any.
     pub fired: Option<Arc<Fired>>,
 }
 
 impl ParsedStatement {
-    /// The whole query string that it was part of.
+    /// Returns the whole query string that contained the statement.
     #[must_use]
     pub fn source(&self) -> &Arc<str> {
         &self.source
     }
 }
 
-/// What a statement is. Variants without a note are run by `sextant_sql::prepare` and `sextant_sql::execute`; the others steer
-/// the session.
+/// The kind of a statement. The session layer handles the variants marked "(session)". Unless noted otherwise, the others are run
+/// by `sextant_sql::prepare` and `sextant_sql::execute`.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum StatementKind {
-    /// Nothing but blanks and comments: answered by EmptyQueryResponse.
+    /// Only whitespace and comments. The reply is EmptyQueryResponse.
     Empty,
-    /// SELECT, VALUES, TABLE.
+    /// SELECT, VALUES or TABLE.
     Query,
-    /// INSERT, with rows if RETURNING.
     Insert,
-    /// UPDATE.
     Update,
-    /// DELETE.
     Delete,
-    /// MERGE.
     Merge,
-    /// EXPLAIN: rows of one text column. With ANALYZE, what is run.
+    /// EXPLAIN, which returns one text column. With ANALYZE, holds the kind of the statement that is run.
     Explain(Option<Box<StatementKind>>),
-    /// CREATE, ALTER, DROP, TRUNCATE ...: no rows, transactional.
+    /// Transactional DDL such as CREATE, ALTER, DROP and TRUNCATE. Returns no rows.
     Ddl,
-    /// CALL: a row if the procedure has OUT parameters.
+    /// CALL, which returns a row if the procedure has OUT parameters.
     Call,
-    /// DO.
+    /// A DO block.
     Do,
     /// CREATE INDEX CONCURRENTLY: run by `sextant_sql::index_concurrently` in transactions of its own.
     CreateIndexConcurrently,
-    /// DROP INDEX CONCURRENTLY: the same.
+    /// DROP INDEX CONCURRENTLY: run by `sextant_sql::index_concurrently` in transactions of its own.
     DropIndexConcurrently,
-    /// LOCK TABLE; only inside a transaction block (25P01).
+    /// LOCK TABLE, which is allowed only inside a transaction block (25P01).
     Lock,
     /// REINDEX: run by `sextant_sql::reindex` in the session's transaction.
     Reindex(ReindexSpec),
     /// VACUUM and ANALYZE: run by `sextant_sql::vacuum` in transactions of their own.
     Vacuum(VacuumSpec),
-    /// COPY table FROM STDIN: `sextant_sql::CopyIn` takes the rows.
+    /// COPY FROM STDIN: `sextant_sql::CopyIn` receives the rows.
     CopyFrom(CopySpec),
-    /// COPY table or query TO STDOUT: prepare and execute give the rows to write.
+    /// COPY of a table or query TO STDOUT: executing the statement produces the rows to send.
     CopyTo(CopySpec),
-    /// BEGIN, START TRANSACTION (session): the modes, and the command tag.
+    /// BEGIN or START TRANSACTION (session), with the modes and the command tag.
     Begin(TransactionModes, &'static str),
     /// COMMIT, END (session).
     Commit {
-        /// AND CHAIN.
+        /// Whether AND CHAIN was specified.
         chain: bool,
     },
     /// ROLLBACK, ABORT (session).
     Rollback {
-        /// AND CHAIN.
+        /// Whether AND CHAIN was specified.
         chain: bool,
     },
     /// SAVEPOINT name (session).
@@ -98,80 +93,72 @@ pub enum StatementKind {
     RollbackTo(String),
     /// SET TRANSACTION, SET SESSION CHARACTERISTICS (session).
     SetTransaction {
-        /// For the session's transactions to come, not this one.
+        /// Whether the modes apply to the session's future transactions instead of the current one.
         session: bool,
-        /// The modes.
         modes: TransactionModes,
     },
     /// SET TRANSACTION SNAPSHOT (session).
     SetSnapshot(String),
     /// CREATE DATABASE: run by `sextant_sql::change_databases` in a transaction of its own.
     CreateDatabase,
-    /// DROP DATABASE: the same.
+    /// DROP DATABASE: run by `sextant_sql::change_databases` in a transaction of its own.
     DropDatabase,
     /// ALTER DATABASE name RENAME TO: run by `sextant_sql::rename_database`.
     RenameDatabase {
-        /// What it was called.
+        /// The old name.
         from: String,
-        /// What it is to be called.
+        /// The new name.
         to: String,
     },
     /// SET CONSTRAINTS: run by `sextant_sql::set_constraints`.
     SetConstraints(ConstraintSettings),
     /// SET name = value (session). Names are in lower case; `SET TIME ZONE` is `timezone`.
     Set {
-        /// The setting.
         name: String,
-        /// `None` for DEFAULT. Several values are joined by ", ".
+        /// The new value, or `None` for DEFAULT. Multiple values are joined by ", ".
         value: Option<String>,
-        /// SET LOCAL: until the transaction ends.
+        /// Whether this is SET LOCAL, which lasts until the transaction ends.
         local: bool,
     },
     /// SHOW name (session); `all` for SHOW ALL.
     Show(String),
-    /// RESET name, or all (session).
+    /// RESET name, or RESET ALL for `None` (session).
     Reset(Option<String>),
-    /// DISCARD ALL, PLANS, SEQUENCES, TEMP (session); in upper case.
+    /// DISCARD (session), with its target in upper case: ALL, PLANS, SEQUENCES or TEMP.
     Discard(String),
     /// PREPARE name AS (session).
     Prepare {
-        /// The name.
         name: String,
-        /// Declared parameter types.
+        /// The declared parameter types.
         types: Vec<ast::TypeName>,
-        /// What is prepared.
+        /// The statement to prepare.
         statement: Arc<ParsedStatement>,
     },
     /// EXECUTE name (session).
     Execute {
-        /// The name.
         name: String,
-        /// A SELECT that computes the parameters, when there are any.
+        /// A SELECT that evaluates the arguments, if there are any.
         parameters: Option<Arc<ParsedStatement>>,
-        /// What it stands in, if not by itself.
+        /// The enclosing EXPLAIN or CREATE TABLE AS statement, if any.
         within: Option<ExecutedWithin>,
     },
-    /// DEALLOCATE name, or all (session).
+    /// DEALLOCATE name, or DEALLOCATE ALL for `None` (session).
     Deallocate(Option<String>),
     /// DECLARE CURSOR (session).
     Declare {
-        /// The name.
         name: String,
-        /// How it may be used.
         options: CursorOptions,
-        /// The query.
         query: Arc<ParsedStatement>,
     },
     /// FETCH or MOVE (session).
     Fetch {
-        /// The cursor.
+        /// The cursor's name.
         name: String,
-        /// Where to.
         direction: ast::FetchDirection,
-        /// MOVE: rows are passed over.
+        /// Whether this is MOVE, which skips rows without returning them.
         is_move: bool,
     },
-    /// CLOSE name, or all (session).
+    /// CLOSE name, or CLOSE ALL for `None` (session).
     Close(Option<String>),
     /// LISTEN channel (session).
     Listen(String),
@@ -181,15 +168,14 @@ pub enum StatementKind {
     Checkpoint,
     /// NOTIFY channel (session).
     Notify {
-        /// The channel.
         channel: String,
-        /// The payload, empty if none.
+        /// The payload, or an empty string if there is none.
         payload: String,
     },
 }
 
 impl StatementKind {
-    /// What errors call it if it writes, whatever its plan is.
+    /// Returns the statement's name for error messages if this kind always writes, regardless of its plan.
     #[must_use]
     pub fn writing(&self) -> Option<&'static str> {
         match self {
@@ -203,7 +189,7 @@ impl StatementKind {
         }
     }
 
-    /// True for what `sextant_sql::prepare` and `sextant_sql::execute` run.
+    /// Whether the statement is run by `sextant_sql::prepare` and `sextant_sql::execute`.
     #[must_use]
     pub fn is_executed(&self) -> bool {
         use StatementKind as K;
@@ -223,7 +209,7 @@ impl StatementKind {
         )
     }
 
-    /// The name of a statement that has transactions of its own, and so cannot be part of another.
+    /// Returns the statement's name if it manages its own transactions, and so cannot run inside a transaction block.
     #[must_use]
     pub fn own_transactions(&self) -> Option<&'static str> {
         match self {
@@ -237,7 +223,7 @@ impl StatementKind {
         }
     }
 
-    /// True when a failed transaction block still takes it.
+    /// Whether the statement is allowed in a failed transaction block: COMMIT, ROLLBACK or ROLLBACK TO.
     #[must_use]
     pub fn ends_transaction(&self) -> bool {
         use StatementKind as K;
@@ -245,65 +231,65 @@ impl StatementKind {
     }
 }
 
-/// What DECLARE says about a cursor.
+/// The options of DECLARE CURSOR.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CursorOptions {
-    /// WITH HOLD.
+    /// Whether the cursor is WITH HOLD, and so outlives its transaction.
     pub hold: bool,
-    /// BINARY.
+    /// Whether the cursor returns rows in binary format.
     pub binary: bool,
-    /// SCROLL (true), NO SCROLL; `None`: as far as it costs next to nothing.
+    /// `Some(true)` for SCROLL, `Some(false)` for NO SCROLL. With `None`, the cursor scrolls only where that is cheap.
     pub scroll: Option<bool>,
 }
 
-/// SET CONSTRAINTS.
+/// The arguments of SET CONSTRAINTS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConstraintSettings {
-    /// (schema, name); all when empty.
+    /// The constraints as (schema, name) pairs. An empty list means ALL.
     pub names: Vec<(Option<String>, String)>,
-    /// DEFERRED or IMMEDIATE.
+    /// True for DEFERRED, false for IMMEDIATE.
     pub deferred: bool,
 }
 
-/// VACUUM or ANALYZE.
+/// The arguments of VACUUM or ANALYZE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VacuumSpec {
     /// False for a bare ANALYZE.
     pub vacuum: bool,
     /// False for a VACUUM without ANALYZE.
     pub analyze: bool,
-    /// The tables; all when empty. (schema, name)
+    /// The tables as (schema, name) pairs. An empty list means all tables.
     pub tables: Vec<(Option<String>, String)>,
 }
 
-/// Of what REINDEX builds the indexes anew.
+/// The kind of object that REINDEX applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reindexed {
     /// One index.
     Index,
-    /// All of a table.
+    /// All indexes of a table.
     Table,
-    /// All of the tables of a schema: by `sextant_sql::reindex_all`.
+    /// All indexes in a schema, rebuilt by `sextant_sql::reindex_all`.
     Schema,
-    /// All of the database: by the same.
+    /// All indexes in the database, rebuilt by `sextant_sql::reindex_all`.
     Database,
-    /// Those of the system's own tables: by the same, which has nothing to do.
+    /// The indexes of the system catalogs, for which `sextant_sql::reindex_all` has nothing to do.
     System,
 }
 
-/// REINDEX.
+/// The arguments of REINDEX.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReindexSpec {
-    /// What the name is one of.
+    /// The kind of object that `name` refers to.
     pub of: Reindexed,
     /// CONCURRENTLY: run by `sextant_sql::reindex_concurrently` in transactions of its own.
     pub concurrently: bool,
-    /// (schema, name)
+    /// The object's optional schema and its name.
     pub name: (Option<String>, String),
 }
 
 impl ReindexSpec {
-    /// The statement's name if it has transactions of its own, and so cannot be part of another.
+    /// Returns the statement's name if it manages its own transactions, and so cannot run inside a transaction block.
     #[must_use]
     pub fn own_transactions(&self) -> Option<&'static str> {
         match self.of {
@@ -318,9 +304,9 @@ impl ReindexSpec {
 /// The format of COPY data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CopyFormat {
-    /// Tabs and backslashes.
+    /// PostgreSQL's text format, with tab delimiters and backslash escapes.
     Text,
-    /// Commas and quotes.
+    /// Comma-separated values with quoting.
     Csv,
     /// PostgreSQL's binary format.
     Binary,
@@ -329,58 +315,55 @@ pub enum CopyFormat {
 /// COPY's options, with their defaults filled in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CopySpec {
-    /// How rows are written.
     pub format: CopyFormat,
-    /// Between fields.
+    /// The byte that separates fields.
     pub delimiter: u8,
-    /// What stands for NULL.
+    /// The string that represents NULL.
     pub null: String,
-    /// The first line names the columns.
+    /// Whether the first line holds the column names.
     pub header: bool,
-    /// Of COPY FROM: that line is compared with the columns.
+    /// Whether COPY FROM checks the header line against the column names (HEADER MATCH).
     pub header_match: bool,
-    /// CSV's quote.
+    /// The quote character in CSV format.
     pub quote: u8,
-    /// CSV's escape.
+    /// The escape character in CSV format.
     pub escape: u8,
-    /// How the data's text is written in bytes; `None`: as the client writes all else.
+    /// The character encoding of the data, or `None` for the client encoding.
     pub encoding: Option<CopyEncoding>,
-    /// FORCE_QUOTE: columns, or all.
+    /// The columns listed in FORCE_QUOTE.
     pub force_quote: Vec<String>,
-    /// FORCE_QUOTE *.
+    /// Whether `FORCE_QUOTE *` was specified.
     pub force_quote_all: bool,
     pub force_not_null: Vec<String>,
     pub force_null: Vec<String>,
-    /// The table that it is about, if it is no query's rows.
+    /// The table to copy, or `None` when copying the result of a query.
     pub table: Option<QualifiedName>,
     pub columns: Vec<String>,
     pub filter: Option<CopyFilter>,
 }
 
-/// WHERE of COPY FROM.
+/// The WHERE condition of COPY FROM.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CopyFilter(pub Arc<ast::Expr>);
 
-/// Numbers in it are text.
+/// Equality is total, because the syntax tree stores non-integer numbers as text.
 impl Eq for CopyFilter {}
 
-/// A column of a result.
+/// The description of a result column.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Column {
-    /// Its name.
     pub name: String,
-    /// Its type.
     pub ty: SqlType,
-    /// That type's OID in `pg_type`, which is what clients look for.
+    /// The type's OID in `pg_type`, as reported to clients.
     pub type_oid: u32,
-    /// The table it comes from unchanged, or 0.
+    /// The OID of the source table if this is a plain column reference, and otherwise 0.
     pub table_oid: u32,
-    /// Its number there from 1, or 0.
+    /// The 1-based column number in the source table, or 0.
     pub attnum: i16,
 }
 
 impl Column {
-    /// One that comes from no table.
+    /// Creates a column that has no source table.
     #[must_use]
     pub fn new(name: impl Into<String>, ty: SqlType) -> Column {
         Column { name: name.into(), ty, type_oid: ty.oid, table_oid: 0, attnum: 0 }
@@ -390,9 +373,9 @@ impl Column {
 /// A NOTICE or WARNING for the client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notice {
-    /// NOTICE, WARNING, INFO.
+    /// The severity level, such as NOTICE, WARNING or INFO.
     pub severity: &'static str,
-    /// Code, message and the rest.
+    /// The SQLSTATE, the message and the other fields.
     pub fields: SqlError,
 }
 

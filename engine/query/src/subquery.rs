@@ -1,8 +1,9 @@
-//! Sub-queries in expressions.
+//! Planned subqueries in expressions.
 //!
-//! One that looks at nothing around it is run once, before its statement (`Before` in the executor); an error of its values waits until somebody asks.
-//! Any other is a [`SubPlan`]: what it looks at are its arguments, and it is run for their values, when an expression asks for it
-//! ([`Wanted::Subquery`](super::expr::Wanted)). So is a volatile one in CASE or COALESCE, which may never be asked for.
+//! An uncorrelated subquery runs once, before its statement (`Before` in the executor); an error in its values is raised only when
+//! the result is used. A correlated subquery is a [`SubPlan`]: its outer references are its arguments, and it runs on demand for
+//! their values ([`Wanted::Subquery`](super::expr::Wanted)). A volatile subquery in CASE or COALESCE is also a subplan, because it
+//! may never be evaluated.
 
 use std::sync::{Arc, OnceLock};
 
@@ -14,30 +15,31 @@ use super::plan;
 use super::plan::{Plan, Shown};
 use crate::session::debug_switches::Rewrites;
 
-/// A planned one.
+/// A subquery with its plan.
 #[derive(Debug)]
 pub struct PlannedSubquery {
     pub plan: Plan,
     pub kind: SubqueryKind,
-    /// The type of its column.
+    /// The type of the subquery's output column.
     pub ty: SqlType,
     pub is_volatile: bool,
 }
 
-/// One that looks at the row around it, with what it looks at.
+/// A subquery that runs on demand, with the expressions for its outer references.
 #[derive(Debug, Clone)]
 pub struct SubPlan {
     pub query: Arc<OuterSubquery>,
     pub args: Vec<Expr>,
 }
 
-/// Its query, planned when it is first run.
+/// The query of a `SubPlan`, which is planned on first use.
 #[derive(Debug)]
 pub struct OuterSubquery {
     pub bound: Subquery,
-    /// It may give something else each time.
+    /// Whether the subquery may return a different result each time.
     pub is_volatile: bool,
-    /// Those of recursive queries around it that it reads: its answers are for one of their rounds.
+    /// The working tables of enclosing recursive CTEs that the subquery reads. Its results are valid for only one of their
+    /// iterations.
     pub working: Vec<Arc<WorkingTable>>,
     rewrites: Rewrites,
     planned: OnceLock<PlannedSubquery>,
@@ -64,12 +66,13 @@ impl PlannedSubquery {
         PlannedSubquery { plan, kind: bound.kind, ty: bound.ty, is_volatile }
     }
 
-    /// As EXPLAIN shows it.
+    /// Adds the subquery's plan to EXPLAIN output.
     pub fn explain(&self, n: usize, shown: &mut Shown<'_>) {
         shown.subquery(n, self.place(), &self.plan);
     }
 
-    /// Where it lies. Not all of it: that may be where its plan lies, too.
+    /// Returns an address that identifies this subquery. It is that of a field, because the struct's own address may equal that of
+    /// its plan.
     pub fn place(&self) -> usize {
         std::ptr::from_ref(&self.kind).addr()
     }

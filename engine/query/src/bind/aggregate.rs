@@ -1,5 +1,5 @@
-//! Calls of aggregates: they are collected while the select list is bound over the input's columns; `grouping` then rewrites every
-//! expression over the aggregation's output.
+//! Binds aggregate calls. The calls are collected while the select list is bound over the input columns; `grouping` then rewrites
+//! every expression to refer to the output of the aggregation.
 
 use std::sync::Arc;
 
@@ -17,20 +17,20 @@ use crate::aggregates::{Aggregate, Takes};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
-/// A call of an aggregate.
+/// A bound aggregate call.
 #[derive(Debug, Clone)]
 pub struct AggregateCall {
     pub aggregate: &'static Aggregate,
-    /// How it works where a user made it.
+    /// The definition of the aggregate, if it is user-defined.
     pub made: Option<Arc<MadeAggregate>>,
-    /// What it takes of each row.
+    /// The aggregated arguments, evaluated for each input row.
     pub args: Vec<Expr>,
-    /// Its arguments that are the same for a whole group: over the group's keys, once it is grouped.
+    /// The direct arguments of an ordered-set aggregate, evaluated once per group. After grouping they refer to the group keys.
     pub direct: Vec<Expr>,
     /// The types of all arguments, the direct ones first.
     pub types: Vec<SqlType>,
     pub distinct: bool,
-    /// The order in which it takes rows, where that makes a difference.
+    /// The order of the input rows. Empty if the order does not affect the result.
     pub order: Vec<SortKey>,
     pub filter: Option<Expr>,
     pub result: SqlType,
@@ -46,29 +46,29 @@ impl PartialEq for AggregateCall {
 }
 
 impl AggregateCall {
-    /// Whether it takes its rows sorted by WITHIN GROUP.
+    /// Whether this is a built-in ordered-set or hypothetical-set aggregate, which requires WITHIN GROUP.
     pub fn is_over_sorted(&self) -> bool {
         matches!(self.aggregate.run.takes, Takes::Sorted(_) | Takes::Hypothetical)
     }
 
-    /// The expressions over its input.
+    /// Returns the expressions evaluated for each input row: arguments, FILTER and ORDER BY.
     pub fn exprs(&self) -> impl Iterator<Item = &Expr> {
         self.args.iter().chain(&self.filter).chain(self.order.iter().map(|by| &by.expr))
     }
 
-    /// The same, to change them.
+    /// Mutable version of `exprs`.
     pub(crate) fn exprs_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
         self.args.iter_mut().chain(&mut self.filter).chain(self.order.iter_mut().map(|by| &mut by.expr))
     }
 
-    /// All that it looks at, the direct arguments too.
+    /// Returns all expressions of the call, including the direct arguments.
     pub(super) fn looks_at(&mut self) -> Vec<&mut Expr> {
         let own = self.args.iter_mut().chain(&mut self.filter).chain(&mut self.direct);
         own.chain(self.order.iter_mut().map(|by| &mut by.expr)).collect()
     }
 }
 
-/// A call WITHIN GROUP: its own arguments, those of ORDER BY, FILTER.
+/// The parts of a WITHIN GROUP call: direct arguments, ORDER BY items and FILTER.
 type Within = (Vec<Typed>, Vec<(Typed, KeyOrder)>, Option<Expr>);
 
 fn needs_star(name: &str) -> SqlError {
@@ -77,9 +77,9 @@ fn needs_star(name: &str) -> SqlError {
 }
 
 impl Binder<'_> {
-    /// An aggregate over the rows of a group.
+    /// Binds an aggregate call and registers it with the query level that it belongs to.
     pub(super) fn aggregate(&mut self, function: &FunctionCall, scope: &Scope) -> SqlResult<Typed> {
-        // None inside another aggregate, too.
+        // Aggregate calls cannot be nested.
         let calls = self.aggregates.take();
         let before = self.arguments_around();
         let outer = std::mem::replace(&mut self.no_aggregate, "aggregate function calls cannot be nested");
@@ -99,7 +99,7 @@ impl Binder<'_> {
         let Some(calls) = &mut self.aggregates else {
             return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
         };
-        // Of what is another each time, each call has values of its own.
+        // Identical calls share one result, unless they contain a volatile expression.
         let is_shared = !call.exprs().any(Expr::is_volatile);
         let n = calls.iter().position(|known| is_shared && *known == call).unwrap_or_else(|| {
             calls.push(call);
@@ -108,7 +108,7 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Aggregate(n), result))
     }
 
-    /// The call alone; the caller says which other aggregates may stand in it.
+    /// Binds an aggregate call without registering it. The caller decides whether its arguments may contain other aggregates.
     pub(super) fn aggregate_call(
         &mut self,
         function: &FunctionCall,
@@ -197,7 +197,8 @@ impl Binder<'_> {
         Ok(call)
     }
 
-    /// The same of one that a user made; or what was given. It gets the rows in any order, as PostgreSQL has it.
+    /// Binds a WITHIN GROUP call of a user-defined aggregate, or returns the inputs unchanged if no such aggregate matches. As in
+    /// PostgreSQL, the aggregate receives its rows unsorted.
     fn made_within(
         &mut self,
         function: &FunctionCall,
@@ -234,7 +235,8 @@ impl Binder<'_> {
         }))
     }
 
-    /// ORDER BY of a call. What is an argument, as it was written, is ordered as the aggregate takes it.
+    /// Binds the ORDER BY of an aggregate call. A sort key that matches an argument is sorted in the type that the argument is
+    /// coerced to.
     fn order_within(
         &mut self,
         function: &FunctionCall,
@@ -262,7 +264,7 @@ impl Binder<'_> {
         Ok(by)
     }
 
-    /// `name(direct) WITHIN GROUP (ORDER BY ...)`.
+    /// Binds a built-in ordered-set aggregate: `name(direct) WITHIN GROUP (ORDER BY ...)`.
     fn over_sorted(
         &mut self,
         name: &str,
@@ -284,7 +286,7 @@ impl Binder<'_> {
                 );
                 return Err(self.undefined_function(name, &types(&direct, &keys)).hint(hint));
             }
-            // The row that might be there has the types of those that are.
+            // Each value of the hypothetical row is coerced to a common type with its sort column.
             for (arg, key) in direct.iter_mut().zip(&mut keys) {
                 let (exprs, ty) = self.unify(vec![key.clone(), arg.clone()], "WITHIN GROUP")?;
                 for (typed, expr) in [key, arg].into_iter().zip(exprs) {

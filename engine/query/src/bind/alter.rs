@@ -1,4 +1,4 @@
-//! Values that ALTER TABLE gives to rows that are there.
+//! Binds the expressions that ALTER TABLE evaluates for existing rows.
 
 use sextant_catalog::{ColumnInfo, TableInfo};
 use sextant_parser::ast;
@@ -13,7 +13,7 @@ fn mismatch(message: String) -> SqlError {
 }
 
 impl Binder<'_> {
-    /// ALTER COLUMN TYPE: the value of column `n` in its new type, over the old row.
+    /// Binds the expression with which ALTER COLUMN TYPE computes the new value of column `n` from the old row.
     pub fn conversion(
         &mut self,
         table: &TableInfo,
@@ -54,7 +54,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Makes sure that a column's DEFAULT is one of its new type, too.
+    /// Checks that a column's DEFAULT can be cast to the column's new type.
     pub fn default_after(&mut self, column: &ColumnInfo, to: &Declared) -> SqlResult<()> {
         if column.default.is_none() {
             return Ok(());

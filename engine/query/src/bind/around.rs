@@ -1,8 +1,8 @@
-//! Queries within queries: names that mean columns of a query around the one that is being bound.
+//! Resolves outer references: names in a subquery that refer to columns of an enclosing query.
 //!
-//! A query looks at its own rows and at its arguments, nothing else: [`Expr::Outer`] is one of these. What it uses of the row around
-//! it becomes an argument, and what comes from further out is an argument of each query in between, too. So a plan depends on
-//! nothing but the values that it is run for, however deep it stands.
+//! A query reads only its own rows and its arguments; [`Expr::Outer`] refers to an argument. Each value that a subquery uses from
+//! an enclosing query becomes an argument of that subquery and of every query level in between. A plan therefore depends only on
+//! the argument values that it is run with, however deeply it is nested.
 
 use std::sync::Arc;
 
@@ -15,19 +15,20 @@ use super::select::{Output, all_columns};
 use super::{AggregateCall, Binder, Scope, ScopeColumn, Typed};
 use crate::expr::Expr;
 
-/// A query around the one that is being bound, or the items of FROM before a LATERAL one.
+/// An enclosing query level, or the FROM items that precede a LATERAL item.
 pub(super) struct Around {
     scope: Scope,
-    /// What is used of it within: expressions over its columns, or over its own arguments.
+    /// The values that the inner query uses from this level, as expressions over this level's columns or arguments.
     args: Vec<Expr>,
-    /// Names do not mean its columns here.
+    /// Whether name resolution currently skips this level.
     hidden: bool,
-    /// Aggregates of it, where there may be some: those within that look at nothing but its columns are its own.
+    /// The aggregate calls of this level, or `None` if none are allowed here. An aggregate in a subquery belongs to this level if
+    /// it references only this level's columns.
     pub(super) aggregates: Option<Vec<AggregateCall>>,
 }
 
 impl Binder<'_> {
-    /// Binds what may look at the columns of `scope` from within; and what it looks at.
+    /// Runs `f` with `scope` as an enclosing query level. Returns the result of `f` and the outer references that it made.
     pub(super) fn looking_at<T>(
         &mut self,
         scope: &Scope,
@@ -42,13 +43,14 @@ impl Binder<'_> {
         Ok((result?, args))
     }
 
-    /// How many arguments each query around has.
+    /// Returns the current number of arguments of each enclosing level.
     pub(super) fn arguments_around(&self) -> Vec<usize> {
         self.around.iter().map(|around| around.args.len()).collect()
     }
 
-    /// Gives a call of an aggregate to the query that it belongs to: the innermost whose rows it looks at. What stands for it here;
-    /// or the call, if it is this query's own. `before`: the arguments that there were before the call was bound.
+    /// Assigns an aggregate call to the innermost query level whose columns it references. Returns the outer reference that
+    /// replaces the call, or the call itself if it belongs to the current query. `before` holds the argument counts from before
+    /// the call was bound.
     pub(super) fn aggregate_around(
         &mut self,
         mut call: AggregateCall,
@@ -65,7 +67,8 @@ impl Binder<'_> {
         Ok(Ok(self.passed(level, Expr::Aggregate(n))))
     }
 
-    /// GROUPING of a query around: what stands for it here; or its arguments, if they are this query's own.
+    /// Returns an outer reference for a GROUPING call that belongs to an enclosing query, or the arguments unchanged if the call
+    /// belongs to the current query.
     pub(super) fn grouping_around(
         &mut self,
         mut args: Vec<Expr>,
@@ -78,8 +81,9 @@ impl Binder<'_> {
         Ok(Ok(self.passed(level, Expr::Grouping(args))))
     }
 
-    /// The innermost query around at whose rows something looks that looks at none of this one's; it is rewritten to stand there.
-    /// `before`: the arguments that there were before it was bound.
+    /// Finds the innermost enclosing level whose columns `exprs` reference, and rewrites `exprs` for that level. Returns `None` if
+    /// they reference the current query's columns or have no outer references. `before` holds the argument counts from before
+    /// `exprs` were bound.
     fn level_of(&mut self, mut exprs: Vec<&mut Expr>, before: &[usize]) -> Option<usize> {
         let looks = |exprs: &[&mut Expr], at: fn(&Expr) -> bool| {
             exprs.iter().any(|expr| expr.any(&mut |part| at(part)))
@@ -95,14 +99,14 @@ impl Binder<'_> {
             let args = &self.around[level].args;
             exprs.iter_mut().for_each(|expr| expr.enter_around(args));
         }
-        // Nothing else has asked for what it alone looks at.
+        // Drop the arguments that were added only for these expressions.
         for (around, count) in self.around.iter_mut().zip(before).skip(level) {
             around.args.truncate(*count);
         }
         Some(level)
     }
 
-    /// Binds what does not see the items of its FROM clause beside it.
+    /// Runs `f` with the sibling items of the FROM clause hidden, as required for an item without LATERAL.
     pub(super) fn apart<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         let beside = self.from_base..self.around.len();
         let hidden: Vec<usize> =
@@ -112,7 +116,8 @@ impl Binder<'_> {
         result
     }
 
-    /// An expression over what is at a level, as seen from within all queries between.
+    /// Passes an expression of the enclosing `level` down as an argument of every level in between, and returns the outer
+    /// reference to it.
     pub(super) fn passed(&mut self, level: usize, mut expr: Expr) -> Expr {
         for around in &mut self.around[level..] {
             let known = around.args.iter().position(|arg| *arg == expr);
@@ -125,7 +130,8 @@ impl Binder<'_> {
         expr
     }
 
-    /// What a name means that is no column of `scope`: a column further out, else a whole row. `error` if it is neither.
+    /// Resolves a name that is not a column of `scope`: first as an outer column, then as a whole-row reference. Returns `error`
+    /// if it is neither.
     #[inline(never)]
     pub(super) fn elsewhere(
         &mut self,
@@ -160,7 +166,7 @@ impl Binder<'_> {
         row.ok_or(error)
     }
 
-    /// The columns of a table of a query around, for `t.*` in a select list.
+    /// Expands `t.*` in a select list, where `t` is a table of an enclosing query.
     pub(super) fn all_around(&mut self, table: &str) -> Vec<Output> {
         let mut found = Vec::new();
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
@@ -176,7 +182,7 @@ impl Binder<'_> {
         found
     }
 
-    /// A row of a table as a value: `t`, `t.*`.
+    /// Binds a whole-row reference: `t` or `t.*`.
     pub(super) fn whole_row(&mut self, table: &str, scope: &Scope) -> Option<Typed> {
         if let Some(row) = self.row_of(table, scope) {
             return Some(row);

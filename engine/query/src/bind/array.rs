@@ -1,4 +1,4 @@
-//! Arrays and rows: how they are made, and what is in them.
+//! Binds array and row constructors, subscripts and field selection.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::expr::cast::Context;
 use crate::functions;
 
 impl Binder<'_> {
-    /// `ARRAY[a, b]`.
+    /// Binds `ARRAY[a, b]`.
     pub(super) fn array(&mut self, items: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
         if items.is_empty() {
             let message = "cannot determine type of empty array";
@@ -26,7 +26,7 @@ impl Binder<'_> {
         self.array_of(items, None)
     }
 
-    /// `ARRAY[a, b]::t[]`: each element becomes a `t`, and there may be none.
+    /// Binds `ARRAY[a, b]::t[]` by casting each element to `t`. The array may be empty.
     pub(super) fn array_as(
         &mut self,
         items: &[ast::Expr],
@@ -48,7 +48,7 @@ impl Binder<'_> {
         self.array_of(values, Some(wanted))
     }
 
-    /// An array of these values, of this type if one is wanted.
+    /// Builds an array of `items`, with element type `wanted` or else their common type.
     pub(super) fn array_of(&mut self, items: Vec<Typed>, wanted: Option<SqlType>) -> SqlResult<Typed> {
         let count = items.len();
         let (args, element) = match wanted {
@@ -69,7 +69,7 @@ impl Binder<'_> {
         Ok(self.fold(Typed::new(Expr::Call(Box::new(call)), result)))
     }
 
-    /// `name[0]`: the first letter. Tools ask this of the system's tables.
+    /// Binds a subscript of a `name` value, where `name[0]` is the first character. Client tools use this in catalog queries.
     fn letter(&mut self, name: Typed, index: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
         let index = self.expr(index, scope)?;
         let index = self.coerce(index, SqlType::INT4, Context::Assignment)?;
@@ -80,7 +80,7 @@ impl Binder<'_> {
         self.coerce(letter, SqlType::of(oids::CHAR), Context::Explicit)
     }
 
-    /// `a[1][2]`, `a[1:2]`.
+    /// Binds subscripts and slices: `a[1][2]`, `a[1:2]`.
     pub(super) fn subscript(
         &mut self,
         arg: &ast::Expr,
@@ -127,7 +127,7 @@ impl Binder<'_> {
         for subscript in subscripts {
             match subscript {
                 Subscript::Index(index) if is_slice => {
-                    // Beside a slice one subscript is the end of another one.
+                    // If any subscript is a slice, a plain subscript `n` means `1:n`.
                     let one = ast::Expr { kind: ExprKind::Literal(ast::Literal::Integer(1)), at: index.at };
                     put(self, Some(&one))?;
                     put(self, Some(index))?;
@@ -144,7 +144,7 @@ impl Binder<'_> {
         self.called(Resolved { function, types, result }, args, false)
     }
 
-    /// `j['a'][0]`: what is at the end of a path.
+    /// Binds jsonb subscripts, `j['a'][0]`, as a path extraction.
     fn json_subscript(&mut self, json: Typed, subscripts: &[Subscript], scope: &Scope) -> SqlResult<Typed> {
         let mut args = vec![json];
         for subscript in subscripts {
@@ -154,7 +154,7 @@ impl Binder<'_> {
         self.call("jsonb_extract_path", args)
     }
 
-    /// A subscript of jsonb, of whichever type it is.
+    /// Binds one jsonb subscript and checks that it is an integer or a string.
     pub(super) fn json_step(&mut self, subscript: &Subscript, scope: &Scope) -> SqlResult<Typed> {
         let Subscript::Index(step) = subscript else {
             let message = "jsonb subscript does not support slices";
@@ -171,7 +171,7 @@ impl Binder<'_> {
         Ok(step)
     }
 
-    /// The name in `h['a']`.
+    /// Binds the key of an hstore subscript, `h['a']`.
     pub(super) fn hstore_step(&mut self, subscripts: &[&Subscript], scope: &Scope) -> SqlResult<Typed> {
         let [Subscript::Index(name)] = subscripts else {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "hstore allows only one subscript"));
@@ -180,7 +180,7 @@ impl Binder<'_> {
         self.coerce(name, SqlType::TEXT, Context::Assignment)
     }
 
-    /// `ROW(a, b)`.
+    /// Binds `ROW(a, b)`.
     pub(super) fn row(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
         let mut values = Vec::with_capacity(fields.len());
         for field in self.fields(fields, scope)? {
@@ -195,7 +195,7 @@ impl Binder<'_> {
         ))
     }
 
-    /// The fields of a row: `t.*` is all of a table's.
+    /// Binds the fields of a row constructor, expanding `t.*`.
     pub(super) fn fields(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
         let mut values = Vec::with_capacity(fields.len());
         for field in fields {
@@ -207,7 +207,7 @@ impl Binder<'_> {
         Ok(values)
     }
 
-    /// The values that `t.*` or `(row).*` stands for in a list; `None`, and nothing is bound, for anything else.
+    /// Expands `t.*` or `(row).*` in a list. For any other expression, binds nothing and returns `None`.
     pub(super) fn starred(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
         if !matches!(expr.kind, ExprKind::Star(_) | ExprKind::AllFields(_)) {
             return Ok(None);
@@ -216,7 +216,7 @@ impl Binder<'_> {
         Ok(Some(self.all_fields(&row)?.into_iter().map(|(_, field)| field).collect()))
     }
 
-    /// All fields of a row, with their names.
+    /// Returns all fields of a composite value, with their names.
     pub(super) fn all_fields(&self, row: &Typed) -> SqlResult<Vec<(String, Typed)>> {
         let shape = self.shape_of(row).ok_or_else(|| {
             let message = match row.ty.oid {
@@ -237,7 +237,7 @@ impl Binder<'_> {
         Ok(shape.fields.iter().enumerate().filter_map(field).collect())
     }
 
-    /// `(row).field`.
+    /// Binds `(row).field`.
     pub(super) fn field(&mut self, arg: &ast::Expr, field: &str, scope: &Scope) -> SqlResult<Typed> {
         let row = self.expr(arg, scope)?;
         if let Some(typed) = self.field_called(field, std::slice::from_ref(&row)) {
@@ -259,7 +259,7 @@ impl Binder<'_> {
         Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message))
     }
 
-    /// `row.f` for `f(row)`, where there is such a function.
+    /// Binds `row.f` as the call `f(row)`, if such a function exists.
     pub(super) fn called_on(&mut self, row: &Typed, name: &str) -> SqlResult<Option<Typed>> {
         let call = call_with(ast::ObjectName { parts: vec![name.to_owned()], at: ast::At(0) }, 1);
         let mut routines = self.routines_called(&call.name);
@@ -276,7 +276,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `f(row)` for `row.f`.
+    /// Binds `f(row)` as the field selection `row.f`, if such a field exists.
     pub(super) fn field_called(&self, name: &str, args: &[Typed]) -> Option<Typed> {
         let [row] = args else { return None };
         let shape = self.shape_of(row)?;
@@ -290,7 +290,7 @@ impl Binder<'_> {
     }
 }
 
-/// A field of a row; of one that is made here, what it is made of.
+/// Selects field `n` of a row. For a row constructor, returns the field's own expression.
 fn part(row: &Expr, n: usize, ty: SqlType) -> Typed {
     match row {
         Expr::Row(_, fields) => Typed::new(fields[n].clone(), ty),

@@ -1,4 +1,4 @@
-//! What SET gives columns: whole ones, elements of arrays and fields of rows.
+//! Binds SET assignments to whole columns, array elements and composite fields.
 
 use sextant_catalog::{ColumnInfo, Rights, TableInfo};
 use sextant_parser::ast;
@@ -12,40 +12,41 @@ use crate::expr::cast::Context;
 use crate::expr::{Call, Expr};
 use crate::functions;
 
-/// Columns by their places in the table, each with its new value.
+/// Pairs of a column's position in the table and its new value.
 pub(crate) type NewValues = Vec<(usize, Expr)>;
 
-/// What the expressions of a change look at: the row that is changed, and columns of others behind it.
+/// The columns visible to the expressions of a data-modifying statement: the target row, followed by the columns of other
+/// relations.
 pub(super) struct Sight {
     pub(super) scope: Scope,
-    /// The others' columns in the row that there is when it runs.
+    /// Expressions that read the other relations' columns from the run-time row.
     pub(super) behind: Vec<Expr>,
 }
 
-/// What subscripts look at; a variable of a routine has nothing around it.
+/// The scope in which subscripts of an assignment target are bound. `None` when the target is a routine's variable.
 pub(super) type Seen<'a> = Option<(&'a Target, &'a Sight)>;
 
-/// What a column is given.
+/// The value assigned to a column.
 enum Value<'a> {
     Written(&'a ast::Expr),
-    /// A column of a sub-query, or a field of a row.
+    /// An already bound value: a subquery column or a field of a row.
     Made(Typed),
 }
 
 impl Sight {
-    /// The row alone.
+    /// Returns a scope that contains only the target row.
     pub(super) fn of(target: &Target) -> Sight {
         Sight { scope: target.scope.clone(), behind: Vec::new() }
     }
 
-    /// An expression over `scope` as one over the row that there is when it runs.
+    /// Rewrites an expression over `scope` into an expression over the run-time row.
     pub(super) fn place(&self, target: &Target, expr: Expr) -> Expr {
         target.over_row(expr, &self.behind)
     }
 }
 
 impl Binder<'_> {
-    /// The columns that SET names, by their places in the table, each with its new value.
+    /// Binds a SET list. Returns each assigned column's position in the table and its new value.
     pub(super) fn assignments(
         &mut self,
         assignments: &[Assignment],
@@ -53,7 +54,7 @@ impl Binder<'_> {
         sight: &Sight,
     ) -> SqlResult<Vec<(usize, Expr)>> {
         let mut sets: Vec<(usize, Expr)> = Vec::new();
-        // Columns of which only parts are set.
+        // The columns in which only elements or fields are assigned.
         let mut parts: Vec<usize> = Vec::new();
         for (column, value) in self.assigned(assignments, &sight.scope)? {
             let set = (|| {
@@ -81,7 +82,7 @@ impl Binder<'_> {
         Ok(sets)
     }
 
-    /// Each column of SET with its value: `(a, b) = (1, 2)` is two.
+    /// Pairs each SET column with its value, splitting `(a, b) = (1, 2)` into two assignments.
     fn assigned<'a>(
         &mut self,
         assignments: &'a [Assignment],
@@ -162,7 +163,8 @@ impl Binder<'_> {
         }
     }
 
-    /// A new value of a column. What is in a column of the same domain has met its conditions, or need not.
+    /// Coerces a new value to the column's type. Domain constraints are not rechecked for a value that is copied from a column of
+    /// the same domain.
     fn set_to(&mut self, typed: Typed, column: &ColumnInfo, table: &TableInfo) -> SqlResult<Expr> {
         let typed = self.assign_base(typed, column)?;
         let declared = |column: &ColumnInfo| column.declared.as_ref().map(|declared| declared.oid);
@@ -172,7 +174,8 @@ impl Binder<'_> {
         }
     }
 
-    /// An array or a row with a new value in a part of it. `base` is over the row that there is when it runs.
+    /// Builds a copy of the array or row `base` in which the part at `path` is replaced by `value`. `base` is an expression over
+    /// the run-time row.
     pub(super) fn with_part(
         &mut self,
         base: Typed,
@@ -280,7 +283,7 @@ impl Binder<'_> {
         Ok(call(function, args, [vec![array, wanted], types].concat(), array))
     }
 
-    /// `j['a'][0] = value`.
+    /// Binds the jsonb assignment `j['a'][0] = value`.
     fn with_member(
         &mut self,
         base: Typed,
@@ -338,7 +341,8 @@ impl Binder<'_> {
         Ok(Expr::Row(shape, fields))
     }
 
-    /// A value as an element or a field. Those of a variable take what variables take.
+    /// Coerces a value that is assigned to an element or a field. If the target is a routine's variable, the coercion rules for
+    /// variables apply.
     fn part_value(&mut self, value: Typed, ty: SqlType, name: &str, seen: Seen<'_>) -> SqlResult<Expr> {
         if seen.is_none() {
             return self.as_variable(value, ty);
@@ -369,7 +373,7 @@ fn call(
     Expr::Call(Box::new(Call { function, args, types, result, spread: false }))
 }
 
-/// `0A000` for DEFAULT as a part of a column.
+/// Returns the error (`0A000`) for assigning DEFAULT to an array element or a subfield.
 pub(super) fn default_of_part(step: &PathStep) -> SqlError {
     let what = if matches!(step, PathStep::Subscript(_)) { "an array element" } else { "a subfield" };
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("cannot set {what} to DEFAULT"))

@@ -1,4 +1,4 @@
-//! Function calls.
+//! Binds function calls.
 
 use sextant_catalog::Relation;
 use sextant_parser::ast::{FunctionCall, Spelling};
@@ -44,7 +44,8 @@ impl Binder<'_> {
         let is_there = |schema: &&str| match name {
             _ if functions::is_of_standard(name) => *schema == "information_schema",
             _ if *schema == "pg_catalog" => true,
-            // Those of extensions are wherever these were made, as dumps have it.
+            // Extension functions are accepted in any existing schema, because dumps qualify them with the schema in which the
+            // extension was created.
             _ => is_of_extension(name) && self.view.namespace(self.ctx.schema(schema)).is_some(),
         };
         if let Some(schema) = schema.filter(|schema| !is_there(schema)) {
@@ -105,10 +106,10 @@ impl Binder<'_> {
         }
     }
 
-    /// Calls an ordinary function.
+    /// Resolves and binds a call of an ordinary built-in function.
     pub(super) fn call(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
         let types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
-        // A type's name before a literal makes it one of the type, as in a cast; a function would get another type's value.
+        // `typename('literal')` is a cast. Function resolution would first give the literal some other type.
         if types[..] == [SqlType::UNKNOWN]
             && let Some(ty) = SqlType::from_name(name).filter(|ty| ty.class() != TypeClass::Pseudo)
             && let Ok([arg]) = <[Typed; 1]>::try_from(args.clone())
@@ -125,7 +126,7 @@ impl Binder<'_> {
                     return Ok(field);
                 }
                 match (SqlType::from_name(name), <[Typed; 1]>::try_from(args)) {
-                    // A type's name called as a function is a cast, if there is one.
+                    // A type name called as a function is a cast, if such a cast exists.
                     (Some(ty), Ok([arg])) if cast::context(arg.ty, ty).is_some() => {
                         self.coerce(arg, ty, Context::Explicit)
                     }
@@ -135,7 +136,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Calls a function whose last argument is an array of arguments.
+    /// Binds a call whose last argument is a VARIADIC array.
     fn call_variadic(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
         let mut types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
         let Some(last) = types.last_mut() else { return self.call(name, args) };
@@ -154,7 +155,7 @@ impl Binder<'_> {
         self.called(call, args, true)
     }
 
-    /// A call of a function that was chosen.
+    /// Builds the call of a resolved function, coercing the arguments and applying their collation.
     pub(super) fn called(
         &mut self,
         call: Resolved<'static, Run>,
@@ -172,7 +173,7 @@ impl Binder<'_> {
         Ok(Typed::new(call, result).collated(collated))
     }
 
-    /// Why no function is called.
+    /// Returns the error for a function call that could not be resolved.
     pub(super) fn unresolved(&self, name: &str, given: &[SqlType], why: Unresolved) -> SqlError {
         let types: Vec<String> = given.iter().map(|ty| self.shown(*ty)).collect();
         match why {
@@ -207,7 +208,8 @@ impl Binder<'_> {
 
     pub(super) fn nullif(&mut self, a: Typed, b: Typed) -> SqlResult<Typed> {
         let is_moment = |ty: SqlType| matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ);
-        // The result has the left type of the `=` that PostgreSQL uses: the first argument's if there is one for mixed types.
+        // The result has the left operand type of the `=` operator that PostgreSQL would choose. Where a cross-type operator
+        // exists, that is the type of the first argument.
         let keeps_type = is_integer(a.ty) && is_integer(b.ty)
             || is_moment(a.ty) && is_moment(b.ty)
             || a.ty.oid == oids::FLOAT4;
@@ -232,7 +234,8 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Const(Datum::Oid(arg.ty.oid)), SqlType::REGTYPE))
     }
 
-    /// setval() of a sequence that is named by a literal waits for ALTER SEQUENCE, which would otherwise undo it.
+    /// Binds setval(). A sequence named by a literal is locked, so that the call waits for a concurrent ALTER SEQUENCE, which
+    /// would otherwise undo it.
     fn set_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
         let typed = self.call("setval", args)?;
         if let Expr::Call(call) = &typed.expr
@@ -244,7 +247,7 @@ impl Binder<'_> {
         Ok(typed)
     }
 
-    /// nextval() of a sequence that is named by a literal knows it; of others it is a function like any.
+    /// Binds nextval(). A sequence named by a literal is resolved now; any other argument makes this an ordinary function call.
     fn next_value(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
         let Ok([arg]) = <[Typed; 1]>::try_from(args) else {
             return Err(self.undefined_function("nextval", &[]));
@@ -254,7 +257,8 @@ impl Binder<'_> {
         match self.view.relation(oid) {
             Some(Relation::Sequence(sequence)) => {
                 self.use_sequence(oid);
-                // ALTER SEQUENCE copies the position: a value drawn before it commits would be drawn again.
+                // ALTER SEQUENCE copies the sequence's position, so without this lock a value allocated before it commits would be
+                // allocated again.
                 self.tables.push((oid, TableLock::AccessShare));
                 Ok(Typed::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
             }
@@ -266,7 +270,7 @@ impl Binder<'_> {
     }
 }
 
-/// No aggregate and no window function has names for its arguments.
+/// Rejects named arguments, which aggregates and window functions do not support.
 fn refuse_names(call: &FunctionCall) -> SqlResult<()> {
     match call.args.iter().any(|arg| arg.name.is_some()) {
         true => Err(SqlError::unsupported("a named argument of an aggregate or window function")),
@@ -291,13 +295,13 @@ pub(super) fn refuse_clauses_of_aggregates(call: &FunctionCall, name: &str) -> S
     }
 }
 
-/// Nothing says what `anyelement` or its kin stands for.
+/// Returns the error for a polymorphic type, such as `anyelement`, that the arguments do not determine.
 pub(super) fn undetermined() -> SqlError {
     let message = "could not determine polymorphic type because input has type unknown";
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
 }
 
-/// The words of a call that has a syntax of its own.
+/// Returns the keywords of a function that has special SQL syntax.
 fn words(spelling: Spelling) -> &'static str {
     match spelling {
         Spelling::AtTimeZone => "AT TIME ZONE",

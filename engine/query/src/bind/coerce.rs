@@ -1,4 +1,4 @@
-//! Conversions: of literals and parameters when their type becomes known, and of values to what a place wants.
+//! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
 use sextant_catalog::{Names, identifiers, row_shape};
 use sextant_values::types::ROW_OF;
@@ -13,7 +13,7 @@ use crate::expr::{Cast, Expr, cast};
 use crate::functions::common_type;
 
 impl Binder<'_> {
-    /// Converts to a type, if that happens by itself in this context.
+    /// Coerces a value to type `to`, if the cast is allowed in `context`.
     pub(super) fn coerce(&mut self, typed: Typed, to: SqlType, context: Context) -> SqlResult<Typed> {
         if typed.ty.oid == oids::UNKNOWN {
             let at = typed.at;
@@ -42,7 +42,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The row of a table as one of a table that it inherits, or is a partition of.
+    /// Converts a table's row to the row type of one of its inheritance or partition ancestors.
     fn as_ancestor(&self, row: &Typed, to: SqlType) -> Option<Typed> {
         let table = |ty: SqlType| self.view.table(ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?);
         let (own, wanted) = (table(row.ty)?, table(to)?);
@@ -64,7 +64,7 @@ impl Binder<'_> {
         Some(Typed::new(Expr::Case(vec![(is_there, Expr::Row(shape.into(), fields))], Box::new(null())), to))
     }
 
-    /// `ROW(a, b)` as a row of a type that has a name.
+    /// Coerces `ROW(a, b)` to a named composite type.
     fn row_as(
         &mut self,
         given: &RowShape,
@@ -83,7 +83,7 @@ impl Binder<'_> {
         }
         let mut fields = Vec::with_capacity(values.len());
         for ((value, from), wanted) in values.into_iter().zip(&given.fields).zip(&shape.fields) {
-            // A literal is read as what the field is.
+            // A literal is parsed as the field's type.
             let is_literal = matches!(value, Expr::Const(Datum::Text(_) | Datum::Null));
             let from = if is_literal { SqlType::UNKNOWN } else { from.ty };
             fields.push(self.coerce(Typed::new(value, from), wanted.ty, context)?.expr);
@@ -91,7 +91,8 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Row(shape, fields), to))
     }
 
-    /// Gives a literal or parameter of unknown type its type. A literal is read now, so bad input is found at once.
+    /// Assigns a type to a literal or parameter of type unknown. A literal is parsed now, so invalid input is reported at bind
+    /// time.
     fn settle(&mut self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
         let to_kind = SqlType { typmod: -1, ..to };
         let settled = match typed.expr {
@@ -99,7 +100,7 @@ impl Binder<'_> {
                 if self.params[n].is_none() && to.oid != oids::UNKNOWN {
                     self.params[n] = Some(to_kind);
                 }
-                // Another place may have given it another type: converted from that.
+                // An earlier use may have given the parameter another type. In that case, cast from that type.
                 let known = self.params[n].unwrap_or(to_kind);
                 let param = Typed::new(Expr::Param(n), known);
                 return self.converted(param, to, explicit);
@@ -112,7 +113,7 @@ impl Binder<'_> {
                 if to.oid == oids::REGTYPE {
                     return self.regtype(&text);
                 }
-                // What the last number of an interval counts depends on its fields.
+                // The unit of the last number in an interval literal depends on the interval's type modifier.
                 let read_as = if to.oid == oids::INTERVAL { to } else { to_kind };
                 let value = self.literal(&text, read_as)?;
                 if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
@@ -127,7 +128,7 @@ impl Binder<'_> {
         Ok(self.fold(typed))
     }
 
-    /// A conversion, with what it takes to make values of an enum type.
+    /// Like `convert`, but also attaches the enum definition that a cast to an enum type needs.
     pub(super) fn converted(&self, typed: Typed, to: SqlType, explicit: bool) -> SqlResult<Typed> {
         let ty = typed.ty.with_collation(self.implicit_collation(typed.ty));
         let mut typed = convert(Typed { ty, ..typed }, to, explicit);
@@ -148,7 +149,7 @@ impl Binder<'_> {
         decode_text(text, ty, &self.eval_cx().formatting())
     }
 
-    /// `'mood'::regtype`: the type's OID.
+    /// Resolves a literal such as `'mood'::regtype` to the type's OID.
     fn regtype(&self, text: &str) -> SqlResult<Typed> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
@@ -166,12 +167,13 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Const(Datum::Oid(oid)), SqlType::REGTYPE))
     }
 
-    /// `'t'::regclass`: the relation's OID.
+    /// Resolves a literal such as `'t'::regclass` to the relation's OID.
     fn regclass(&self, text: &str) -> SqlResult<Typed> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
-                // Looked for as a name in a query is: a view needs what it names, whatever that is called by then.
+                // Resolve the name like a table name in a query, so that a view depends on the relation and still finds it after a
+                // rename.
                 let parts = identifiers::split(text).unwrap_or_default();
                 let found = match &parts[..] {
                     [name] => self.find_parts(None, name)?,
@@ -188,7 +190,8 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Const(Datum::Oid(oid)), SqlType::REGCLASS))
     }
 
-    /// Evaluates a conversion of a constant now; what fails is left to fail when it is run.
+    /// Folds a cast or unary operator that is applied to a constant. If evaluation fails, the expression is left to fail at run
+    /// time.
     pub(super) fn fold(&self, typed: Typed) -> Typed {
         let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)))
             || matches!(&typed.expr, Expr::Unary(_, a) if matches!(**a, Expr::Const(_)));
@@ -203,7 +206,7 @@ impl Binder<'_> {
         }
     }
 
-    /// A condition: boolean, or of unknown type and taken for one.
+    /// Checks that an expression is boolean, coercing type unknown to boolean. `clause` names the construct in the error message.
     pub(super) fn condition(&mut self, typed: Typed, clause: &str) -> SqlResult<Expr> {
         match typed.ty.oid {
             oids::BOOL => Ok(typed.expr),
@@ -216,7 +219,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Brings alternatives (CASE, VALUES, UNION ...) to one type.
+    /// Coerces the branches of CASE, VALUES, UNION and similar constructs to a common type.
     pub(super) fn unify(&mut self, all: Vec<Typed>, what: &str) -> SqlResult<(Vec<Expr>, SqlType)> {
         let types: Vec<SqlType> = all.iter().map(|t| t.ty).collect();
         let Some(ty) = common_type(&types) else { return Err(self.unmatched(&all, &types, what)) };
@@ -228,7 +231,7 @@ impl Binder<'_> {
         Ok((exprs, ty))
     }
 
-    /// The first alternative that does not fit those before it.
+    /// Returns the error for the first branch that has no common type with the preceding ones.
     fn unmatched(&self, all: &[Typed], types: &[SqlType], what: &str) -> SqlError {
         let places: Vec<usize> = (1..types.len()).collect();
         let n = 1 + places.partition_point(|n| common_type(&types[..=*n]).is_some());
@@ -239,7 +242,7 @@ impl Binder<'_> {
         self.placed(error, all.get(n).and_then(|typed| typed.at))
     }
 
-    /// What stays unknown at the end is text.
+    /// Coerces a value whose type is still unknown to text.
     pub(super) fn known(&mut self, typed: Typed) -> SqlResult<Typed> {
         if typed.ty.oid == oids::UNKNOWN {
             self.coerce(typed, SqlType::TEXT, Context::Implicit)
@@ -248,13 +251,13 @@ impl Binder<'_> {
         }
     }
 
-    /// A value for a column: 42804 when there is no conversion by assignment.
+    /// Coerces a value for assignment to a column, including domain checks. Fails with 42804 if there is no assignment cast.
     pub(super) fn assign(&mut self, typed: Typed, column: &sextant_catalog::ColumnInfo) -> SqlResult<Expr> {
         let typed = self.assign_base(typed, column)?;
         Ok(self.value_of_declared(typed, column.declared.as_deref())?.expr)
     }
 
-    /// The same before it has gone through the conditions of a domain.
+    /// Like `assign`, but without the domain checks.
     pub(super) fn assign_base(
         &mut self,
         typed: Typed,
@@ -279,13 +282,13 @@ impl Binder<'_> {
     }
 }
 
-/// Wraps in a conversion where one is needed.
+/// Wraps an expression in a cast, if one is needed.
 pub(super) fn convert(typed: Typed, to: SqlType, explicit: bool) -> Typed {
     let from = typed.ty;
-    // Text keeps its collation whatever it becomes.
+    // A collatable value keeps its collation through the cast.
     let to = if from.is_collatable() { to.with_collation(from.collation) } else { to };
     let same_kind = from.oid == to.oid || is_same_string(from, to);
-    // A modifier is applied unless the value is known to have it.
+    // Apply the type modifier unless the value is known to have it already.
     let needs_modifier = to.typmod >= 0 && from.typmod != to.typmod;
     if same_kind && !needs_modifier {
         let ty = if from.oid == to.oid && to.typmod < 0 { from } else { to };
@@ -296,7 +299,7 @@ pub(super) fn convert(typed: Typed, to: SqlType, explicit: bool) -> Typed {
     Typed { expr: Expr::Cast(Box::new(cast)), ty: to, ..typed }
 }
 
-/// text, varchar and name hold the same values.
+/// Whether the cast is between string types with the same representation (text, varchar, name).
 fn is_same_string(from: SqlType, to: SqlType) -> bool {
     matches!(from.oid, oids::TEXT | oids::VARCHAR | oids::NAME | oids::CHAR)
         && matches!(to.oid, oids::TEXT | oids::VARCHAR)

@@ -1,7 +1,8 @@
-//! Collations of expressions: what COLLATE says, what follows where nothing is said, and where several do not agree.
+//! Derives the collations of expressions: explicit (COLLATE), implicit and conflicting.
 //!
-//! A value's type has its collation. Of what is made of several values the collation is the one that a COLLATE clause gives; else one that is
-//! not the default; where several are left there is none, which is an error where text is compared by it.
+//! The collation is part of a value's type. An expression with several inputs takes the explicit collation if there is one, and
+//! otherwise a non-default implicit one. If implicit collations conflict, the result is indeterminate, which is an error only when
+//! text is compared with it.
 
 use sextant_catalog::stored_expr::collation_of_name;
 use sextant_catalog::{CatalogView, FIRST_USER_OID, Names, PG_CATALOG, is_name, undefined_collation};
@@ -14,20 +15,20 @@ use super::expr::constant;
 use super::{Binder, Scope, Typed};
 use crate::SessionContext;
 
-/// `42P21`: two COLLATE clauses that do not agree.
+/// `42P21`: conflicting collations.
 const MISMATCH: &str = "42P21";
-/// `42P22`: there is no collation to compare by.
+/// `42P22`: the collation for a comparison is indeterminate.
 const INDETERMINATE: &str = "42P22";
 
-/// The collation of several values together.
+/// The collation derived from several input values.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Collated {
     pub(super) collation: Collation,
-    /// Where COLLATE says it.
+    /// The position of the COLLATE clause, if the collation is explicit.
     explicit: Option<At>,
 }
 
-/// A collation by its name: in its schema, else along the search path.
+/// Looks up a collation in the named schema, or else along the search path.
 pub fn find_collation(
     view: &CatalogView,
     ctx: &SessionContext,
@@ -69,12 +70,12 @@ fn indeterminate(what: &str) -> SqlError {
     SqlError::new(INDETERMINATE, message).hint("Use the COLLATE clause to set the collation explicitly.")
 }
 
-/// What looks for a part of a text, which has no bytes of its own where others may be equal.
+/// Substring search functions, which do not support nondeterministic collations.
 const SEARCHING: [&str; 6] =
     ["strpos", "position", "replace", "split_part", "string_to_array", "starts_with"];
 
 impl Binder<'_> {
-    /// `arg COLLATE name`, at the place of that word.
+    /// Binds `arg COLLATE name`. `at` is the position of the COLLATE keyword.
     pub(super) fn collate(
         &mut self,
         (arg, at): (&ast::Expr, At),
@@ -90,7 +91,7 @@ impl Binder<'_> {
         Ok(Typed { ty: typed.ty.with_collation(collation), explicit: Some(at), ..typed })
     }
 
-    /// What a name means, in a view what it meant when that was made.
+    /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
     fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
         if let Some(meant) = self.meant_collation(name) {
             return self.view.collation(meant);
@@ -107,7 +108,7 @@ impl Binder<'_> {
         SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
     }
 
-    /// `COLLATION FOR (arg)`: its name, as it would have to be written.
+    /// Binds `COLLATION FOR (arg)`, which returns the collation's name, quoted if necessary.
     pub(super) fn collation_for(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
         let Ok([arg]) = <[Typed; 1]>::try_from(args) else {
             return Err(self.undefined_function("pg_collation_for", &[]));
@@ -131,7 +132,7 @@ impl Binder<'_> {
         Ok(constant(name, SqlType::TEXT))
     }
 
-    /// The collation of values together. 42P21 where COLLATE clauses differ.
+    /// Derives the common collation of several values. Fails with 42P21 if explicit collations conflict.
     pub(super) fn together<'t>(&self, all: impl IntoIterator<Item = &'t Typed>) -> SqlResult<Collated> {
         let mut found = Collated::default();
         for typed in all {
@@ -172,10 +173,11 @@ impl Binder<'_> {
         if ty.collation.oid == 0 && is_name(ty) && is_linguistic() { Collation::C } else { ty.collation }
     }
 
-    /// The type as which values are compared and sorted. 42P22 for text without a collation.
+    /// Returns the type, with its collation resolved, in which values are compared and sorted. Fails with 42P22 if the collation
+    /// is indeterminate.
     ///
-    /// Strings in `jsonb` follow the database's collation, and `"char"` is ordered by its byte. Index keys of both types are ordered
-    /// by their text's bytes, so the planner uses such an index for equality only.
+    /// Strings in `jsonb` follow the database's collation, and `"char"` is ordered by its byte. Index keys of both types are
+    /// ordered by their text's bytes, so the planner uses such an index for equality only.
     pub(crate) fn ordered(&self, ty: SqlType) -> SqlResult<SqlType> {
         let order = match ty.element().unwrap_or(ty).oid {
             oids::JSONB => self.view.default_collation().order,
@@ -185,7 +187,8 @@ impl Binder<'_> {
         Ok(SqlType { collation: Collation { oid: 0, order }, ..ty })
     }
 
-    /// Gives text the database's collation unless it has another. 42P22 where its collation is indeterminate.
+    /// Applies the database's default collation to a text type that has no other. Fails with 42P22 if the collation is
+    /// indeterminate.
     pub(crate) fn with_default_collation(&self, ty: SqlType) -> SqlResult<SqlType> {
         if ty.collation.oid == 0 {
             let default = self.view.default_collation();
@@ -198,7 +201,7 @@ impl Binder<'_> {
         Ok(ty)
     }
 
-    /// The same for what a query sorts or groups by. Where the collations of values in it do not agree, 42P21 names these.
+    /// Like `ordered`, for sort and grouping keys. If implicit collations conflict, fails with 42P21 and names them.
     pub(super) fn arranged(&self, ty: SqlType) -> SqlResult<SqlType> {
         let disagreement = self.disagreement.borrow();
         match &*disagreement {
@@ -216,17 +219,17 @@ impl Binder<'_> {
             .hint("You can choose the collation by applying the COLLATE clause to one or both expressions.")
     }
 
-    /// The type as which equal values are told from others.
+    /// Returns the type in which values are compared for equality.
     pub(super) fn told_apart(&self, ty: SqlType) -> SqlResult<SqlType> {
         self.ordered(ty).map(SqlType::told_apart)
     }
 
-    /// The same of several.
+    /// Returns the types in which grouping or DISTINCT columns are compared for equality.
     pub(super) fn all_told_apart(&self, types: &[SqlType]) -> SqlResult<Vec<SqlType>> {
         types.iter().map(|ty| self.arranged(*ty).map(SqlType::told_apart)).collect()
     }
 
-    /// The collation that a function is called with.
+    /// Returns the collation that a function is called with, or an error if the function cannot use it.
     pub(super) fn collation_of_call(&self, function: &str, collated: Collated) -> SqlResult<Collation> {
         if collated.collation == Collation::INDETERMINATE {
             return match function {
@@ -240,7 +243,7 @@ impl Binder<'_> {
         Ok(collated.collation)
     }
 
-    /// Refuses to match a pattern by a collation that cannot.
+    /// Rejects pattern matching with a nondeterministic collation and, except for LIKE, with an indeterminate one.
     pub(super) fn check_pattern(&self, operator: &str, args: &[&Typed]) -> SqlResult<()> {
         let collation = self.together(args.iter().copied())?.collation;
         let what = match operator {
@@ -258,7 +261,8 @@ impl Binder<'_> {
         refuse_loose(collation, what)
     }
 
-    /// 42P21 for columns of a set operation whose collations do not agree, where rows are compared.
+    /// Derives the collation of a set operation's column. Fails with 42P21 if the collations conflict and the operation compares
+    /// rows.
     pub(super) fn collation_of_columns(
         &self,
         a: SqlType,
@@ -283,7 +287,7 @@ fn refuse_loose(collation: Collation, what: &str) -> SqlResult<()> {
 }
 
 impl Typed {
-    /// The same as something made of values with this collation.
+    /// Returns this expression with the collation derived from its inputs.
     pub(super) fn collated(self, with: Collated) -> Typed {
         let ty = self.ty.with_collation(with.collation);
         let explicit = with.explicit.filter(|_| ty.is_collatable());

@@ -1,4 +1,4 @@
-//! Queries of WITH, as relations read them.
+//! Bound common table expressions (CTEs), shared by the relations that read them.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -8,20 +8,20 @@ use crate::plan;
 use crate::plan::{Estimate, Plan, estimate};
 use crate::session::debug_switches::Rewrites;
 
-/// A query of WITH. One that is read in one place stands there as if it were written there, unless that makes a difference or was
-/// forbidden; any other runs once for all its readers.
+/// A bound CTE. A CTE with a single reader is inlined, unless that would change the result or MATERIALIZED forbids it. A CTE that
+/// is not inlined runs once for all its readers.
 #[derive(Debug)]
 pub struct CommonQuery {
     pub name: String,
     pub width: usize,
     rel: Rel,
-    /// Those of recursive queries around it that it reads: it runs anew for each of their rounds.
+    /// The working tables of enclosing recursive CTEs that this CTE reads. It is re-evaluated in each of their iterations.
     pub working: Vec<Arc<WorkingTable>>,
-    /// MATERIALIZED (true), NOT MATERIALIZED (false).
+    /// `Some(true)` for MATERIALIZED, `Some(false)` for NOT MATERIALIZED.
     materialized: Option<bool>,
-    /// It must run once: it changes rows, is recursive, or gives something else each time.
+    /// Whether the CTE must run exactly once, because it modifies or locks rows, is recursive, or is volatile.
     runs_once: bool,
-    /// It is a change of rows, whose RETURNING is read.
+    /// Whether this is a data-modifying CTE, whose rows come from RETURNING.
     pub(super) changes_rows: bool,
     readers: AtomicUsize,
     rewrites: Rewrites,
@@ -57,7 +57,7 @@ impl CommonQuery {
         self.readers.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// The query, if it stands where it is read.
+    /// Returns the CTE's query if it is to be inlined into its readers.
     pub(crate) fn inlined(&self) -> Option<&Rel> {
         let is_inlined = match self.materialized {
             None => self.readers.load(Ordering::Relaxed) == 1,
@@ -70,7 +70,7 @@ impl CommonQuery {
         self.plan.get_or_init(|| plan::plan(self.rel.clone(), self.rewrites))
     }
 
-    /// How many rows it gives.
+    /// Returns the estimated number of rows.
     pub(crate) fn estimate(&self) -> Estimate {
         *self.estimate.get_or_init(|| estimate(self.plan()))
     }

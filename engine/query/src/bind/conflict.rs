@@ -1,4 +1,4 @@
-//! ON CONFLICT: the unique indexes whose keys count, and what becomes of the row that is there.
+//! Binds ON CONFLICT: infers the arbiter indexes and binds the DO UPDATE action.
 
 use std::sync::Arc;
 
@@ -14,25 +14,26 @@ use crate::expr::Expr;
 use crate::expr::immutable::tree_of;
 use crate::plan::implies;
 
-/// See the module.
+/// A bound ON CONFLICT clause.
 #[derive(Debug)]
 pub struct OnConflict {
-    /// By OID.
+    /// The OIDs of the arbiter indexes.
     pub arbiters: Vec<u32>,
-    /// False if the statement names no key, so that every index of a partition counts.
+    /// False if the statement has no conflict target, in which case every index of a partition is considered.
     pub has_target: bool,
-    /// DO UPDATE: the new values, and WHERE; over the row that is there and the one that was to be inserted.
+    /// The SET list and WHERE condition of DO UPDATE, as expressions over the existing row followed by the `excluded` row.
     pub update: Option<(NewValues, Option<Expr>)>,
 }
 
-/// 55000: a key that may be there twice for a while cannot decide a conflict.
+/// Returns the error (55000) for a deferrable arbiter. Such an index may temporarily hold duplicates, so it cannot decide a
+/// conflict.
 pub fn deferrable_arbiter() -> SqlError {
     let message =
         "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters";
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
 }
 
-/// 42P10
+/// Returns the error (42P10) for a conflict target that matches no index.
 pub fn no_arbiter() -> SqlError {
     let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
     SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
@@ -132,7 +133,7 @@ impl Binder<'_> {
 }
 
 impl Target {
-    /// What DO UPDATE looks at: the row that is there, and `excluded`, the one that was to be inserted.
+    /// Returns the scope of DO UPDATE: the existing row and `excluded`, the row proposed for insertion.
     fn with_excluded(&self) -> Sight {
         let mut scope = self.scope.clone();
         let first = self.table.columns.len();

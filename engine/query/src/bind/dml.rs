@@ -1,4 +1,4 @@
-//! UPDATE and DELETE, and RETURNING.
+//! Binds UPDATE, DELETE and RETURNING.
 
 use std::sync::Arc;
 
@@ -20,22 +20,22 @@ use super::{Binder, Check, Guards, Scope, Typed, undefined_column};
 use crate::Column;
 use crate::expr::Expr;
 
-/// RETURNING: expressions over the table's row and what was found beside it, and their description.
+/// A bound RETURNING list: expressions over the target row and any joined columns, and the description of the result columns.
 #[derive(Debug, Default)]
 pub struct Returning {
     pub exprs: Vec<Expr>,
     pub columns: Vec<Column>,
 }
 
-/// How the rows that a statement changes are found.
+/// How a data-modifying statement finds its target rows.
 #[derive(Debug)]
 pub enum Found {
-    /// In the table alone.
+    /// By scanning only the target table.
     Alone { alias: String, filter: Option<Expr> },
-    /// The row of the table that a cursor is on, if it passes.
+    /// WHERE CURRENT OF: the cursor's current row, if it passes `filter`.
     Current { cursor: String, alias: String, filter: Option<Expr> },
-    /// By a query that gives the table's columns, the row's id, then columns of others; the condition on all of these.
-    /// `divided`: behind the row's id comes the table that it is in.
+    /// By a query that returns the target's columns, the row ID, and then the columns of other relations. `condition` is over all
+    /// of these. If `divided` is set, the OID of the partition or child table follows the row ID.
     Joined { rel: Rel, condition: Option<Expr>, divided: bool },
 }
 
@@ -45,10 +45,10 @@ pub struct BoundUpdate {
     pub leaves: Leaves,
     pub referential: Referential,
     pub found: Found,
-    /// Column, new value over the old row and what was found beside it.
+    /// Each assigned column and its new value, as an expression over the old row and any joined columns.
     pub sets: Vec<(usize, Expr)>,
     pub returning: Returning,
-    /// What the views that it goes through want of new rows.
+    /// The WITH CHECK OPTION conditions of the views that the statement writes through.
     pub view_checks: Vec<Check>,
     pub guards: Guards,
 }
@@ -62,15 +62,15 @@ pub struct BoundDelete {
     pub returning: Returning,
 }
 
-/// The rows that a statement's WHERE means.
+/// The bound WHERE clause of an UPDATE or DELETE.
 enum Wanted {
-    /// The one that a cursor is on.
+    /// WHERE CURRENT OF the named cursor.
     Current(String),
-    /// Those that meet the condition.
+    /// An ordinary condition, or none.
     Rows(Option<Expr>),
 }
 
-/// The value of a column in VALUES or SET.
+/// A column value in VALUES or SET: an expression or DEFAULT.
 pub(super) enum Given {
     Default,
     Value(Typed),
@@ -114,7 +114,7 @@ impl Binder<'_> {
         })
     }
 
-    /// What a change looks at beside its table: UPDATE ... FROM, DELETE ... USING.
+    /// Binds the additional relations of UPDATE ... FROM or DELETE ... USING.
     fn beside(&mut self, target: &Target, from: &[FromItem]) -> SqlResult<(Sight, Option<Rel>)> {
         let (mut sight, others) = match from.is_empty() {
             true => (Sight::of(target), None),
@@ -185,7 +185,7 @@ impl Binder<'_> {
         Found::Joined { rel, condition: filter, divided: target.parts.is_some() }
     }
 
-    /// The rows that a statement may change.
+    /// Returns the target rows that the statement may modify, after row-level security and security barriers.
     pub(super) fn rows_to_change(&mut self, target: &Target) -> Rel {
         let rows = self.with_ids(target);
         let seen =
@@ -196,7 +196,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The table's rows with what it takes to find each again: its id, and of a partitioned table the partition.
+    /// Returns a scan of the target that includes each row's ID and, for a partitioned table, its partition.
     fn with_ids(&mut self, target: &Target) -> Rel {
         let read = |table| Rel::Table { table, alias: target.alias.clone(), locking: None, with_id: true };
         match &target.parts {
@@ -228,7 +228,8 @@ impl Binder<'_> {
 }
 
 impl Target {
-    /// What a statement looks at that finds columns of others behind the table's and what says where the row is.
+    /// Returns the scope of a statement whose run-time row holds the target's columns, the row's location, and then the columns of
+    /// `others`.
     pub(super) fn joined_with(&self, others: Scope) -> SqlResult<Sight> {
         let first = self.table.columns.len() + if self.parts.is_some() { 2 } else { 1 };
         let behind = (0..others.columns.len()).map(|n| Expr::Column(first + n)).collect();
@@ -241,7 +242,7 @@ pub(super) fn undefined_in(column: &str, table: &str) -> SqlError {
     SqlError::new(undefined_column(column).sqlstate, message)
 }
 
-/// What is given for a column whose values are not the user's.
+/// Rejects an explicit value for a generated column or a GENERATED ALWAYS identity column.
 pub(super) fn refuse(column: &ColumnInfo, message: fn(&str) -> String) -> SqlResult<()> {
     let name = &column.name;
     let why = if column.generated {

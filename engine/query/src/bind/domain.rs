@@ -1,4 +1,4 @@
-//! Domains: what a value goes through to become one of a domain.
+//! Binds domain constraints and applies them to values.
 
 use std::sync::Arc;
 
@@ -10,12 +10,12 @@ use super::{Binder, Scope, ScopeColumn, Typed};
 use crate::expr::{DomainRules, Expr};
 
 impl Scope {
-    /// VALUE of a domain's conditions.
+    /// Returns the scope of a domain's CHECK constraints, whose only column is VALUE.
     pub(crate) fn of_value(base: SqlType) -> Scope {
         let value = ScopeColumn {
             table: String::new(),
             name: "value".to_owned(),
-            // COLLATE of a domain is for what becomes of its values, not for this.
+            // A domain's COLLATE applies to values of the domain, but not to VALUE in its constraints.
             ty: base.with_collation(Collation::NONE),
             table_oid: 0,
             attnum: 0,
@@ -26,7 +26,7 @@ impl Scope {
 }
 
 impl Binder<'_> {
-    /// What the values of a domain, and of those below it, must meet: those below first.
+    /// Collects the constraints of a domain and of its base domains, base domains first.
     pub(crate) fn domain_rules(&mut self, info: &TypeInfo) -> SqlResult<Option<Arc<DomainRules>>> {
         let Some(own) = info.domain() else { return Ok(None) };
         let mut rules = DomainRules {
@@ -56,7 +56,7 @@ impl Binder<'_> {
         Ok(Some(Arc::new(rules)))
     }
 
-    /// A condition over VALUE.
+    /// Binds a domain's CHECK condition over VALUE.
     pub fn domain_check(&mut self, base: SqlType, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let outer = self.aggregates.take();
@@ -67,7 +67,7 @@ impl Binder<'_> {
         Ok(condition)
     }
 
-    /// A value of the base type as one of the type that was declared.
+    /// Coerces a value of the base type to the declared type, adding the domain's constraint checks if there are any.
     pub(super) fn value_of_declared(
         &mut self,
         typed: Typed,
@@ -85,7 +85,7 @@ impl Binder<'_> {
         let Some(rules) = declared.map(|info| self.domain_rules(info)).transpose()?.flatten() else {
             return Ok(typed);
         };
-        // A domain that was given a collation gives it to its values.
+        // A domain with a COLLATE clause passes that collation to its values.
         let own = declared.and_then(|info| info.domain()).map(|domain| domain.base.collation);
         let ty = match own.filter(|own| !own.is_default()) {
             Some(own) => typed.ty.with_collation(own),
@@ -97,7 +97,7 @@ impl Binder<'_> {
         Ok(Typed { expr: Expr::Domain(Box::new(typed.expr), rules), ty, ..typed })
     }
 
-    /// A DEFAULT of a domain as it is made.
+    /// Validates the DEFAULT expression of a domain that is being defined.
     pub fn domain_default(&mut self, name: &str, domain: &DomainInfo, value: &ast::Expr) -> SqlResult<()> {
         let typed = self.expr(value, &Scope::default())?;
         self.assign(typed, &ColumnInfo::of_type(name, domain.base)).map(|_| ())

@@ -1,4 +1,4 @@
-//! Expressions.
+//! Binds scalar expressions.
 
 use sextant_catalog::limits::PARAMETERS_MAX;
 use sextant_parser::ast;
@@ -45,7 +45,7 @@ impl Binder<'_> {
             ExprKind::ArrayQuery(query) => self.array_of_query(query, scope),
             ExprKind::Exists(query) => {
                 let (bound, args) = self.subquery(query, scope)?;
-                // What the rows have does not matter, and is not computed.
+                // EXISTS ignores the select list, so do not evaluate it.
                 let rel = match bound.rel {
                     Rel::Project(rows, _) => Rel::Project(rows, Vec::new()),
                     rows => rows,
@@ -88,7 +88,6 @@ impl Binder<'_> {
         }
     }
 
-    /// Several expressions.
     pub(super) fn exprs(&mut self, exprs: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Typed>> {
         exprs.iter().map(|expr| self.expr(expr, scope)).collect()
     }
@@ -107,7 +106,7 @@ impl Binder<'_> {
     }
 
     fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
-        // schema.table.column names a table of the scope by its table alone.
+        // In `schema.table.column`, only the table name is matched against the scope.
         let (table, column) = match names {
             [column] => (None, column),
             [table, column] | [_, table, column] | [_, _, table, column] => (Some(table.as_str()), column),
@@ -129,7 +128,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `t.*` where one value is wanted: the whole row.
+    /// Binds `t.*` as a whole-row value, in a place that requires a single value.
     fn star(&mut self, names: &[String], scope: &Scope) -> SqlResult<Typed> {
         let table = names.last().map(String::as_str).unwrap_or_default();
         if let Some(row) = self.whole_row(table, scope) {
@@ -169,14 +168,14 @@ impl Binder<'_> {
         self.value_of_declared(Typed::new(Expr::Param(n - 1), ty), of.as_deref())
     }
 
-    /// `a AND b AND c`, or with OR.
+    /// Binds a chain of AND or of OR conditions.
     fn conditions(&mut self, conditions: &[ast::Expr], is_and: bool, scope: &Scope) -> SqlResult<Typed> {
         let clause = if is_and { "AND" } else { "OR" };
         let mut parts = Vec::with_capacity(conditions.len());
         for condition in conditions {
             let typed = self.expr(condition, scope)?;
             match self.condition(typed, clause)? {
-                // What stood in parentheses becomes flat, too.
+                // Flatten parenthesized chains of the same operator.
                 Expr::And(inner) if is_and => parts.extend(inner),
                 Expr::Or(inner) if !is_and => parts.extend(inner),
                 other => parts.push(other),
@@ -199,7 +198,7 @@ impl Binder<'_> {
         self.value_of_declared(typed, of.user.as_deref())
     }
 
-    /// Words that are functions without parentheses.
+    /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.
     fn keyword(&mut self, value: KeywordValue) -> SqlResult<Typed> {
         use KeywordValue as K;
         let name = match value {
@@ -237,7 +236,7 @@ impl Binder<'_> {
         let operand = operand.map(|e| self.expr(e, scope)).transpose()?;
         let (mut whens, mut arms) = (Vec::with_capacity(conditions.len()), Vec::new());
         let mut results = Vec::with_capacity(conditions.len() + 1);
-        // ELSE counts first for the type, as in PostgreSQL.
+        // As in PostgreSQL, the ELSE branch is considered first when choosing the result type.
         results.push(constant(Datum::Null, SqlType::UNKNOWN));
         for (condition, result) in conditions {
             let when = self.expr(condition, scope)?;
@@ -276,7 +275,7 @@ pub(super) fn constant(datum: Datum, ty: SqlType) -> Typed {
     Typed::new(Expr::Const(datum), ty)
 }
 
-/// A number that is no int4 as it was written; with its sign it may be one: -2147483648.
+/// Binds a numeric literal that the lexer did not accept as int4. With its sign it may still fit, as -2147483648 does.
 fn number(text: &str) -> SqlResult<Typed> {
     if let Ok(n) = text.parse::<i32>() {
         return Ok(constant(Datum::Int4(n), SqlType::INT4));

@@ -1,20 +1,21 @@
-//! The names of output columns that have no alias, as PostgreSQL's `FigureColname` finds them.
+//! Chooses names for output columns that have no alias, like PostgreSQL's `FigureColname`.
 
 use sextant_parser::ast::{Expr, ExprKind, KeywordValue, Literal, Query, QueryBody};
 
-/// The name of an output column that has no alias.
+/// Returns the name of an output column that has no alias.
 pub(super) fn output_name(expr: &Expr) -> String {
     figured_name(expr).unwrap_or_else(|| UNNAMED.to_owned())
 }
 
-/// The name that an expression suggests.
+/// Returns the column name that an expression implies, if any.
 pub fn figured_name(expr: &Expr) -> Option<String> {
     figure(expr).map(|(name, _)| name)
 }
 
 const UNNAMED: &str = "?column?";
 
-/// A name, and whether it is a good one: a type's name gives way to a better one around it.
+/// Returns a name and whether it is a strong one. A weak name, such as a type name, is replaced by that of an enclosing cast or
+/// CASE.
 fn figure(expr: &Expr) -> Option<(String, bool)> {
     let good = |name: &str| Some((name.to_owned(), true));
     let weak = |name: &str| Some((name.to_owned(), false));
@@ -49,7 +50,7 @@ fn figure(expr: &Expr) -> Option<(String, bool)> {
     }
 }
 
-/// The name of a query's first column; `None` for that of a star.
+/// Returns the name of a query's first column, or `None` if that column is `*`.
 fn first_column(query: &Query) -> Option<String> {
     match &query.body {
         QueryBody::Select(select) => {

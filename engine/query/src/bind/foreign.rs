@@ -1,5 +1,5 @@
-//! What foreign keys want of a change: the keys of the table that is changed and those that refer to it, and the same for
-//! every table whose rows their actions change in turn.
+//! Binds the foreign keys that a data-modifying statement must enforce: those on the target table and those that reference it, and
+//! recursively those of every table that referential actions modify.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,27 +12,27 @@ use super::{Binder, Rules, Triggers};
 use crate::expr::Expr;
 use crate::expr::cast::cast;
 
-/// Every table that a change may reach, by OID; without foreign keys there is none.
+/// The tables that a statement may reach through foreign keys, by OID. Empty if no foreign keys are involved.
 #[derive(Debug, Default)]
 pub struct Referential {
     pub tables: BTreeMap<u32, Linked>,
-    /// The triggers of these, of the table itself and of its partitions.
+    /// The triggers of the tables in `tables`, of the target table and of its partitions, by table OID.
     pub triggers: BTreeMap<u32, Arc<Triggers>>,
 }
 
-/// A table and its place among others.
+/// A table with its incoming and outgoing foreign keys.
 #[derive(Debug)]
 pub struct Linked {
     pub table: Arc<TableInfo>,
-    /// What a row goes through that an action changes.
+    /// The constraints and generated columns to apply to a row that a referential action modifies.
     pub rules: Rules,
-    /// The keys that refer to it.
+    /// The foreign keys that reference this table.
     pub referred: Vec<Arc<Link>>,
-    /// Its own keys.
+    /// The foreign keys defined on this table.
     pub refers: Vec<Arc<Link>>,
 }
 
-/// A foreign key with what it takes to follow it in both directions.
+/// A foreign key, with the tables and indexes needed to check it in both directions.
 #[derive(Debug)]
 pub struct Link {
     pub key: Arc<ForeignKeyInfo>,
@@ -40,19 +40,19 @@ pub struct Link {
     /// The table that the key was declared on: `child`, or a partitioned table above it.
     pub owner: Arc<TableInfo>,
     pub parent: Arc<TableInfo>,
-    /// The parent's index over the key.
+    /// The unique index on the referenced columns.
     pub index: Arc<IndexInfo>,
-    /// One of the child's whose leading columns are the key's.
+    /// An index of the referencing table whose leading columns are the foreign key's, if there is one.
     pub child_index: Option<Arc<IndexInfo>>,
     /// The DEFAULT of each of the key's columns, for SET DEFAULT.
     pub defaults: Vec<Expr>,
-    /// Of a partitioned parent.
+    /// Set if the referenced table is partitioned.
     below: Option<Below>,
-    /// The version of the catalog that describes the tables.
+    /// The catalog version from which the table descriptions were taken.
     pub catalog_version: u64,
 }
 
-/// Where the rows of a partitioned parent are, and the same key as it refers to each of these tables.
+/// The partitions of a referenced table, and one link of the same foreign key for each leaf partition.
 #[derive(Debug)]
 struct Below {
     partitions: Arc<Partitions>,
@@ -60,7 +60,7 @@ struct Below {
 }
 
 impl Link {
-    /// A key as the parent has it; `row` is the child's.
+    /// Extracts the key from a referencing row, converted to the types of the referenced columns.
     pub fn parent_key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
         let pairs = self.key.columns.iter().zip(&self.key.parent_columns);
         pairs
@@ -78,24 +78,25 @@ impl Link {
             .collect()
     }
 
-    /// The key of a row of the parent's.
+    /// Extracts the key from a row of the referenced table.
     pub fn key_of(&self, row: &[Datum]) -> Vec<Datum> {
         self.key.parent_columns.iter().map(|n| row[*n].clone()).collect()
     }
 
-    /// The same key as it refers to the table that has the parent's row with this key, if there is one.
+    /// Returns the link to the table or leaf partition that would hold the referenced row with this key.
     pub fn holder(&self, key: &[Datum]) -> Option<&Link> {
         let Some(below) = &self.below else { return Some(self) };
         let mut row = vec![Datum::Null; self.parent.columns.len()];
         for (n, value) in self.key.parent_columns.iter().zip(key) {
             row[*n] = value.clone();
         }
-        // Without a partition for it there is no such row.
+        // If no partition accepts the key, the referenced row cannot exist.
         let leaf = below.partitions.leaf(&row).ok()?;
         below.links.get(&leaf.oid).map(|link| &**link)
     }
 
-    /// The same for every partition of the parent. A row may be in any of them where an earlier release lost a bound.
+    /// Returns the links to all partitions of the referenced table. If an earlier release lost a partition bound, a row may be in
+    /// any of them.
     pub fn all_holders(&self) -> impl Iterator<Item = &Link> + Send {
         self.below.iter().flat_map(|below| below.links.values()).map(|link| &**link)
     }
@@ -113,14 +114,14 @@ fn as_key(value: &Datum, from: SqlType, to: SqlType) -> SqlResult<Datum> {
     cast(value, from, to.plain(), false, &Formatting::default())
 }
 
-/// Whether values of two types are compared as they are, so that an index of one finds the other.
+/// Whether values of two types compare without conversion, so that an index on one type can be searched with the other.
 pub fn same_keys(a: SqlType, b: SqlType) -> bool {
     let integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
     let string = |ty: SqlType| ty.is_string() && !ty.is_loose_string();
     a.oid == b.oid || (integer(a) && integer(b)) || (string(a) && string(b))
 }
 
-/// One of the table's indexes that leads to all rows with the same values in `columns`, where `orders` say which texts are the same.
+/// Finds an index that can look up all rows with given values in `columns`. `orders` defines text equality for each column.
 fn index_over(table: &TableInfo, columns: &[usize], orders: &[TextOrder]) -> Option<Arc<IndexInfo>> {
     let leads = |index: &&Arc<IndexInfo>| {
         let leading = index.columns.get(..columns.len());
@@ -134,7 +135,7 @@ fn index_over(table: &TableInfo, columns: &[usize], orders: &[TextOrder]) -> Opt
 }
 
 impl Binder<'_> {
-    /// What a change of the table's rows has to look at. Those tables are to be locked, too.
+    /// Collects the foreign keys and triggers that a modification of `table` involves, and records the table locks that they need.
     pub fn referential(
         &mut self,
         table: &Arc<TableInfo>,
@@ -143,7 +144,7 @@ impl Binder<'_> {
         self.linked(table, parts, |binder, key, table| binder.fires(binder.view.key_state(key, table)))
     }
 
-    /// The same with the keys that `counts` says yes to, for changes of a table.
+    /// Like `referential`, but includes only the foreign keys that `counts` accepts.
     pub fn linked(
         &mut self,
         table: &Arc<TableInfo>,
@@ -151,7 +152,7 @@ impl Binder<'_> {
         counts: fn(&Self, &ForeignKeyInfo, u32) -> bool,
     ) -> SqlResult<Referential> {
         let mut referential = Referential::default();
-        // Of a partitioned table its partitions have the rows.
+        // The rows of a partitioned table are stored in its leaf partitions.
         let mut todo = match parts {
             Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
             None => vec![table.clone()],
@@ -244,7 +245,8 @@ impl Binder<'_> {
         })
     }
 
-    /// The table that a key was made for: its partitions have it from there, and SET DEFAULT means that one's defaults.
+    /// Returns the table on which a foreign key was declared. Partitions inherit the key from that table, and SET DEFAULT uses its
+    /// defaults.
     fn first_with(&self, child: &Arc<TableInfo>, key: &ForeignKeyInfo) -> Arc<TableInfo> {
         let above = |table: &Arc<TableInfo>| {
             let parent = self.view.table(table.partition_of.as_ref()?.parent)?;
@@ -256,7 +258,7 @@ impl Binder<'_> {
         std::iter::successors(Some(child.clone()), above).last().unwrap_or_else(|| child.clone())
     }
 
-    /// The links to the tables that have the rows of a partitioned parent.
+    /// Builds one link for each leaf partition of a partitioned referenced table.
     fn below(
         &mut self,
         child: &Arc<TableInfo>,

@@ -1,4 +1,4 @@
-//! The frames of windows: which rows around the current one count.
+//! Binds window frame clauses (ROWS, RANGE and GROUPS).
 
 use sextant_parser::ast;
 use sextant_parser::ast::{FrameBound, FrameExclusion, FrameUnits};
@@ -10,7 +10,7 @@ use super::{Binder, Scope, Typed};
 use crate::expr::cast::Context;
 use crate::expr::{Comparison, Expr, cast};
 
-/// A frame.
+/// A bound window frame.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Frame {
     pub units: FrameUnits,
@@ -19,38 +19,38 @@ pub struct Frame {
     pub exclude: FrameExclusion,
 }
 
-/// One end of a frame.
+/// The start or end bound of a window frame.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Edge {
-    /// The end of the partition on its side.
+    /// UNBOUNDED PRECEDING for a start bound, UNBOUNDED FOLLOWING for an end bound.
     Unbounded,
     CurrentRow,
     Offset(Box<Offset>),
 }
 
-/// So many rows or groups, or such a distance, from the current row.
+/// An `offset PRECEDING` or `offset FOLLOWING` bound, in rows, peer groups or a value distance.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Offset {
     pub preceding: bool,
-    /// The same for all rows.
+    /// The offset, which is constant for all rows.
     pub by: Expr,
-    /// Of RANGE.
+    /// Set in RANGE mode only.
     pub distance: Option<Distance>,
 }
 
-/// How values are told to lie within a distance.
+/// The expressions that test whether a sort key lies within a RANGE offset.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Distance {
-    /// The farthest value, over the current row's and the offset.
+    /// Computes the boundary value from the current row's sort key (column 0) and the offset (column 1).
     pub limit: Expr,
-    /// Whether a value lies on the frame's side of it, over both.
+    /// Tests whether a sort key (column 0) is on the frame's side of the boundary value (column 1).
     pub within: Expr,
-    /// Whether the offset is below zero, over itself.
+    /// Tests whether the offset (column 0) is negative.
     pub negative: Expr,
 }
 
 impl Frame {
-    /// The expressions that give its offsets.
+    /// Returns the offset expressions of the frame's bounds.
     pub fn offsets(&self) -> impl Iterator<Item = &Expr> {
         [&self.start, &self.end].into_iter().filter_map(|edge| match edge {
             Edge::Offset(offset) => Some(&offset.by),
@@ -60,7 +60,7 @@ impl Frame {
 }
 
 impl Default for Frame {
-    /// From the start of the partition to the last row that is equal to the current one.
+    /// Returns the default frame: from the start of the partition to the last peer of the current row.
     fn default() -> Frame {
         Frame {
             units: FrameUnits::Range,
@@ -130,7 +130,7 @@ impl Binder<'_> {
         offset.map(|offset| Edge::Offset(Box::new(offset))).map_err(|error| self.placed(error, at))
     }
 
-    /// An offset of RANGE: the frame ends where the order's column is farther away than that.
+    /// Binds a RANGE offset. The frame ends where the ORDER BY value is farther than the offset from that of the current row.
     fn distance(&mut self, offset: Typed, by: &SortKey, preceding: bool, is_end: bool) -> SqlResult<Offset> {
         let ty = self.offset_type(by.ty, offset.ty)?;
         let offset = self.coerce(offset, ty, Context::Implicit)?;
@@ -146,7 +146,7 @@ impl Binder<'_> {
         Ok(Offset { preceding, by: offset.expr, distance })
     }
 
-    /// The type that an offset is taken as (`transformFrameOffset`).
+    /// Chooses the type of a RANGE offset, like PostgreSQL's `transformFrameOffset`.
     fn offset_type(&self, column: SqlType, given: SqlType) -> SqlResult<SqlType> {
         let known = offset_types(column);
         let refuse = |more: String| {
@@ -171,7 +171,7 @@ impl Binder<'_> {
     }
 }
 
-/// What can be an offset from values of a type (the `in_range` functions of its B-tree operator class).
+/// Returns the offset types allowed for a sort column's type (the `in_range` functions of its B-tree operator class).
 fn offset_types(column: SqlType) -> Vec<SqlType> {
     const INTERVAL: u32 = 1186;
     const TIMES: [u32; 3] = [1083, 1266, INTERVAL];

@@ -1,4 +1,4 @@
-//! FROM: tables, subqueries, functions, VALUES and joins.
+//! Binds the FROM clause: tables, subqueries, functions, VALUES and joins.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -22,13 +22,13 @@ use crate::expr::{Call, Comparison, EvalCx, Expr};
 use crate::system::SystemRelation;
 use crate::{functions, system};
 
-/// `2202H`: an argument that a TABLESAMPLE method does not take.
+/// `2202H`: invalid argument for a TABLESAMPLE method.
 const INVALID_SAMPLE: &str = "2202H";
 
-/// How many relations an item joins.
+/// Counts the relations that a FROM item joins.
 pub(super) fn relations(item: &FromItem) -> usize {
     let (mut item, mut count) = (item, 1);
-    // A chain is deep on the left.
+    // Join chains are left-deep, so iterate on the left side.
     while let FromItem::Join { left, right, .. } = item {
         count += relations(right);
         item = left;
@@ -37,7 +37,7 @@ pub(super) fn relations(item: &FromItem) -> usize {
 }
 
 impl Binder<'_> {
-    /// The relation that FROM describes, and its columns.
+    /// Binds a FROM clause, and returns its relation and columns.
     pub(super) fn from(&mut self, from: &[FromItem], locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
         let count = from.iter().map(relations).sum();
         limits::check(count, limits::RELATIONS_MAX, "too many relations in one FROM clause")?;
@@ -56,7 +56,7 @@ impl Binder<'_> {
         Ok(result.unwrap_or((Rel::One, Scope::default())))
     }
 
-    /// An item that may look at those before it, and what it looks at.
+    /// Binds a FROM item that may reference the preceding items. Also returns its lateral references.
     fn beside_it(
         &mut self,
         left: &Scope,
@@ -121,7 +121,7 @@ impl Binder<'_> {
         }
     }
 
-    /// TABLESAMPLE: each row with a probability. SYSTEM chooses rows, too, not pages.
+    /// Binds TABLESAMPLE as a filter that keeps each row with the given probability. SYSTEM also samples rows, not pages.
     fn sample(&mut self, rel: Rel, sample: &ast::TableSample) -> SqlResult<Rel> {
         if let Rel::Partitions { of, inputs, width } = rel {
             let sampled = |input: Rel| match input {
@@ -161,7 +161,7 @@ impl Binder<'_> {
             let message = "sample percentage must be between 0 and 100";
             return Err(SqlError::new(INVALID_SAMPLE, message));
         }
-        // With a seed each row has its chance by its place.
+        // With REPEATABLE, the random number is derived from the seed and the row ID.
         let (rel, random) = match (&sample.seed, rel) {
             (Some(seed), Rel::Table { table, alias, locking, with_id: false }) => {
                 let seed = self.expr(seed, &Scope::default())?;
@@ -189,7 +189,7 @@ impl Binder<'_> {
         })
     }
 
-    /// A chain of joins, from its left end on.
+    /// Binds a chain of joins from left to right.
     fn joins(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
         let mut chain = Vec::new();
         let mut first = item;
@@ -251,7 +251,7 @@ impl Binder<'_> {
         } else if !swap {
             Rel::Join { kind, left: left_rel, right: right_rel, on }
         } else {
-            // The sides are exchanged below, and put back in order above.
+            // Run a RIGHT JOIN as a LEFT JOIN with swapped inputs, then restore the column order with a projection.
             let (l, r) = widths;
             let on = on.map(|mut on| {
                 on.shift_columns(&|n| if n < l { n + r } else { n - l });
@@ -268,7 +268,7 @@ impl Binder<'_> {
         Ok((Rel::Project(Box::new(rel), columns), scope))
     }
 
-    /// The condition of a join, and the columns that it adds to those of both sides.
+    /// Binds a join condition. Also returns the merged columns that USING or NATURAL appends to those of both sides.
     fn join_condition(
         &mut self,
         condition: &JoinCondition,
@@ -308,7 +308,7 @@ impl Binder<'_> {
             let equal = self.compare(Comparison::Eq, left_column.clone(), right_column.clone())?;
             parts.push(equal.expr);
             [a, b].into_iter().for_each(|n| self.note_column(&scope.columns[n]));
-            // The joined column has the common type of both. The side that an outer join keeps gives its value.
+            // The merged column has the common type of both sides. In an outer join, its value comes from the preserved side.
             let either = self.coalesce(vec![left_column, right_column])?;
             let has_type = |n: usize| scope.columns[n].ty.oid == either.ty.oid;
             let is_right = swap || kind == JoinKind::Inner && !has_type(a) && has_type(b);
@@ -384,7 +384,7 @@ impl Binder<'_> {
         aliased((rel, scope), alias)
     }
 
-    /// The relations of large objects, which are read from their tables.
+    /// Binds the large object catalogs, which are read from their underlying tables.
     fn of_objects(
         &mut self,
         relation: &'static SystemRelation,
@@ -396,7 +396,7 @@ impl Binder<'_> {
         let mut values = Vec::with_capacity(relation.columns.len());
         for (n, (_, ty)) in relation.columns.iter().enumerate() {
             let value = scope.typed(n);
-            // What was given is kept by the numbers of roles.
+            // ACLs are stored with role OIDs and must be converted for display.
             values.push(if value.ty.oid == ty.oid {
                 value.expr
             } else {
@@ -407,7 +407,7 @@ impl Binder<'_> {
         Ok((Rel::Project(Box::new(rows), values), scope))
     }
 
-    /// A table that is read, and locked as `locks` want it under the name that it is shown by.
+    /// Binds a table scan, with the row locking that `locks` specifies for the alias `shown`.
     pub(super) fn rows_of_table(
         &mut self,
         (name, only): (&ast::ObjectName, bool),
@@ -452,7 +452,7 @@ fn of_system(relation: &'static SystemRelation, table: &str) -> (Rel, Scope) {
     (Rel::System(relation), Scope { columns, ..Scope::default() })
 }
 
-/// The right side of a RIGHT or FULL join with its arguments, which may come from the queries around but not from the left side.
+/// Binds the arguments of the right side of a RIGHT or FULL join. They may reference enclosing queries, but not the left side.
 fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlResult<Box<Rel>> {
     let mut columns = Vec::new();
     args.iter().for_each(|arg| arg.columns(&mut columns));
@@ -467,7 +467,7 @@ fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlRe
     Ok(Box::new(Rel::Apply { kind: JoinKind::Inner, left: Box::new(Rel::One), right, args, on: None }))
 }
 
-/// A column that USING names, on one side of a join.
+/// Finds a USING column on one side of a join.
 fn side_column(scope: &Scope, side: Range<usize>, name: &str, which: &str) -> SqlResult<usize> {
     let mut found = side.filter(|n| scope.columns[*n].name == name && !scope.columns[*n].merged);
     match (found.next(), found.next()) {
@@ -484,7 +484,7 @@ fn side_column(scope: &Scope, side: Range<usize>, name: &str, which: &str) -> Sq
     }
 }
 
-/// What is missing may be there, but not for a query that is not LATERAL.
+/// Improves the "missing FROM-clause entry" error when the table exists but is not visible without LATERAL.
 fn not_from_here(error: SqlError, left: &Scope) -> SqlError {
     let is_missing =
         |c: &&ScopeColumn| error.message == format!("missing FROM-clause entry for table \"{}\"", c.table);
@@ -504,7 +504,7 @@ fn not_from_here(error: SqlError, left: &Scope) -> SqlError {
     }
 }
 
-/// Whether an item may look at those before it: functions do without being asked to.
+/// Whether a FROM item may reference the preceding items. Functions may do so even without LATERAL.
 fn may_look_left(item: &FromItem) -> bool {
     match item {
         FromItem::Function { .. } => true,
@@ -514,7 +514,7 @@ fn may_look_left(item: &FromItem) -> bool {
     }
 }
 
-/// A sequence as a table: one row that says where it stands.
+/// Binds a sequence as a one-row table that shows its current state.
 fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
     let asked = |function: &'static functions::Function| {
         let args = vec![Expr::Const(Datum::Oid(sequence.oid))];
@@ -547,7 +547,7 @@ pub(super) fn of_columns(columns: &[crate::Column], table: &str) -> Scope {
     Scope { columns: columns.collect(), ..Scope::default() }
 }
 
-/// Gives the columns the names of an alias.
+/// Applies a table alias and its column names to a scope.
 pub(super) fn aliased((rel, mut scope): (Rel, Scope), alias: Option<&Alias>) -> SqlResult<(Rel, Scope)> {
     let Some(alias) = alias else { return Ok((rel, scope)) };
     let hidden = |c: &ScopeColumn| c.merged && !is_hidden(c);
@@ -557,7 +557,7 @@ pub(super) fn aliased((rel, mut scope): (Rel, Scope), alias: Option<&Alias>) -> 
     renamed((rel, scope), &alias.name, &alias.columns)
 }
 
-/// Gives the columns these names, as far as there are some.
+/// Renames the first columns of a scope to `names`.
 pub(super) fn renamed(
     (rel, mut scope): (Rel, Scope),
     table: &str,

@@ -1,7 +1,7 @@
-//! GROUP BY: keys, GROUPING SETS and its kin, and what of the query may be said of groups.
+//! Binds GROUP BY, including GROUPING SETS, ROLLUP and CUBE, and checks that the query uses only grouped or aggregated columns.
 //!
-//! Of several sets each makes groups of its own. The input's rows are joined with the numbers of the sets, and the number is one
-//! more key; where a set does not group by a key, that key is NULL.
+//! With several grouping sets, the input is cross-joined with the set numbers, and the set number becomes an extra key. A key is
+//! NULL in each set that does not group by it.
 
 use std::borrow::Cow;
 
@@ -16,16 +16,16 @@ use super::{AggregateCall, Binder, Scope, ScopeColumn, Typed};
 use crate::expr::{Call, Expr};
 use crate::functions;
 
-/// Sets that a query may group by, and expressions of a CUBE: as many as PostgreSQL allows.
+/// The maximum number of grouping sets, and of CUBE elements. Both match PostgreSQL's limits.
 const SETS_MAX: usize = 4096;
 const CUBE_MAX: usize = 12;
-/// Arguments of GROUPING.
+/// The maximum number of arguments of GROUPING.
 const ARGS_MAX: usize = 31;
 
-/// What a query groups by.
+/// A bound GROUP BY clause.
 pub(super) struct Grouping {
     keys: Vec<(Expr, SqlType)>,
-    /// The keys of each set; one set of all keys for a plain GROUP BY.
+    /// The indexes into `keys` of each grouping set. A plain GROUP BY has one set with all keys.
     sets: Vec<Vec<usize>>,
 }
 
@@ -62,7 +62,7 @@ impl Binder<'_> {
         Ok(grouping)
     }
 
-    /// The sets that an item stands for.
+    /// Expands a GROUP BY item into grouping sets.
     fn sets(
         &mut self,
         item: &GroupingItem,
@@ -106,7 +106,7 @@ impl Binder<'_> {
         })
     }
 
-    /// The keys that an expression stands for: `(a, b)` is two.
+    /// Adds the keys of a grouping expression to `keys` and returns their indexes. `(a, b)` is two keys.
     fn group_keys(
         &mut self,
         expr: &ast::Expr,
@@ -132,7 +132,7 @@ impl Binder<'_> {
     }
 
     fn group_key(&mut self, expr: &ast::Expr, outputs: &[Output], scope: &Scope) -> SqlResult<Typed> {
-        // A column of the input comes before a name of the select list here.
+        // In GROUP BY, an input column takes precedence over an output column of the same name.
         let bound = match self.expr(expr, scope) {
             Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => typed,
             other => match self.output_reference(expr, outputs, "GROUP BY")? {
@@ -149,7 +149,7 @@ impl Binder<'_> {
         self.known(bound)
     }
 
-    /// Makes groups of a relation's rows, and rewrites what the query says of them.
+    /// Adds the aggregation to `rel`, and rewrites `exprs` to refer to its output.
     pub(super) fn group(
         &self,
         rel: Rel,
@@ -161,7 +161,7 @@ impl Binder<'_> {
         let mut looked_at = Vec::new();
         exprs.iter().map(|expr| &**expr).chain(sets.args()).for_each(|expr| expr.columns(&mut looked_at));
         self.add_dependent(&mut grouping, &looked_at, scope);
-        // What is grouped by runs before the groups are made.
+        // Set-returning functions in the grouping keys are evaluated before grouping.
         let width = rel.width();
         let rel = sets.run_for(rel, grouping.keys.iter().map(|(key, _)| key));
         grouping.keys.iter_mut().for_each(|(key, _)| sets.settle(key));
@@ -179,7 +179,7 @@ impl Binder<'_> {
         grouping.apply(rel, calls, &scope)
     }
 
-    /// Columns of a table whose primary key is grouped by are grouped by too, if they are looked at.
+    /// Adds, as extra keys, the referenced columns that are functionally dependent on a grouped primary key.
     fn add_dependent(&self, grouping: &mut Grouping, columns: &[usize], scope: &Scope) {
         for n in columns.iter().copied() {
             let column = &scope.columns[n];
@@ -200,7 +200,7 @@ impl Binder<'_> {
             };
             let is_there = grouping.keys.iter().any(|(e, _)| *e == Expr::Column(n));
             if !is_there && key.columns.iter().all(is_grouped) {
-                // One value a group: what orders it does not matter.
+                // The column has one value per group, so its collation does not matter.
                 grouping.keys.push((Expr::Column(n), column.ty.told_apart()));
                 let at = grouping.keys.len() - 1;
                 grouping.sets.iter_mut().for_each(|set| set.push(at));
@@ -208,7 +208,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `GROUPING(a, b)`.
+    /// Binds `GROUPING(a, b)`.
     pub(super) fn grouping_call(&mut self, args: &[ast::Expr], scope: &Scope) -> SqlResult<Typed> {
         if args.len() > ARGS_MAX {
             let message = format!("GROUPING must have fewer than {} arguments", ARGS_MAX + 1);
@@ -236,19 +236,19 @@ fn check_sets(count: usize) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, message))
 }
 
-/// 42803: GROUPING of what is not grouped by.
+/// Returns the error (42803) for a GROUPING argument that is not a grouping expression.
 pub(super) fn ungrouped() -> SqlError {
     let message = "arguments to GROUPING must be grouping expressions of the associated query level";
     SqlError::new(sqlstate::GROUPING_ERROR, message)
 }
 
 impl Grouping {
-    /// Columns of the output before the aggregates.
+    /// Returns the number of output columns that precede the aggregates.
     fn width(&self) -> usize {
         self.keys.len() + usize::from(self.sets.len() > 1)
     }
 
-    /// Rewrites an expression over the input into one over the aggregation's output. 42803 for a column that is neither
+    /// Rewrites an expression over the input into one over the aggregation's output. Fails with 42803 for a column that is neither
     /// grouped nor aggregated.
     fn regroup(&self, expr: &mut Expr, scope: &Scope) -> SqlResult<()> {
         if let Some(n) = self.keys.iter().position(|(key, _)| key == expr) {
@@ -288,7 +288,8 @@ impl Grouping {
         Ok(())
     }
 
-    /// What GROUPING says: a bit for each of the keys that the row's set does not group by, that of the last one lowest.
+    /// Builds the result of GROUPING: a bit mask of the arguments that the row's grouping set omits. The last argument is the
+    /// lowest bit.
     fn missing_keys(&self, args: &[Expr]) -> SqlResult<Expr> {
         let place = |arg: &Expr| self.keys.iter().position(|(key, _)| key == arg).ok_or_else(ungrouped);
         let places = args.iter().map(place).collect::<SqlResult<Vec<usize>>>()?;
@@ -310,7 +311,7 @@ impl Grouping {
         })))
     }
 
-    /// The groups of the input's rows: their keys, with several sets the number of the set, then the aggregates.
+    /// Builds the aggregation. Its output is the keys, then the set number if there are several sets, then the aggregates.
     fn apply(self, mut input: Rel, mut calls: Vec<AggregateCall>, scope: &Scope) -> SqlResult<Rel> {
         for direct in calls.iter_mut().flat_map(|call| &mut call.direct) {
             self.regroup(direct, scope).map_err(|error| {

@@ -1,4 +1,4 @@
-//! INSERT.
+//! Binds INSERT.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use super::view::{Target, Verb};
 use super::{Binder, Check, Guards, Scope, Typed};
 use crate::expr::Expr;
 
-/// Where the rows of an INSERT come from; each is as wide as the table, converted and with defaults filled in.
+/// The source rows of an INSERT. Each row has all of the table's columns, coerced to their types and with defaults filled in.
 #[derive(Debug)]
 pub enum Source {
     Values(Vec<Vec<Expr>>),
@@ -35,21 +35,21 @@ pub struct BoundInsert {
     pub source: Source,
     pub conflict: Option<OnConflict>,
     pub returning: Returning,
-    /// What the views that it goes through want of new rows.
+    /// The WITH CHECK OPTION conditions of the views that the statement writes through.
     pub view_checks: Vec<Check>,
     pub guards: Guards,
 }
 
-/// What an INSERT gives values for.
+/// The target column list of an INSERT.
 pub(super) struct Into<'a> {
     target: &'a Target,
-    /// The columns, by their places in the target's scope, each with the part of it that is meant.
+    /// Each column's position in the target's scope, with the path to the assigned element or field.
     columns: Vec<(usize, &'a [PathStep])>,
-    /// They were named.
+    /// Whether the statement has an explicit column list.
     named: bool,
-    /// OVERRIDING SYSTEM VALUE (true), USER VALUE (false).
+    /// `Some(true)` for OVERRIDING SYSTEM VALUE, `Some(false)` for OVERRIDING USER VALUE.
     overriding_system: Option<bool>,
-    /// What the table's columns get otherwise.
+    /// The default expression of each table column.
     pub(super) defaults: Vec<Expr>,
 }
 
@@ -62,7 +62,7 @@ impl<'a> Into<'a> {
     ) -> SqlResult<Into<'a>> {
         let mut defaults = binder.unused(|binder| binder.defaults(&target.table))?;
         for (n, value) in target.defaults() {
-            // What a view says instead is a value of the user's.
+            // A view's column default counts as an explicit value, which a generated column does not accept.
             if target.table.columns[*n].generated {
                 refuse_generated(&target.table.columns[*n])?;
             }
@@ -77,7 +77,7 @@ impl<'a> Into<'a> {
         })
     }
 
-    /// Gives the column at place `at` its value in `row`, unless the system's stays.
+    /// Stores the value of target column `at` in `row`, unless OVERRIDING USER VALUE discards it.
     fn set(
         &self,
         binder: &mut Binder<'_>,
@@ -109,7 +109,7 @@ impl<'a> Into<'a> {
         Ok(())
     }
 
-    /// A row of these values, which look at no more than `sight`.
+    /// Binds `values` in the scope `sight` and builds a full table row from them.
     pub(super) fn row(
         &self,
         binder: &mut Binder<'_>,
@@ -120,7 +120,7 @@ impl<'a> Into<'a> {
         self.row_of(binder, (values, given), sight)
     }
 
-    /// The same of values that are bound.
+    /// Builds a full table row from values that are already bound.
     fn row_of(
         &self,
         binder: &mut Binder<'_>,
@@ -136,7 +136,7 @@ impl<'a> Into<'a> {
                     let expr = sight.place(self.target, typed.expr);
                     self.set(binder, &mut row, at, Typed { expr, ..typed }, sight)?;
                 }
-                // A view's column must have one of the table's behind it all the same.
+                // Even for DEFAULT, a view column must map to a table column.
                 Given::Default => match self.columns[at] {
                     (place, []) => {
                         self.target.column(place)?;
@@ -150,7 +150,7 @@ impl<'a> Into<'a> {
         Ok(row)
     }
 
-    /// Refuses too many values, and too few for columns that were named: others get their defaults.
+    /// Rejects too many values, or too few for an explicit column list. Without a list, the remaining columns get their defaults.
     fn check_width(&self, given: usize) -> SqlResult<()> {
         let wanted = self.columns.len();
         if given > wanted {
@@ -162,7 +162,7 @@ impl<'a> Into<'a> {
         if !self.target.is_view() {
             return Ok(());
         }
-        // Several columns of a view may be the same one of its table.
+        // Several view columns may map to the same table column.
         let mut known = Vec::new();
         let whole = self.columns[..given].iter().filter(|(_, path)| path.is_empty());
         for n in whole.filter_map(|(place, _)| self.target.column(*place).ok()) {
@@ -227,7 +227,7 @@ impl Binder<'_> {
         into.check_width(bound.columns.len())?;
         let mut row = into.defaults.clone();
         for (n, given) in bound.columns.iter().enumerate() {
-            // Literals and parameters that have no type yet get the column's.
+            // Untyped literals and parameters take the type of the target column.
             let value = match open_output(&bound.rel, n) {
                 Some(literal) if given.ty.oid == oids::UNKNOWN => Typed::new(literal.clone(), given.ty),
                 _ if given.ty.oid == oids::UNKNOWN => Typed::new(Expr::Column(n), SqlType::TEXT),
@@ -239,7 +239,7 @@ impl Binder<'_> {
         Ok(Source::Query(Rel::Project(Box::new(bound.rel), row)))
     }
 
-    /// VALUES with one row, which is a select list: functions in it may give rows.
+    /// Binds single-row VALUES, which acts as a select list and so may contain set-returning functions.
     fn insert_one(&mut self, values: &[ast::Expr], into: &Into<'_>, sight: &Sight) -> SqlResult<Source> {
         let outer = self.sets.replace(Vec::new());
         let row = into.row(self, values, sight);
@@ -253,13 +253,13 @@ impl Binder<'_> {
         Ok(Source::Query(Rel::Project(Box::new(rel), row)))
     }
 
-    /// The columns that an INSERT names, or all, by their place in the target's scope.
+    /// Resolves the column list of an INSERT to positions in the target's scope. An empty list means all columns.
     fn insert_columns<'a>(
         &self,
         target: &Target,
         named: &'a [ast::ColumnTarget],
     ) -> SqlResult<Vec<(usize, &'a [PathStep])>> {
-        // Several parts of one column are no repetition.
+        // Assigning several elements or fields of one column does not count as a duplicate.
         let is_again = |n: usize| {
             let same = |other: &ast::ColumnTarget| other.name == named[n].name && !other.path.is_empty();
             !named[n].path.is_empty() && named[..n].iter().any(same)
@@ -279,12 +279,12 @@ impl Binder<'_> {
         named.iter().map(place).collect()
     }
 
-    /// What each column gets when nothing is said about it.
+    /// Binds the default expression of every column.
     pub fn defaults(&mut self, table: &TableInfo) -> SqlResult<Vec<Expr>> {
         table.columns.iter().map(|column| self.default_of(column)).collect()
     }
 
-    /// What columns get that a COPY does not bring, where it may bring those that it does.
+    /// Binds the defaults of the columns that COPY FROM omits, and requires the INSERT privilege on the `given` columns.
     pub fn defaults_beside(&mut self, table: &TableInfo, given: &[usize]) -> SqlResult<Vec<(usize, Expr)>> {
         let way = WayThrough(vec![(self.use_relation(table.oid, Rights::INSERT), None)]);
         given.iter().for_each(|n| self.use_written(&way, *n, Rights::INSERT));
@@ -292,7 +292,7 @@ impl Binder<'_> {
         others.map(|(n, column)| Ok((n, self.default_of(column)?))).collect()
     }
 
-    /// A column's DEFAULT, converted to its type.
+    /// Binds a column's DEFAULT and coerces it to the column's type.
     pub fn default_of(&mut self, column: &ColumnInfo) -> SqlResult<Expr> {
         if column.dropped || column.generated {
             return Ok(Expr::Const(Datum::Null));
@@ -304,12 +304,12 @@ impl Binder<'_> {
                 Some(text) => {
                     binder.expr(&sextant_catalog::stored_expr::expression(text)?, &Scope::default())?
                 }
-                // A domain may refuse it.
+                // NULL is coerced too, because a domain may reject it.
                 None => Typed::new(Expr::Const(Datum::Null), column.ty),
             };
             binder.assign(typed, column)
         };
-        // The values of an identity column are drawn for everybody.
+        // An identity column needs no privileges on its sequence.
         let expr = self.unused(|binder| binder.stored(bind)).map_err(|error| match text {
             Some(_) => error.within(format!("default value of column \"{}\"", column.name)),
             None => error,
@@ -318,7 +318,7 @@ impl Binder<'_> {
         Ok(expr)
     }
 
-    /// A new DEFAULT of a column, in the statement's text.
+    /// Binds a new DEFAULT expression that a DDL statement specifies for a column.
     pub fn new_default(&mut self, column: &ColumnInfo, value: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         self.no_aggregate = "aggregate functions are not allowed in DEFAULT expressions";
@@ -327,7 +327,7 @@ impl Binder<'_> {
         self.assign(typed, column)
     }
 
-    /// A value, or DEFAULT.
+    /// Binds a value that may be the keyword DEFAULT.
     pub(super) fn given(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Given> {
         match expr.kind {
             ExprKind::Default => Ok(Given::Default),
@@ -335,7 +335,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The same of a list, in which `row.*` is all fields of a row.
+    /// Binds a list of values that may include DEFAULT, expanding `row.*`.
     fn all_given(&mut self, values: &[ast::Expr], scope: &Scope) -> SqlResult<Vec<Given>> {
         let mut all = Vec::with_capacity(values.len());
         for value in values {
@@ -348,14 +348,14 @@ impl Binder<'_> {
     }
 }
 
-/// Columns by name, in the order given; all columns when there are no names.
+/// Resolves column names to positions, in the order given. An empty list means all columns.
 pub fn columns_named(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
     let names: Vec<&str> = named.iter().map(String::as_str).collect();
     let all = table.live_columns().map(|(n, _)| n);
     chosen(all, |name| table.column(name), &table.name, &names).map_err(|(_, error)| error)
 }
 
-/// An error comes with the place of the name among those that were given.
+/// Resolves column names and rejects duplicates. An error includes the index of the offending name in `named`.
 fn chosen(
     all: impl Iterator<Item = usize>,
     find: impl Fn(&str) -> Option<usize>,
@@ -377,7 +377,7 @@ fn chosen(
     Ok(found)
 }
 
-/// The literal or parameter without a type that is a column of a query.
+/// Returns the literal or parameter that forms output column `n` of a query, so that the caller can assign its type.
 fn open_output(rel: &Rel, n: usize) -> Option<&Expr> {
     match rel {
         Rel::Sort(input, _) | Rel::Limit { input, .. } | Rel::Filter(input, _) => open_output(input, n),
@@ -390,7 +390,7 @@ fn open_output(rel: &Rel, n: usize) -> Option<&Expr> {
     }
 }
 
-/// What is given for a column whose values are not the user's.
+/// Rejects an inserted value for a generated column or a GENERATED ALWAYS identity column.
 fn refuse_generated(column: &ColumnInfo) -> SqlResult<()> {
     let refused = refuse(column, |name| format!("cannot insert a non-DEFAULT value into column \"{name}\""));
     refused.map_err(|error| match column.identity {

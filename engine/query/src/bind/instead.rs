@@ -1,4 +1,4 @@
-//! Changes of a view's rows that triggers make in its place (INSTEAD OF): a query gives the rows that are meant.
+//! Binds INSERT, UPDATE and DELETE on views with INSTEAD OF triggers. A query produces the rows that are passed to the triggers.
 
 use std::sync::Arc;
 
@@ -17,22 +17,22 @@ use super::uses::WayThrough;
 use super::{Binder, BoundQuery, Scope, Triggers, Typed};
 use crate::expr::Expr;
 
-/// See the module.
+/// A bound statement that INSTEAD OF triggers carry out.
 #[derive(Debug)]
 pub struct BoundInstead {
     pub triggers: Arc<Triggers>,
     pub event: Events,
-    /// Gives the old row, and the new one behind it, as far as there are both; then what was found beside them.
+    /// Produces the old row and then the new row, each only if the event has one, followed by any joined columns.
     pub rel: Rel,
-    /// Over the row that the triggers gave, and what was found beside it.
+    /// RETURNING, over the row that the triggers returned and any joined columns.
     pub returning: Returning,
 }
 
-/// A view whose rows are changed by triggers, these, and what the change uses.
+/// A view with INSTEAD OF triggers, those triggers, and the statement's privilege requirements on the view.
 type Triggered = (Arc<ViewInfo>, Arc<Triggers>, WayThrough);
 
 impl Binder<'_> {
-    /// The view that a name means if triggers make such a change of it, and these.
+    /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`.
     fn made_by_triggers(&mut self, name: &ast::ObjectName, event: Events) -> SqlResult<Option<Triggered>> {
         if !self.view.has_triggers() {
             return Ok(None);
@@ -52,7 +52,7 @@ impl Binder<'_> {
         Ok(Some((view, triggers, way)))
     }
 
-    /// INSERT into a view with triggers for it.
+    /// Binds an INSERT into a view with an INSTEAD OF trigger. Returns `None` for any other target.
     pub fn insert_instead(&mut self, insert: &ast::Insert) -> SqlResult<Option<BoundInstead>> {
         let Some((view, triggers, way)) = self.made_by_triggers(&insert.table, Events::INSERT)? else {
             return Ok(None);
@@ -89,7 +89,7 @@ impl Binder<'_> {
         })
     }
 
-    /// UPDATE of a view with triggers for it.
+    /// Binds an UPDATE of a view with an INSTEAD OF trigger. Returns `None` for any other target.
     pub fn update_instead(&mut self, update: &ast::Update) -> SqlResult<Option<BoundInstead>> {
         let Some((view, triggers, way)) = self.made_by_triggers(&update.table.name, Events::UPDATE)? else {
             return Ok(None);
@@ -136,7 +136,7 @@ impl Binder<'_> {
                 let given = Typed::new(Expr::Column(width + n), bound.columns[width + n].ty);
                 row.push(binder.as_variable(given, column.ty)?);
             }
-            // The table's own columns come once more among all.
+            // The trailing `*` repeats the view's own columns, so skip them.
             row.extend((3 * width..bound.columns.len()).map(Expr::Column));
             let rel = Rel::Project(Box::new(bound.rel), row);
             let returning = binder.returning_row(&update.returning, &view, Some(&alias), &update.from)?;
@@ -144,7 +144,7 @@ impl Binder<'_> {
         })
     }
 
-    /// DELETE from a view with triggers for it.
+    /// Binds a DELETE from a view with an INSTEAD OF trigger. Returns `None` for any other target.
     pub fn delete_instead(&mut self, delete: &ast::Delete) -> SqlResult<Option<BoundInstead>> {
         let Some((view, triggers, _)) = self.made_by_triggers(&delete.table.name, Events::DELETE)? else {
             return Ok(None);
@@ -162,7 +162,7 @@ impl Binder<'_> {
         })
     }
 
-    /// RETURNING over a row of the view.
+    /// Binds RETURNING over a row of the view.
     fn returning_row(
         &mut self,
         items: &[ast::Target],
@@ -188,7 +188,7 @@ fn place(view: &ViewInfo, name: &str) -> SqlResult<usize> {
     view.columns.iter().position(is_it).ok_or_else(|| undefined_in(name, &view.name))
 }
 
-/// VALUES with what the view's columns have in the place of DEFAULT.
+/// Replaces each DEFAULT in a VALUES list with the view column's default.
 fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlResult<ast::Query> {
     let mut source = source.clone();
     let QueryBody::Values(rows) = &mut source.body else { return Ok(source) };
@@ -203,7 +203,7 @@ fn with_defaults(source: &ast::Query, view: &ViewInfo, places: &[usize]) -> SqlR
     Ok(source)
 }
 
-/// `SELECT alias.*, values FROM table, others WHERE condition`
+/// Builds `SELECT alias.*, values FROM table, others WHERE condition`.
 fn rows_meant(
     (relation, alias): (&ast::RelationName, Option<&ast::Alias>),
     shown: &str,
@@ -212,7 +212,7 @@ fn rows_meant(
     condition: Option<&ast::Expr>,
 ) -> ast::Query {
     let all = ast::Expr { kind: ExprKind::Star(vec![shown.to_owned()]), at: ast::At(0) };
-    // What is beside the table, for RETURNING.
+    // RETURNING may use the columns of the other relations.
     let beside = ast::Expr { kind: ExprKind::Star(Vec::new()), at: ast::At(0) };
     let beside = (!others.is_empty()).then_some(beside);
     let targets = std::iter::once(all).chain(values).chain(beside);

@@ -1,7 +1,7 @@
-//! FOR UPDATE and its kin: which tables of a FROM clause are locked, how, and where.
+//! Binds row locking clauses such as FOR UPDATE: which tables of a FROM clause are locked, in which mode, and where in the plan.
 //!
-//! The rows of a single table are locked as they are found. Above a join or a sort they are locked as they are given:
-//! each table carries the id of its row along in a column that no statement can name.
+//! The rows of a single table are locked during the scan. With a join or a sort, rows are locked above it as they are returned,
+//! and each table carries its row ID up in a hidden column.
 
 use std::collections::BTreeMap;
 
@@ -15,21 +15,21 @@ use super::rel::{LockMark, Marked, Rel, RowLocking};
 use super::{Binder, Scope, ScopeColumn};
 use crate::expr::Expr;
 
-/// The name of the column with a row's id. No identifier holds a zero byte.
+/// The name of the hidden row ID column. It cannot collide, because no identifier contains a zero byte.
 const ID_COLUMN: &str = "\0id";
-/// The name of the column with the table, of several, that a row is in.
+/// The name of the hidden column that identifies a row's partition or child table.
 const TABLE_COLUMN: &str = "\0table";
-/// The name of the column with the whole row of what has no ids.
+/// The name of the hidden column that holds a whole-row copy, for relations without row IDs.
 const COPY_COLUMN: &str = "\0copy";
 
 /// The locking clauses of a SELECT.
 pub(super) struct Locks<'a> {
     clauses: &'a [LockingClause],
-    /// Rows are locked above what FROM makes.
+    /// Whether rows are locked above the join or sort instead of during the scan.
     above: bool,
-    /// Rows say where they are, locked or not: a cursor is to find them again.
+    /// Whether rows carry their IDs, even if not locked, so that a cursor can find them again.
     places: bool,
-    /// The same for a statement that names `ctid` or its kin.
+    /// Whether rows carry their IDs because the statement mentions a system column such as `ctid`.
     named: bool,
 }
 
@@ -42,7 +42,7 @@ impl<'a> Locks<'a> {
         Locks { clauses: &[], above: false, places: false, named: false }
     }
 
-    /// Those of a SELECT; 0A000 where it gives something else than rows of tables.
+    /// Collects the locking clauses of a SELECT. Fails with 0A000 if its output rows do not correspond to table rows.
     pub(super) fn of_select(
         clauses: &'a [LockingClause],
         select: &ast::Select,
@@ -63,32 +63,32 @@ impl<'a> Locks<'a> {
         Ok(Locks { clauses, above: is_sorted || !is_single, places: false, named: false })
     }
 
-    /// The same for a cursor.
+    /// Also requests row IDs for a cursor.
     pub(super) fn with_places(self) -> Locks<'a> {
         Locks { places: true, ..self }
     }
 
-    /// The same for a statement that may name them.
+    /// Also requests row IDs if the statement may reference system columns.
     pub(super) fn naming_places(&self, named: bool) -> Locks<'a> {
         Locks { named, ..*self }
     }
 
-    /// Whether rows are given with their places.
+    /// Whether the query's output includes row IDs.
     pub(super) fn gives_places(&self) -> bool {
         self.above || self.places
     }
 
-    /// Nothing is wanted of the rows.
+    /// Whether neither row locks nor a cursor's row IDs are requested.
     pub(super) fn is_nothing(&self) -> bool {
         self.clauses.is_empty() && !self.places
     }
 
-    /// A cursor wants to know where rows are.
+    /// Whether a cursor needs the row IDs.
     pub(super) fn wants_places(&self) -> bool {
         self.places
     }
 
-    /// What was asked for, as messages name it.
+    /// Returns the locking clause as error messages spell it.
     pub(super) fn spelled(&self) -> &'static str {
         spelled(self.clauses.first().map_or(LockStrength::Update, |clause| clause.strength))
     }
@@ -97,7 +97,8 @@ impl<'a> Locks<'a> {
         self.clauses.is_empty()
     }
 
-    /// How the table of this name is locked: of several clauses the strongest lock, and NOWAIT before SKIP LOCKED.
+    /// Returns the lock mode for the table with this alias. Among several clauses the strongest lock wins, and NOWAIT overrides
+    /// SKIP LOCKED.
     pub(super) fn of(&self, alias: &str) -> Option<RowLocking> {
         let names = |clause: &&LockingClause| {
             clause.of.is_empty() || clause.of.iter().any(|name| name.name() == alias)
@@ -115,7 +116,7 @@ impl<'a> Locks<'a> {
         Some(RowLocking { lock, wait, skip_locked })
     }
 
-    /// A clause that says the same of all tables of a query that has this name.
+    /// Returns a clause that applies the locking of the subquery `alias` to all tables in that subquery.
     pub(super) fn clause_for(&self, alias: &str) -> Option<LockingClause> {
         let RowLocking { lock, wait, skip_locked } = self.of(alias)?;
         let strength = match lock {
@@ -132,7 +133,7 @@ impl<'a> Locks<'a> {
         Some(LockingClause { strength, of: Vec::new(), wait, at: ast::At(0) })
     }
 
-    /// A table of FROM, and its columns.
+    /// Builds the scan and the scope of a table in FROM, with locking and row IDs as required.
     pub(super) fn table(&self, table: std::sync::Arc<TableInfo>, alias: String) -> (Rel, Scope) {
         let mut scope = Scope::of_table(&table, &alias);
         let with_id = self.above || self.places || self.named;
@@ -143,17 +144,17 @@ impl<'a> Locks<'a> {
         (Rel::Table { table, alias, locking, with_id }, scope)
     }
 
-    /// How the tables in FROM are locked as they are found.
+    /// Returns the lock to take during the scan, or `None` if rows are locked later or not at all.
     pub(super) fn here(&self, alias: &str) -> Option<RowLocking> {
         if self.above { None } else { self.of(alias) }
     }
 
-    /// Whether rows of several tables say where they are.
+    /// Whether rows of a partitioned or inherited table carry their row ID and table OID.
     pub(super) fn marks_parts(&self) -> bool {
         self.above || self.named
     }
 
-    /// Refuses to lock what has no rows of its own, if a clause names it. A clause that names nothing does not mean it.
+    /// Rejects a clause whose OF list names a relation that cannot be locked. A clause without OF skips such relations.
     pub(super) fn refuse(&self, alias: &str, what: &str) -> SqlResult<()> {
         match self.clauses.iter().any(|clause| clause.of.iter().any(|name| name.name() == alias)) {
             true => Err(refused(format!("{} cannot be applied to {what}", self.spelled()))),
@@ -161,7 +162,7 @@ impl<'a> Locks<'a> {
         }
     }
 
-    /// Refuses what would not be found again under its name.
+    /// Rejects a FROM construct that hides table aliases, if rows must be locked above the join.
     pub(super) fn refuse_above(&self, what: &str) -> SqlResult<()> {
         match self.above {
             true => Err(refused(format!("{} together with {what} in FROM is not supported", self.spelled()))),
@@ -169,7 +170,7 @@ impl<'a> Locks<'a> {
         }
     }
 
-    /// Has what cannot be locked come along whole, where rows beside it may be judged again.
+    /// Adds a whole-row copy to a relation that cannot be locked, for rechecking the join after a locked row has changed.
     pub(super) fn copied(&self, (rel, mut scope): (Rel, Scope), alias: &str) -> (Rel, Scope) {
         if !self.above {
             return (rel, scope);
@@ -189,7 +190,7 @@ impl<'a> Locks<'a> {
         (Rel::Copied(Box::new(rel), alias.to_owned()), scope)
     }
 
-    /// Refuses to lock rows that an outer join may leave out.
+    /// Rejects locking on the nullable side of an outer join.
     pub(super) fn refuse_nullable(&self, side: &[ScopeColumn]) -> SqlResult<()> {
         if !self.is_empty() && side.iter().any(|c| c.name == ID_COLUMN && self.of(&c.table).is_some()) {
             let what = self.spelled();
@@ -198,7 +199,7 @@ impl<'a> Locks<'a> {
         Ok(())
     }
 
-    /// Refuses a clause that names what FROM does not have.
+    /// Rejects a clause that names a relation that is not in FROM.
     pub(super) fn check_names(&self, scope: &Scope) -> SqlResult<()> {
         for clause in self.clauses {
             let what = spelled(clause.strength);
@@ -219,7 +220,7 @@ impl<'a> Locks<'a> {
     }
 }
 
-/// A locking clause as messages name it.
+/// Returns a lock strength as error messages spell it.
 pub(crate) fn spelled(strength: LockStrength) -> &'static str {
     match strength {
         LockStrength::KeyShare => "FOR KEY SHARE",
@@ -229,7 +230,7 @@ pub(crate) fn spelled(strength: LockStrength) -> &'static str {
     }
 }
 
-/// The column with the ids of a table's rows.
+/// Returns the hidden column that holds a table's row IDs.
 pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
     ScopeColumn {
         table: alias.to_owned(),
@@ -241,29 +242,29 @@ pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
     }
 }
 
-/// The column with the OIDs of the tables that the rows of a divided one are in.
+/// Returns the hidden column that holds the OID of each row's partition or child table.
 pub(super) fn table_column(table: &TableInfo, alias: &str) -> ScopeColumn {
     ScopeColumn { name: TABLE_COLUMN.to_owned(), ..id_column(table, alias) }
 }
 
-/// True for the column with the ids of a table's rows.
+/// Whether this is the hidden row ID column.
 pub(super) fn is_id(column: &ScopeColumn) -> bool {
     column.name == ID_COLUMN
 }
 
-/// True for the one with the tables that they are in.
+/// Whether this is the hidden table OID column.
 pub(super) fn is_table(column: &ScopeColumn) -> bool {
     column.name == TABLE_COLUMN
 }
 
-/// True for a column that no statement can name.
+/// Whether this is a hidden column, which no statement can name.
 pub(super) fn is_hidden(column: &ScopeColumn) -> bool {
     column.name.starts_with('\0')
 }
 
 impl Binder<'_> {
-    /// What is locked above FROM, or found again there. The columns that say where it is come behind the `at` that are shown: first the
-    /// ids, then those of `scope` that are given, too.
+    /// Builds the row marks for locking or rechecking rows above FROM. Their columns follow the `at` visible output columns: first
+    /// the row IDs, then the other hidden columns of `scope`, whose indexes are also returned.
     pub(super) fn lock_marks(
         &self,
         scope: &Scope,

@@ -1,4 +1,4 @@
-//! Aggregates that users made: which one a call means, and its functions for the types of that call.
+//! Binds user-defined aggregates: finds the candidates for a call, and binds their support functions for its argument types.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -14,34 +14,35 @@ use super::{Binder, Scope, Typed, Variables};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
-/// A function that an aggregate is made of, over its state and what comes behind that.
+/// A bound support function of an aggregate, as an expression over the state followed by the arguments.
 #[derive(Debug, Clone)]
 pub struct Step {
     pub expr: Expr,
-    /// It is not called for NULL.
+    /// Whether the function is strict, and so is not called with NULL inputs.
     pub strict: bool,
 }
 
-/// How an aggregate goes from row to row.
+/// The initial state and support functions of an aggregate, in either plain or moving-aggregate mode.
 #[derive(Debug, Clone)]
 pub struct MadeSteps {
     pub initial: Datum,
     pub transition: Step,
-    /// The first argument as a state: it is the first one where a strict transition begins with NULL.
+    /// The first argument cast to the state type. It initializes the state if the transition function is strict and the initial
+    /// state is NULL.
     pub first: Option<Expr>,
     pub inverse: Option<Step>,
     pub finish: Option<Step>,
 }
 
-/// An aggregate that a user made, for the types of one call.
+/// A user-defined aggregate, bound for the argument types of one call.
 #[derive(Debug, Clone)]
 pub struct MadeAggregate {
     pub oid: u32,
     plain: MadeSteps,
     moving: Option<MadeSteps>,
-    /// Rows leave its frame.
+    /// Whether rows leave the window frame, so that moving-aggregate mode is used if available.
     moves: bool,
-    /// Of one that is called WITHIN GROUP: how many arguments are the same for a whole group.
+    /// The number of direct arguments, if this is an ordered-set aggregate.
     pub direct: Option<usize>,
 }
 
@@ -50,7 +51,7 @@ impl MadeAggregate {
         self.moving.as_ref().filter(|_| self.moves).unwrap_or(&self.plain)
     }
 
-    /// Lets it give rows back, if it can.
+    /// Returns a copy that uses moving-aggregate mode, if the aggregate has one.
     pub(super) fn moving(&self) -> MadeAggregate {
         MadeAggregate { moves: true, ..self.clone() }
     }
@@ -62,7 +63,7 @@ impl PartialEq for MadeAggregate {
     }
 }
 
-/// Whether what an expression comes to is not computed for NULL: operators are all so.
+/// Whether the top-level call of an expression is strict. All operators are.
 fn is_strict(expr: &Expr) -> bool {
     match expr {
         Expr::Routine(call) => call.callee.routine.strict,
@@ -72,14 +73,14 @@ fn is_strict(expr: &Expr) -> bool {
 }
 
 impl Binder<'_> {
-    /// The aggregates of users that a call may mean.
+    /// Returns the user-defined aggregates that a call's name may refer to.
     pub(super) fn made_meant(&self, call: &FunctionCall) -> Vec<Arc<RoutineInfo>> {
         let mut found = self.routines_called(&call.name);
         found.retain(|routine| routine.aggregate().is_some());
         found
     }
 
-    /// A call that an aggregate is made of, over values of these types; with the type of what it gives.
+    /// Binds the call of an aggregate's support function for the given argument types. Also returns its result type.
     pub fn step(&mut self, call: &ast::Expr, types: &[SqlType]) -> SqlResult<(Step, SqlType)> {
         let variables = Variables {
             types: types.iter().map(|ty| VariableType::Value(*ty)).collect(),
@@ -94,7 +95,7 @@ impl Binder<'_> {
         Ok((Step { strict: is_strict(&expr), expr }, ty))
     }
 
-    /// An aggregate for arguments of these types.
+    /// Binds a user-defined aggregate for the given argument types.
     pub(super) fn made(&mut self, routine: &RoutineInfo, types: &[SqlType]) -> SqlResult<MadeAggregate> {
         let of = routine.aggregate().ok_or_else(|| SqlError::internal("no aggregate"))?;
         let direct = of.direct.map(|(count, _)| count);
@@ -133,7 +134,7 @@ impl Binder<'_> {
         Ok(MadeSteps { initial, transition, first, inverse, finish })
     }
 
-    /// What a text says as a value of a state's type.
+    /// Parses `text` as a value of an aggregate's state type.
     pub fn state_of(&mut self, text: &str, ty: SqlType) -> SqlResult<Datum> {
         let literal = Typed::new(Expr::Const(Datum::text(text)), SqlType::UNKNOWN);
         let typed = self.coerce(literal, ty, Context::Explicit)?;

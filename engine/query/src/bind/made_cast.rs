@@ -1,4 +1,4 @@
-//! Conversions that users made.
+//! Applies user-defined casts (CREATE CAST).
 
 use sextant_values::{Datum, SqlResult, SqlType, TypeClass};
 
@@ -7,7 +7,7 @@ use crate::expr::cast::Context;
 use crate::expr::{Expr, RoutineCall};
 
 impl Binder<'_> {
-    /// A value as one of another type, if a user made a conversion that happens here.
+    /// Applies a user-defined cast to `to`, if one exists and is allowed in `context`.
     pub(super) fn made_cast(
         &mut self,
         typed: &Typed,
@@ -29,12 +29,12 @@ impl Binder<'_> {
         self.converted(text, to, true).map(Some)
     }
 
-    /// Both sides of a comparison, one of them as the other's type where a user made a conversion that happens by itself.
+    /// Coerces one operand of a comparison to the other's type, if an implicit user-defined cast exists.
     pub(super) fn alike_by_cast(&mut self, left: Typed, right: Typed) -> SqlResult<(Typed, Typed)> {
         if left.ty.oid == right.ty.oid || self.view.routines_named(sextant_catalog::CAST).is_empty() {
             return Ok((left, right));
         }
-        // The operators of these are for any two of one type, which nothing is converted to.
+        // The operators of these types are polymorphic, so no implicit cast to them is considered.
         let is_of_any = |ty: SqlType| {
             ty.is_enum() || ty.is_array() || matches!(ty.class(), TypeClass::Range | TypeClass::Composite)
         };

@@ -1,4 +1,4 @@
-//! MERGE.
+//! Binds MERGE.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ pub struct BoundMerge {
     pub guards: Guards,
 }
 
-/// WHEN; its expressions are over the table's row, its id and the source's columns.
+/// A WHEN clause of MERGE. Its expressions are over the target row, its row ID and the source columns.
 #[derive(Debug)]
 pub struct When {
     pub matched: bool,
@@ -35,10 +35,10 @@ pub struct When {
     pub action: MergeAction,
 }
 
-/// THEN.
+/// The action of a WHEN clause.
 #[derive(Debug)]
 pub enum MergeAction {
-    /// A row as wide as the table.
+    /// Inserts a row, with one expression for every table column.
     Insert(Vec<Expr>),
     Update(Vec<(usize, Expr)>),
     Delete,
@@ -126,7 +126,7 @@ impl Binder<'_> {
     }
 }
 
-/// What it takes to do what THEN says.
+/// Returns the privilege that a MERGE action requires.
 fn needs(action: &ast::MergeAction) -> Rights {
     match action {
         ast::MergeAction::Insert { .. } => Rights::INSERT,
@@ -136,14 +136,14 @@ fn needs(action: &ast::MergeAction) -> Rights {
     }
 }
 
-/// The rows of the table that match rows of the source; with `all` those of the source that none matches, too.
+/// Joins the target with the source. With `all`, source rows that have no match are included.
 fn matches(table: Rel, source: Rel, on: Expr, all: bool) -> Rel {
     let (own, others) = (table.width(), source.width());
     if !all {
         let (left, right) = (Box::new(table), Box::new(source));
         return Rel::Join { kind: JoinKind::Inner, left, right, on: Some(on) };
     }
-    // The source is on the side that is kept; its columns are put behind again above.
+    // The source is the preserved side of a left join. A projection then moves its columns back after the target's.
     let mut on = on;
     on.shift_columns(&|n| if n < own { n + others } else { n - own });
     let join =
@@ -152,7 +152,7 @@ fn matches(table: Rel, source: Rel, on: Expr, all: bool) -> Rel {
     Rel::Project(Box::new(join), order)
 }
 
-/// Says that the table is there, but has no row where nothing matches.
+/// Improves the error for a reference to the target table in WHEN NOT MATCHED, where there is no target row.
 fn out_of_sight(error: SqlError, target: &Target) -> SqlError {
     let name = &target.alias;
     if error.message != format!("missing FROM-clause entry for table \"{name}\"") {
@@ -166,7 +166,7 @@ fn out_of_sight(error: SqlError, target: &Target) -> SqlError {
     error.position.map_or(named.clone(), |at| named.position(at))
 }
 
-/// The columns without those of the target, which a row that nothing matches does not have.
+/// Returns the scope with the target's columns hidden, for WHEN NOT MATCHED.
 fn hidden(scope: &Scope, target: &Target) -> Scope {
     let mut scope = scope.clone();
     for column in &mut scope.columns[..target.scope.columns.len()] {

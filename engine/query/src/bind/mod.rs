@@ -1,35 +1,35 @@
-//! The binder: names to columns, operators to functions, everything typed, parameters inferred. It makes the logical
-//! tree ([`Rel`]) that the planner turns into a plan.
+//! The binder (parse analysis): resolves names and operators, types every expression and infers parameter types. It produces the
+//! logical tree ([`Rel`]) that the planner turns into a plan.
 //!
 //! | module | binds |
 //! | --- | --- |
 //! | `expr`, `predicate`, `operator`, `call` | expressions |
-//! | `array` | arrays and rows: how they are made, and what is in them |
-//! | `coerce` | conversions, and the types of literals and parameters |
-//! | `collation` | what text is ordered by |
+//! | `array` | array and row constructors, subscripts and field selection |
+//! | `coerce` | casts, and the types of literals and parameters |
+//! | `collation` | collations |
 //! | `from`, `select`, `query`, `set`, `with`, `recursive` | queries |
-//! | `subquery` | sub-queries in expressions, comparisons of rows |
-//! | `around` | names that mean columns of a query around |
-//! | `presence` | whole rows on the nullable side of outer joins |
-//! | `rows` | functions that give rows |
-//! | `routine`, `variables` | calls of routines that users made; what can be named within one |
-//! | `aggregate`, `grouping`, `window`, `frame` | what is computed over many rows |
-//! | `made`, `made_cast` | aggregates and conversions that users made |
-//! | `locking` | FOR UPDATE and its kin |
-//! | `insert`, `conflict` | INSERT, and its ON CONFLICT |
-//! | `instead` | changes of views that triggers make |
-//! | `dml`, `merge`, `assign` | UPDATE and DELETE; MERGE; what SET gives |
-//! | `partition` | partitioned tables, and where rows of a table lie |
-//! | `trigger`, `system_trigger` | what fires when rows change |
-//! | `rules` | generated columns and CHECK constraints, expressions of indexes |
-//! | `alter` | what ALTER TABLE makes of rows that are there |
+//! | `subquery` | subqueries in expressions, and row comparisons |
+//! | `around` | references to columns of enclosing queries |
+//! | `presence` | whole-row references on the nullable side of outer joins |
+//! | `rows` | set-returning functions |
+//! | `routine`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
+//! | `made`, `made_cast` | user-defined aggregates and casts |
+//! | `locking` | FOR UPDATE and the other locking clauses |
+//! | `insert`, `conflict` | INSERT and ON CONFLICT |
+//! | `instead` | writes to views with INSTEAD OF triggers |
+//! | `dml`, `merge`, `assign` | UPDATE and DELETE; MERGE; SET lists |
+//! | `partition` | scans of and writes to partitioned tables |
+//! | `trigger`, `system_trigger` | triggers |
+//! | `rules` | generated columns, CHECK constraints and index expressions |
+//! | `alter` | expressions that ALTER TABLE evaluates for existing rows |
 //! | `rule` | actions of rules (CREATE RULE) |
-//! | `view`, `view_rows` | views, written through and read |
-//! | `notes` | what a definition's names and values are |
-//! | `domain` | what values of domains go through |
-//! | `types` | names of types, and types that users made |
-//! | `foreign` | what foreign keys want of a change |
-//! | `uses` | what a statement needs rights for |
+//! | `view`, `view_rows` | writes through views, and reads of views |
+//! | `notes` | annotations for deparsing a definition |
+//! | `domain` | domain constraints |
+//! | `types` | type names and user-defined types |
+//! | `foreign` | foreign key checks and actions |
+//! | `uses` | the privileges that a statement requires |
 //! | `policy` | row-level security |
 //! | `verify` | stored definitions, for `sextant check` |
 
@@ -133,14 +133,14 @@ pub use with::BoundChange;
 use super::expr::{EvalCx, Expr, RowsItem};
 use super::{Column, OpenDatabase, SessionContext};
 
-/// An expression with its type. A literal string or NULL, and a parameter nobody gave a type, have type unknown.
+/// An expression with its type. String literals, NULL and parameters start with type unknown until their context assigns one.
 #[derive(Debug, Clone)]
 pub struct Typed {
     pub expr: Expr,
     pub ty: SqlType,
-    /// Where its text starts, if it stands in the statement's.
+    /// The start of the expression in the statement text, if it appears there.
     at: Option<At>,
-    /// Where COLLATE gives its collation.
+    /// The position of the COLLATE clause, if the collation is explicit.
     explicit: Option<At>,
 }
 
@@ -150,7 +150,7 @@ impl Typed {
     }
 }
 
-/// A column that a query may name.
+/// A column that is visible to name resolution.
 #[derive(Debug, Clone)]
 pub struct ScopeColumn {
     /// The table's alias or name.
@@ -159,7 +159,7 @@ pub struct ScopeColumn {
     pub ty: SqlType,
     pub table_oid: u32,
     pub attnum: i16,
-    /// Merged into another by USING: found only with its table's name, and not part of `*`.
+    /// Whether the column is excluded from `*` and found only by a qualified name, as after a merge by USING.
     pub merged: bool,
 }
 
@@ -167,9 +167,9 @@ pub struct ScopeColumn {
 #[derive(Debug, Clone, Default)]
 pub struct Scope {
     pub columns: Vec<ScopeColumn>,
-    /// Those that `*` means where that is not all that are not merged, in order.
+    /// The columns that `*` expands to, in order. `None` means all columns that are not merged.
     order: Option<Vec<usize>>,
-    /// The tables that an outer join may leave out: their whole row is NULL then.
+    /// The tables on the nullable side of an outer join. Their whole-row value is NULL in an unmatched row.
     left_out: Vec<String>,
 }
 
@@ -180,100 +180,102 @@ pub struct BoundQuery {
     pub columns: Vec<Column>,
 }
 
-/// A sub-query of an expression.
+/// A subquery in an expression.
 #[derive(Debug, Clone)]
 pub struct Subquery {
     pub rel: Rel,
     pub kind: SubqueryKind,
-    /// The type of its column.
+    /// The type of the subquery's output column.
     pub ty: SqlType,
 }
 
-/// What is wanted of a subquery.
+/// How an expression uses the result of a subquery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SubqueryKind {
-    /// One value; 21000 for several rows.
+    /// A single value. More than one row is error 21000.
     Scalar,
-    /// Whether there is a row.
+    /// EXISTS: whether the subquery returns any row.
     Exists,
-    /// All values of its column, to look others up in.
+    /// The set of values in the output column, for membership tests.
     List,
-    /// The same as an array's elements.
+    /// The values of the output column, as the elements of an array.
     Elements,
-    /// An array of its rows.
+    /// `ARRAY(subquery)`: an array built from the rows.
     Array,
 }
 
-/// See the module. One per statement.
+/// The state of name and type resolution for one statement.
 pub struct Binder<'a> {
     db: Option<&'a OpenDatabase>,
     pub ctx: &'a SessionContext,
     pub view: Arc<CatalogView>,
-    /// The text that the places in trees refer to; `None` while what the catalog keeps is bound.
+    /// The statement text that syntax tree positions refer to. `None` while a stored definition is bound.
     source: Option<&'a str>,
-    /// That text has `ctid` or its kin in it, so rows are read with their places.
+    /// Whether the statement text mentions a system column such as `ctid`, so that scans must include row IDs.
     names_places: bool,
-    /// The rows that are looked at are those that an INSERT has written.
+    /// Whether the RETURNING list of an INSERT is being bound.
     sees_inserted: bool,
-    /// Types of the parameters as far as they are known.
+    /// The parameter types that are known so far.
     pub params: Vec<Option<SqlType>>,
-    /// Those that were declared as types that users made.
+    /// For each parameter, its declared type if that is user-defined.
     declared: Vec<Option<Arc<TypeInfo>>>,
-    /// Subqueries found on the way.
+    /// The subqueries collected during binding.
     pub subqueries: Vec<Subquery>,
-    /// Tables used, to be locked: with true when rows are changed or locked.
+    /// The tables that the statement uses, with the lock mode that each needs.
     pub tables: Vec<(u32, TableLock)>,
-    /// Queries around the one that is being bound, the innermost last; and where the items of its FROM begin among them.
+    /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
     around: Vec<around::Around>,
     from_base: usize,
-    /// The names that may stand for whole rows in queries with outer joins.
+    /// The names that may be whole-row references in queries with outer joins.
     whole_rows: HashSet<String>,
-    /// How many sub-queries of expressions are around.
+    /// The current nesting depth of subqueries in expressions.
     within_expressions: usize,
-    /// What is bound now lies in CASE or COALESCE, and may never be evaluated.
+    /// Whether the current expression is inside CASE or COALESCE, and so may never be evaluated.
     is_conditional: bool,
-    /// Changes of rows in WITH, in order, and how many sub-queries come before each.
+    /// The data-modifying CTEs in order, each with the number of subqueries that precede it.
     pub changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
-    /// Queries of WITH that can be named here, the innermost last.
+    /// The CTEs in scope, innermost last.
     common: Vec<with::Common>,
-    /// Aggregates of the query being bound, where they are allowed.
+    /// The aggregate calls of the current query, or `None` where aggregates are not allowed.
     aggregates: Option<Vec<AggregateCall>>,
-    /// Why there are none where they are not.
+    /// The error message for an aggregate in a place that does not allow one.
     no_aggregate: &'static str,
-    /// Functions of the select list being bound that give rows, where they are allowed.
+    /// The set-returning function calls of the current select list, or `None` where they are not allowed.
     sets: Option<Vec<RowsItem>>,
-    /// Why there are none where they are not.
+    /// The error message for a set-returning function in a place that does not allow one.
     no_sets: &'static str,
-    /// The fields of rows without a type of their own that queries give, by the modifier of `record`.
+    /// The fields of the anonymous record types that queries return, keyed by the type modifier of `record`.
     records: BTreeMap<i32, Arc<RowShape>>,
-    /// Window functions of the query being bound, where they are allowed, and why there are none where that has another reason.
+    /// The window function calls of the current query, or `None` where they are not allowed. `no_window` is then the error
+    /// message, if a specific one applies.
     windows: Option<window::Windows>,
     no_window: &'static str,
     depth: usize,
-    /// Of a cursor: the tables whose rows' ids come behind the columns.
+    /// For a cursor, the tables whose row IDs follow the output columns.
     pub places: Vec<u32>,
-    /// The views whose queries are being bound, the innermost last.
+    /// The views that are being expanded, innermost last.
     within: Vec<Arc<ViewInfo>>,
-    /// Of a view that is being made.
+    /// Records resolved names while a new view is being defined.
     recorder: Option<view::Recorder>,
-    /// Of the text of a definition that is being made.
+    /// Records the literals of a new definition, so that it can be stored in a canonical spelling.
     pub spellings: Option<sextant_catalog::stored_expr::Spellings>,
-    /// Of a definition that is written back.
+    /// Collects annotations while a definition is bound for deparsing.
     notes: Option<RefCell<Notes>>,
-    /// What the routine around the statement names, and what of it was used: a parameter each.
+    /// The variables of the enclosing routine. Each entry of `used` is a variable that the statement references, and becomes a
+    /// parameter.
     pub variables: Option<Arc<Variables>>,
     pub used: Vec<Use>,
-    /// Functions of SQL whose expressions are being bound, one within the other.
+    /// The current nesting depth of SQL functions whose bodies are bound as plain expressions.
     direct: usize,
-    /// Why the last values have no collation whose own ones do not agree.
+    /// The most recent conflict between implicit collations, reported if the result is later sorted or grouped.
     disagreement: RefCell<Option<SqlError>>,
-    /// Whose rights count for the statement, and for what is being bound.
+    /// `session` is the role whose privileges apply to the statement, and `whose` the role for the part that is being bound.
     session: uses::Whose,
     whose: uses::Whose,
     uses: RefCell<uses::Uses>,
-    /// Nobody asks for the query's rows: it is a new view's.
+    /// Whether the query is bound only to describe its columns, as for CREATE VIEW, and will not run.
     pub is_described: bool,
-    /// Whether `session_replication_role` is `replica`, once something depends on that.
+    /// Whether `session_replication_role` is `replica`. Set only if the bound statement depends on it.
     pub is_replica: OnceCell<bool>,
 }
 
@@ -301,7 +303,7 @@ impl<'a> Binder<'a> {
         Ok(Binder { db: Some(db), params, declared, session: whose, whose, ..Binder::detached(ctx, view) })
     }
 
-    /// Of expressions that look at nothing but a row.
+    /// Creates a binder without a database, for expressions that read only a single row.
     pub(crate) fn detached(ctx: &'a SessionContext, view: Arc<CatalogView>) -> Binder<'a> {
         Binder {
             db: None,
@@ -346,14 +348,14 @@ impl<'a> Binder<'a> {
         }
     }
 
-    /// The same for the trees of this text: errors say where in it they are.
+    /// Sets the statement text, so that errors report their position in it.
     #[must_use]
     pub fn of_text(self, source: &'a str) -> Binder<'a> {
         let names_places = system_columns::are_named(source);
         Binder { source: Some(source), names_places, ..self }
     }
 
-    /// An error with its place, unless it has one already.
+    /// Adds a position to an error, unless it already has one.
     fn placed(&self, error: SqlError, at: impl Into<Option<At>>) -> SqlError {
         let place = self.source.zip(at.into()).filter(|_| error.position.is_none());
         match place.and_then(|(source, at)| position(source, at.0 as usize)) {
@@ -362,12 +364,12 @@ impl<'a> Binder<'a> {
         }
     }
 
-    /// Binds what the catalog keeps of a definition: it needs no rights, and its places are not the statement's.
+    /// Runs `f` to bind a stored definition, without privilege checks or error positions.
     fn stored<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         self.with_rights_of(None, |binder| binder.apart_from_text(f))
     }
 
-    /// Binds what does not stand in the statement's text.
+    /// Runs `f` to bind a tree that is not part of the statement text, so positions and routine variables do not apply.
     fn apart_from_text<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         let (source, variables, notes) = (self.source.take(), self.variables.take(), self.notes.take());
         let result = f(self);
@@ -375,13 +377,13 @@ impl<'a> Binder<'a> {
         result
     }
 
-    /// For evaluating constants.
+    /// Returns a context for evaluating constant expressions.
     fn eval_cx(&self) -> EvalCx<'_> {
         let cx = self.db.map_or_else(|| EvalCx::detached(self.ctx), |db| EvalCx::new(db, self.ctx, &[]));
         cx.with_view(&self.view)
     }
 
-    /// The types of all parameters; one that nothing says a type of is 42P18.
+    /// Returns the types of all parameters. Fails with 42P18 if one is still undetermined.
     pub fn finish_params(&self) -> SqlResult<Vec<SqlType>> {
         let all = self.params.iter().enumerate().map(|(n, ty)| {
             ty.ok_or_else(|| {
@@ -394,7 +396,7 @@ impl<'a> Binder<'a> {
         all.collect()
     }
 
-    /// A relation by a name in the statement: in its schema, else along the search path, pg_catalog first.
+    /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
     pub fn find(&self, name: &ast::ObjectName) -> SqlResult<Option<Relation>> {
         let found = self.find_parts(name.schema(), name.name())?;
         if let Some(found) = &found {
@@ -405,7 +407,7 @@ impl<'a> Binder<'a> {
         Ok(found)
     }
 
-    /// As [`Binder::find`].
+    /// Like [`Binder::find`], with the schema and the name passed separately.
     pub fn find_parts(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Relation>> {
         if let Some(meant) = self.meant(schema, name) {
             return Ok(Some(meant));
@@ -420,7 +422,7 @@ impl<'a> Binder<'a> {
         Ok(found)
     }
 
-    /// A table that must be there, noted for locking.
+    /// Looks up a table that must exist, and records the lock to take on it.
     pub fn table(&mut self, name: &ast::ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
         let table = match self.find(name)? {
             Some(Relation::Table(table)) => table,
@@ -457,7 +459,7 @@ impl<'a> Binder<'a> {
     }
 }
 
-/// A relation by name.
+/// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
 pub fn find_relation(
     view: &CatalogView,
     ctx: &SessionContext,
@@ -478,7 +480,7 @@ pub fn find_relation(
     Ok(None)
 }
 
-/// A byte offset as a count of characters from 1.
+/// Converts a byte offset to a 1-based character position.
 pub fn position(source: &str, at: usize) -> Option<usize> {
     source.get(..at).map(|before| before.chars().count() + 1)
 }
@@ -500,19 +502,19 @@ pub fn undefined_column(name: &str) -> SqlError {
 }
 
 impl ScopeColumn {
-    /// One that no name means.
+    /// Returns a column that no name resolves to.
     fn unnamed(ty: SqlType) -> ScopeColumn {
         ScopeColumn { table: String::new(), name: String::new(), ty, table_oid: 0, attnum: 0, merged: true }
     }
 }
 
 impl Scope {
-    /// The columns of a table under an alias.
+    /// Returns the scope of a table's columns under an alias.
     pub fn of_table(table: &TableInfo, alias: &str) -> Scope {
         Scope::of_columns(&table.columns, alias, table.oid)
     }
 
-    /// The columns of a table that is being described.
+    /// Returns the scope of a list of column definitions under an alias.
     pub(crate) fn of_columns(columns: &[ColumnInfo], alias: &str, oid: u32) -> Scope {
         let columns = columns.iter().enumerate().map(|(n, c)| ScopeColumn {
             table: alias.to_owned(),
@@ -525,20 +527,20 @@ impl Scope {
         Scope { columns: columns.collect(), ..Scope::default() }
     }
 
-    /// The columns that `*` means.
+    /// Returns the columns that `*` expands to.
     fn shown(&self) -> Vec<usize> {
         let all = || (0..self.columns.len()).filter(|n| !self.columns[*n].merged).collect();
         self.order.clone().unwrap_or_else(all)
     }
 
-    /// Lets `*` begin with these, and leave out what was merged into them.
+    /// Moves `first` to the start of the expansion of `*`, and omits the columns that were merged into them.
     fn show_first(&mut self, first: Vec<usize>) {
         let shown = self.shown().into_iter().filter(|n| !self.columns[*n].merged && !first.contains(n));
         let order = first.iter().copied().chain(shown.collect::<Vec<_>>()).collect();
         self.order = Some(order);
     }
 
-    /// The columns of two relations side by side.
+    /// Concatenates the scopes of two relations.
     fn beside(mut self, right: Scope) -> Scope {
         if self.order.is_some() || right.order.is_some() {
             let (width, mut order) = (self.columns.len(), self.shown());
@@ -550,18 +552,18 @@ impl Scope {
         self
     }
 
-    /// Whether rows of that name lie in several tables, and say in which.
+    /// Whether the named table is scanned with the hidden column that identifies each row's partition or child table.
     fn is_spread(&self, table: &str) -> bool {
         self.hidden(Some(table), locking::is_table).is_some()
     }
 
-    /// A column of a table's rows that no statement can name, if they are read with it.
+    /// Finds a hidden column of a table, if the scan includes it.
     fn hidden(&self, table: Option<&str>, is_it: fn(&ScopeColumn) -> bool) -> Option<usize> {
         let is_its = |column: &ScopeColumn| table.is_none_or(|table| column.table == table);
         self.columns.iter().position(|column| is_it(column) && is_its(column))
     }
 
-    /// A column by name.
+    /// Resolves a column name, optionally qualified by a table, to its position.
     pub fn find(&self, table: Option<&str>, name: &str) -> SqlResult<usize> {
         let fits = |c: &ScopeColumn| match table {
             Some(table) => c.table == table && c.name == name,
@@ -586,7 +588,7 @@ impl Scope {
         }
     }
 
-    /// The OID of the one table of that name, or of the only one.
+    /// Returns the OID of the named table or, without a name, of the only table in scope. Returns `None` if that is not unique.
     pub fn table_oid(&self, table: Option<&str>) -> Option<u32> {
         let is_meant = |c: &&ScopeColumn| c.table_oid != 0 && table.is_none_or(|table| c.table == table);
         let mut found = self.columns.iter().filter(is_meant);
@@ -594,7 +596,7 @@ impl Scope {
         found.all(|c| (c.table_oid, &c.table) == (first.table_oid, &first.table)).then_some(first.table_oid)
     }
 
-    /// A column as an expression.
+    /// Returns a typed reference to column `n`.
     pub fn typed(&self, n: usize) -> Typed {
         Typed::new(Expr::Column(n), self.columns[n].ty)
     }

@@ -1,4 +1,4 @@
-//! Arguments by their names, and those that a call may leave out.
+//! Named arguments and argument defaults of built-in functions.
 
 use sextant_parser::ast::Argument;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -6,20 +6,20 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use super::expr::constant;
 use super::{Binder, Typed};
 
-/// What an argument is when a call leaves it out.
+/// The default value of an omitted argument.
 #[derive(Debug, Clone, Copy)]
 enum Absent {
-    /// It cannot be left out.
+    /// The argument is required.
     Refused,
     Zero,
     True,
     False,
-    /// `{}`, of whatever type.
+    /// The untyped literal `{}`.
     Empty,
     Text(&'static str),
 }
 
-/// Those of the functions with a jsonpath.
+/// The parameters of the `jsonb_path_*` functions.
 const PATH: &[(&str, Absent)] = &[
     ("target", Absent::Refused),
     ("path", Absent::Refused),
@@ -27,7 +27,7 @@ const PATH: &[(&str, Absent)] = &[
     ("silent", Absent::False),
 ];
 
-/// The functions whose arguments have names, with what each is by itself.
+/// The built-in functions that have named parameters, with each parameter's default.
 const PARAMETERS: &[(&str, &[(&str, Absent)])] = &[
     (
         "make_interval",
@@ -110,14 +110,14 @@ fn value(absent: Absent) -> Option<Typed> {
     }
 }
 
-/// The arguments that a call with so many leaves out, if it may.
+/// Returns the defaults of the parameters after the first `given`, or `None` if any of them is required.
 pub(super) fn defaults(name: &str, given: usize) -> Option<Vec<Typed>> {
     let missing = parameters(name)?.get(given..)?;
     missing.iter().map(|(_, absent)| value(*absent)).collect()
 }
 
 impl Binder<'_> {
-    /// The arguments of a call as the function declares them.
+    /// Reorders named arguments into declaration order, and fills in defaults.
     pub(super) fn in_order(
         &self,
         name: &str,

@@ -1,4 +1,5 @@
-//! What the names and values of a definition are, noted while it is bound: [`crate::deparse`] writes it back with them.
+//! Records what the names and literals of a definition resolve to during binding. [`crate::deparse`] uses these annotations to
+//! print the definition.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -13,26 +14,26 @@ use super::locking::is_hidden;
 use super::{Binder, Declared, Scope, Typed, Variables};
 use crate::expr::Expr;
 
-/// Each thing by the place of its decisive token in the definition's text.
+/// Annotations for deparsing, each keyed by the position of the node's main token in the definition's text.
 #[derive(Debug, Default)]
 pub(crate) struct Notes {
-    /// The types of expressions, before anything is converted.
+    /// The types of expressions, before coercion.
     pub(crate) types: HashMap<u32, SqlType>,
-    /// What literals without a type of their own were read as.
+    /// The value and type that each untyped literal was resolved to.
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
-    /// The relations that names mean; none for queries of WITH.
+    /// The OID of each named relation. CTE references have no entry.
     pub(crate) relations: HashMap<u32, u32>,
-    /// The routines of users that are called.
+    /// The OID of each user-defined routine that is called.
     pub(crate) routines: HashMap<u32, u32>,
-    /// What names of types mean.
+    /// The type that each type name resolves to.
     pub(crate) declared: HashMap<u32, Declared>,
-    /// The columns of items of FROM under the names that the definition knows them by. A column that is gone has none.
+    /// The columns of each FROM item, under the names that the definition uses. A dropped column has no name.
     pub(crate) columns: HashMap<u32, Vec<(String, SqlType)>>,
-    /// The fields that `(row).*` stands for.
+    /// The field names that each `(row).*` expands to.
     pub(crate) fields: HashMap<u32, Vec<String>>,
 }
 
-/// Where an item of FROM stands.
+/// Returns the position of a FROM item in the text.
 pub(crate) fn place_of(item: &FromItem) -> At {
     match item {
         FromItem::Table { relation, .. } => relation.name.at,
@@ -43,7 +44,7 @@ pub(crate) fn place_of(item: &FromItem) -> At {
 }
 
 impl Binder<'_> {
-    /// Notes something, if anybody wants to know.
+    /// Calls `f` to record an annotation, if annotations are being collected.
     pub(super) fn note_in(&self, f: impl FnOnce(&mut Notes)) {
         if let Some(notes) = &self.notes {
             f(&mut notes.borrow_mut());
@@ -66,7 +67,7 @@ impl Binder<'_> {
         });
     }
 
-    /// Binds something, and notes what is in it.
+    /// Runs `f` and returns the annotations that it collected.
     fn noting<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> (SqlResult<T>, Notes) {
         let outer = self.notes.replace(RefCell::default());
         let bound = f(self);
@@ -74,7 +75,7 @@ impl Binder<'_> {
         (bound, notes.map(RefCell::into_inner).unwrap_or_default())
     }
 
-    /// What there is in the query of a view, given once more with its places.
+    /// Returns the annotations of a view's query. `query` is a copy of that query with text positions.
     pub(crate) fn notes_of_view(&mut self, view: &Arc<ViewInfo>, query: &ast::Query) -> SqlResult<Notes> {
         self.inside(view, |binder| {
             let (bound, notes) = binder.noting(|binder| binder.query(query));
@@ -82,19 +83,20 @@ impl Binder<'_> {
         })
     }
 
-    /// The same of an action of a rule, as far as it can be bound: what it changes may have rules of its own.
+    /// Returns the annotations of a rule's action. Binding errors are ignored, because the action's target may have rules of its
+    /// own.
     pub(crate) fn notes_of_action(mut self, action: &ast::Statement, rows: Arc<Variables>) -> Notes {
         self.variables = Some(rows);
         self.noting(|binder| binder.action(action)).1
     }
 
-    /// The same of the condition of a rule.
+    /// Returns the annotations of a rule's condition.
     pub(crate) fn notes_of_condition(mut self, condition: &ast::Expr, rows: Arc<Variables>) -> Notes {
         self.variables = Some(rows);
         self.noting(|binder| binder.expr(condition, &Scope::default())).1
     }
 
-    /// The same of an expression over these columns.
+    /// Returns the annotations of an expression over `scope`.
     pub(crate) fn notes_of_expression(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<Notes> {
         let (bound, notes) = self.noting(|binder| binder.expr(expr, scope));
         bound.map(|_| notes)

@@ -1,4 +1,4 @@
-//! Operators: which types they work on (P15 10.2), and the function that does it.
+//! Operator resolution (PostgreSQL 15 manual, section 10.2): chooses the operand types and the implementing function.
 
 use sextant_catalog::{RoutineInfo, limits, operators};
 use sextant_parser::ast;
@@ -15,7 +15,7 @@ use crate::expr::{Comparison, Expr, arith, cast};
 use crate::functions;
 
 impl Binder<'_> {
-    /// `first op right op right ...`
+    /// Binds a chain of infix operators: `first op right op right ...`.
     pub(super) fn infix(&mut self, first: &ast::Expr, rest: &[Operation], scope: &Scope) -> SqlResult<Typed> {
         limits::check(rest.len(), limits::CHAIN_MAX, "too many operators in one chain")?;
         if let Some(compared) = self.infix_rows(first, rest, scope)? {
@@ -34,7 +34,7 @@ impl Binder<'_> {
         Ok(left)
     }
 
-    /// `(a, b) < (c, d)`, and the same with a sub-query that gives a row.
+    /// Binds a row comparison such as `(a, b) < (c, d)`, where one side may be a subquery. Returns `None` for other expressions.
     fn infix_rows(
         &mut self,
         first: &ast::Expr,
@@ -63,7 +63,7 @@ impl Binder<'_> {
         }
     }
 
-    /// An operator of the system's.
+    /// Binds a built-in operator.
     fn systems_operator(&mut self, op: &Operator, mut sides: Vec<Typed>) -> SqlResult<Typed> {
         let symbol = symbol_of(op)?;
         match (sides.pop(), sides.pop()) {
@@ -73,8 +73,8 @@ impl Binder<'_> {
         }
     }
 
-    /// An operator that a user made, if one is meant; else its sides. As for functions, the system's comes first unless the types fit
-    /// another one better.
+    /// Binds the operator if a user-defined one may apply, and otherwise returns the operands unchanged. As with functions, a
+    /// built-in operator wins unless a user-defined one matches the types better.
     fn made_operator(&mut self, op: &Operator, sides: Vec<Typed>) -> SqlResult<Result<Typed, Vec<Typed>>> {
         if self.view.routines_named(&op.symbol).is_empty() {
             return Ok(Err(sides));
@@ -105,7 +105,7 @@ impl Binder<'_> {
         }
     }
 
-    /// A function that an operator of the system's goes by: `int4pl(a, b)` is `a + b`.
+    /// Binds a call of the function that implements a built-in operator: `int4pl(a, b)` is `a + b`.
     pub(super) fn operator_function(&mut self, name: &str, args: &[Typed]) -> SqlResult<Option<Typed>> {
         let given: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let Some(found) = operators::of_function(name, &given) else { return Ok(None) };
@@ -117,7 +117,7 @@ impl Binder<'_> {
         self.systems_operator(&Operator { qualifier: Vec::new(), symbol }, sides).map(Some)
     }
 
-    /// `left symbol right`.
+    /// Binds the built-in binary operator `left symbol right`.
     pub(super) fn binary(&mut self, symbol: &str, left: Typed, right: Typed) -> SqlResult<Typed> {
         if let Some(op) = Comparison::of_symbol(symbol) {
             return self.compare(op, left, right);
@@ -137,7 +137,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `op arg`. The parser has made one number of a minus and digits.
+    /// Binds a prefix operator. The parser has already folded a minus sign into a numeric literal.
     pub(super) fn prefix(&mut self, op: &Operator, arg: &ast::Expr, scope: &Scope) -> SqlResult<Typed> {
         let typed = self.expr(arg, scope)?;
         match self.made_operator(op, vec![typed])? {
@@ -165,7 +165,7 @@ impl Binder<'_> {
         }
     }
 
-    /// An operator that is in the tables of functions.
+    /// Resolves an operator that is declared in the built-in function tables.
     pub(super) fn operator(&mut self, symbol: &str, args: Vec<Typed>) -> SqlResult<Typed> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         match functions::find(symbol, &types) {
@@ -190,17 +190,17 @@ impl Binder<'_> {
         )
     }
 
-    /// `left op right` for a comparison.
+    /// Binds the comparison `left op right`.
     pub(super) fn compare(&mut self, op: Comparison, left: Typed, right: Typed) -> SqlResult<Typed> {
         if [left.ty, right.ty].iter().any(|ty| ty.class() == TypeClass::Geometric) {
-            // By size, or not at all.
+            // Geometric types have operators of their own, which compare by size if they exist at all.
             return self.operator(op.symbol(), vec![left, right]);
         }
         let (left, right, ty) = self.comparable(op.symbol(), left, right)?;
         Ok(Typed::new(Expr::Compare(op, ty, Box::new((left, right))), SqlType::BOOL))
     }
 
-    /// Brings two values to a type they can be compared in.
+    /// Coerces two values to a type in which they can be compared, and also returns that type.
     pub(super) fn comparable(
         &mut self,
         symbol: &str,
@@ -212,14 +212,15 @@ impl Binder<'_> {
         let (a, b) = (left.ty, right.ty);
         let collated = self.together([&left, &right])?;
         if is_integer(a) && is_integer(b) {
-            // Compared as they are: a conversion would hide the column from its index.
+            // Integers of different widths are compared directly, because a cast would prevent the use of an index on the column.
             let wide = if integer_rank(a) >= integer_rank(b) { a } else { b };
             return Ok((left.expr, right.expr, wide));
         }
         if !a.is_comparable() || !b.is_comparable() {
             return Err(self.no_operator(symbol, a, b));
         }
-        // Beside varchar char(n) stays what it is, and blanks at the end count for nothing; text has them.
+        // char(n) and varchar are compared as char(n), ignoring trailing spaces. char(n) and text are compared as text, where they
+        // count.
         let is_padded = |ty: SqlType| ty.oid == oids::BPCHAR;
         let may_be_padded = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::VARCHAR);
         let ty = if (is_padded(a) && may_be_padded(b)) || (may_be_padded(a) && is_padded(b)) {
@@ -240,12 +241,12 @@ impl Binder<'_> {
         };
         let ty = self.ordered(ty.plain().with_collation(collated.collation))?;
         let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
-        // What has the same bytes is found faster than what comes at the same place.
+        // Equality can often compare bytes, which is faster than comparing by collation order.
         let is_equality = !matches!(Comparison::of_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
         Ok((left, right, if is_equality { ty.told_apart() } else { ty }))
     }
 
-    /// Gives the unknown side the other's type; both unknown are text.
+    /// Gives an operand of type unknown the other operand's type. If both are unknown, they become text.
     fn settle_one(&mut self, left: Typed, right: Typed) -> SqlResult<(Typed, Typed)> {
         match (left.ty.oid == oids::UNKNOWN, right.ty.oid == oids::UNKNOWN) {
             (true, true) => Ok((self.known(left)?, self.known(right)?)),
@@ -260,7 +261,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `left op right` for anything but comparisons.
+    /// Binds an arithmetic, bitwise or concatenation operator.
     pub(super) fn arithmetic(&mut self, symbol: &str, left: Typed, right: Typed) -> SqlResult<Typed> {
         if symbol == "||" {
             return self.concatenation(left, right);
@@ -290,7 +291,7 @@ impl Binder<'_> {
         )
     }
 
-    /// `||`: strings, a string and anything, or what the type has of its own.
+    /// Binds `||` for two strings, a string and any other value, or a type with its own concatenation operator.
     fn concatenation(&mut self, left: Typed, right: Typed) -> SqlResult<Typed> {
         let known = if left.ty.oid == oids::UNKNOWN { right.ty } else { left.ty };
         let is_alike = |ty: SqlType| ty.oid == known.oid || ty.oid == oids::UNKNOWN;
@@ -317,7 +318,7 @@ impl Binder<'_> {
     }
 }
 
-/// A call with so many arguments, which are bound already.
+/// Builds a call node with `args` placeholder arguments, for resolving a call whose arguments are already bound.
 pub(super) fn call_with(name: ast::ObjectName, args: usize) -> ast::FunctionCall {
     let at = ast::At(0);
     let null = ast::Expr { kind: ExprKind::Literal(ast::Literal::Null), at };
@@ -341,7 +342,7 @@ fn not_unique(shown: &str) -> SqlError {
         .hint("Could not choose a best candidate operator. You might need to add explicit type casts.")
 }
 
-/// The characters of an operator of the system.
+/// Returns the symbol of a built-in operator. Fails if it is qualified by a schema other than pg_catalog.
 pub(super) fn symbol_of(op: &Operator) -> SqlResult<&str> {
     match &op.qualifier[..] {
         [] => Ok(&op.symbol),
@@ -353,7 +354,7 @@ pub(super) fn symbol_of(op: &Operator) -> SqlResult<&str> {
     }
 }
 
-/// What a literal beside a value of this type is read as: a string beside varchar is text.
+/// Returns the type for a literal whose other operand has type `ty`. Next to varchar, the literal is text.
 fn literal_type(ty: SqlType) -> SqlType {
     match ty.oid {
         oids::VARCHAR => SqlType::TEXT,
@@ -369,12 +370,12 @@ fn integer_rank(ty: SqlType) -> Option<u8> {
     cast::number_rank(ty.oid).filter(|rank| *rank <= 3)
 }
 
-/// The type that two numbers are computed in.
+/// Returns the type in which arithmetic on two numeric types is done.
 fn number_type(a: SqlType, b: SqlType) -> Option<SqlType> {
     let (x, y) = (cast::number_rank(a.oid)?, cast::number_rank(b.oid)?);
     let is_float4 = |ty: SqlType| ty.oid == oids::FLOAT4;
     if is_float4(a) != is_float4(b) && x.max(y) >= 5 {
-        // real with any other number is computed in double precision.
+        // Mixing real with any other numeric type gives double precision.
         return Some(SqlType::FLOAT8);
     }
     let wide = if x >= y { a } else { b };

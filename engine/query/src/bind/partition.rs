@@ -1,4 +1,4 @@
-//! Partitioned tables: read as all of their partitions, written to where each row belongs.
+//! Binds scans of partitioned tables, and collects the partitions that writes are routed to.
 
 use std::sync::Arc;
 
@@ -13,19 +13,19 @@ use super::{Binder, Scope};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
-/// The tables that the rows of one lie in.
+/// The leaf tables that store the rows of a statement's target table.
 #[derive(Debug)]
 pub struct Leaves {
     pub partitions: Option<Arc<Partitions>>,
     /// The bounds of a partitioned table that is itself a partition.
     pub above: Option<Membership>,
-    /// Each with the rules of its rows, and the places of the table's columns in it.
+    /// Each leaf table, with its row constraints and the positions of the target's columns in it.
     pub tables: Vec<(Arc<TableInfo>, Rules, Places)>,
 }
 
 impl Binder<'_> {
-    /// All rows of a partitioned table; `read` says how those of a partition are read. With `marks` the row's id and the table that
-    /// it is in come behind the columns.
+    /// Builds a scan of all partitions, using `read` to scan each leaf. With `marks`, the row ID and the leaf's OID follow the
+    /// columns.
     pub(super) fn all_parts(
         &mut self,
         of: &Arc<Partitions>,
@@ -59,7 +59,8 @@ impl Binder<'_> {
         Rel::Partitions { of: of.clone(), inputs, width }
     }
 
-    /// Where the rows of a table lie, to change them. A row that comes through a partitioned table is where it belongs.
+    /// Collects the leaf tables that a write may modify. A row routed through a partitioned table needs no check of the leaf's
+    /// bounds.
     pub fn leaves(&mut self, table: &Arc<TableInfo>, parts: Option<Arc<Partitions>>) -> SqlResult<Leaves> {
         let Some(partitions) = parts else {
             let own = (0..table.columns.len()).map(Some).collect();
@@ -78,7 +79,7 @@ impl Binder<'_> {
         Ok(Leaves { partitions: Some(partitions), above: self.membership(table), tables })
     }
 
-    /// A value of a partition's bound.
+    /// Evaluates one value of a partition bound.
     pub fn bound_value(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<Datum> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
@@ -90,18 +91,19 @@ impl Binder<'_> {
 }
 
 impl Rules {
-    /// Whether a row belongs to the partition that these rules are of.
+    /// Whether a row satisfies the table's partition constraint. Always true if the table is not a partition.
     pub fn has_place(&self, row: &[Datum]) -> SqlResult<bool> {
         self.partition.as_ref().map_or(Ok(true), |membership| membership.admits(row))
     }
 
-    /// The topmost table above for which `counts` holds.
+    /// Returns the topmost partitioned ancestor that `counts` accepts.
     pub fn top(&self, counts: impl Fn(&TableInfo) -> bool) -> Option<&Above> {
         let Membership(levels) = self.partition.as_ref()?;
         levels.iter().rfind(|level| counts(&level.0.table))
     }
 
-    /// The partition of such a table that a row belongs to now, and the row as that has it.
+    /// Routes a row from the topmost ancestor that `counts` accepts. Returns the leaf's OID and the row in the leaf's column
+    /// order.
     pub fn place(
         &self,
         row: &[Datum],
@@ -122,7 +124,7 @@ impl Rules {
 }
 
 impl Membership {
-    /// Whether a row is within the bounds at every level.
+    /// Whether a row is within the partition bounds at every level.
     pub fn admits(&self, row: &[Datum]) -> SqlResult<bool> {
         for (partitions, own, places) in &self.0 {
             let (part, _) = partitions.route(&above(places, row))?;
@@ -134,7 +136,7 @@ impl Membership {
     }
 }
 
-/// A partition's row as a table above it has it.
+/// Converts a partition's row to the column order of an ancestor.
 fn above(places: &[Option<usize>], row: &[Datum]) -> Vec<Datum> {
     places.iter().map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect()
 }

@@ -1,7 +1,8 @@
-//! Row-level security: what policies want of the rows that a role sees, changes and makes.
+//! Binds row-level security policies for the rows that a role reads, modifies and inserts.
 //!
-//! Conditions on rows that there are come before all others, so that nothing else looks at a row that is not there for the role. New
-//! rows are checked before the table's constraints are. A policy looks at other tables with the rights of the role that it is for.
+//! Policy conditions on existing rows are evaluated before all other conditions, so no other expression sees a hidden row. New
+//! rows are checked against policies before table constraints. A policy reads other tables with the privileges of the role that it
+//! applies to.
 
 use std::sync::Arc;
 
@@ -17,56 +18,56 @@ use super::view::Target;
 use super::{Binder, Notes, Scope};
 use crate::expr::Expr;
 
-/// What policies want of a row, over the table's columns.
+/// A policy condition that a row must satisfy, over the table's columns.
 #[derive(Debug, Clone)]
 pub struct PolicyCheck {
-    /// The restrictive policy that wants it; none for what one of the permissive ones must grant.
+    /// The name of the restrictive policy, or `None` for the combined condition of the permissive policies.
     pub name: Option<String>,
     pub condition: Expr,
 }
 
-/// What they want of the rows that a statement changes.
+/// The row-level security checks of a data-modifying statement.
 #[derive(Debug, Default)]
 pub struct Guards {
-    /// Of rows that are inserted.
+    /// Checks on inserted rows.
     pub inserted: Vec<PolicyCheck>,
-    /// Of what rows are changed to.
+    /// Checks on the new versions of updated rows.
     pub updated: Vec<PolicyCheck>,
-    /// Of rows that there are, before ON CONFLICT or MERGE changes them.
+    /// Checks on existing rows before ON CONFLICT or MERGE updates them.
     pub to_update: Vec<PolicyCheck>,
-    /// The same before MERGE deletes them.
+    /// Checks on existing rows before MERGE deletes them.
     pub to_delete: Vec<PolicyCheck>,
 }
 
 impl Guards {
-    /// The columns that are looked at.
+    /// Appends the columns that the checks reference to `columns`.
     pub fn columns(&self, columns: &mut Vec<usize>) {
         let all = [&self.inserted, &self.updated, &self.to_update, &self.to_delete];
         all.into_iter().flatten().for_each(|check| check.condition.columns(columns));
     }
 }
 
-/// The policies of a table that concern a role, and their conditions as far as they are bound.
+/// The policies of a table that apply to one role, with a cache of their bound conditions.
 pub(super) struct Policies {
     table: Arc<TableInfo>,
-    /// By name.
+    /// Sorted by name.
     all: Vec<Arc<PolicyInfo>>,
     bound: Vec<((u32, bool), Expr)>,
 }
 
 impl Policies {
-    /// Those for a command that are permissive, and those that are not.
+    /// Returns the permissive and the restrictive policies for a command.
     fn for_command(&self, command: Command) -> (Vec<Arc<PolicyInfo>>, Vec<Arc<PolicyInfo>>) {
         let fits =
             |policy: &&Arc<PolicyInfo>| matches!(policy.command, Command::All) || policy.command == command;
         let (mut permissive, restrictive): (Vec<_>, Vec<_>) =
             self.all.iter().filter(fits).cloned().partition(|policy| policy.permissive);
-        // As PostgreSQL has them.
+        // PostgreSQL lists permissive policies in reverse name order.
         permissive.reverse();
         (permissive, restrictive)
     }
 
-    /// A condition of a policy; `check` means WITH CHECK, where there is one.
+    /// Binds a policy's USING condition or, with `check`, its WITH CHECK condition if it has one.
     fn condition(
         &mut self,
         binder: &mut Binder<'_>,
@@ -84,7 +85,7 @@ impl Policies {
         Ok(Some(expr))
     }
 
-    /// One condition for all permissive policies: what any of them grants. None of them, and there is no row.
+    /// Combines the permissive policies with OR. `None` means that no policy grants access to any row.
     fn granted(
         &mut self,
         binder: &mut Binder<'_>,
@@ -98,7 +99,7 @@ impl Policies {
         Ok(if any.len() > 1 { Some(Expr::Or(any)) } else { any.pop() })
     }
 
-    /// Adds what the rows meet that there are for a command.
+    /// Appends the USING conditions that filter the existing rows for a command.
     pub(super) fn seen(
         &mut self,
         binder: &mut Binder<'_>,
@@ -123,7 +124,7 @@ impl Policies {
         Ok(())
     }
 
-    /// The same as checks of single rows: with `new` by WITH CHECK, else by USING.
+    /// Appends the per-row checks for a command: WITH CHECK conditions if `new` is set, otherwise USING conditions.
     fn checks(
         &mut self,
         binder: &mut Binder<'_>,
@@ -132,7 +133,7 @@ impl Policies {
         checks: &mut Vec<PolicyCheck>,
     ) -> SqlResult<()> {
         let (permissive, restrictive) = self.for_command(command);
-        // What another command of the statement asks as well is asked once.
+        // Skip a condition that another command of the statement has already added.
         let mut ask = |name: Option<&String>, condition| {
             if !checks.iter().any(|known| known.condition == condition) {
                 checks.push(PolicyCheck { name: name.cloned(), condition });
@@ -153,7 +154,7 @@ impl Policies {
 }
 
 impl Binder<'_> {
-    /// The policies that choose rows of a table for the role whose rights count; `None` where none do.
+    /// Returns the table's policies for the effective role, or `None` if row-level security does not apply.
     pub(super) fn policies(&self, table: &Arc<TableInfo>) -> SqlResult<Option<Policies>> {
         let Some(role) = self.whose.filter(|_| table.security.enabled && !self.is_described) else {
             return Ok(None);
@@ -175,7 +176,7 @@ impl Binder<'_> {
         Ok(Some(Policies { table: table.clone(), all: all.cloned().collect(), bound: Vec::new() }))
     }
 
-    /// Of a table's rows those that there are for the role whose rights count. Who locks them must be able to change them.
+    /// Filters a scan to the rows that the effective role may see. Locked rows must also pass the UPDATE policies.
     pub(super) fn visible(&mut self, rel: Rel, table: &Arc<TableInfo>, is_locked: bool) -> SqlResult<Rel> {
         let Some(mut policies) = self.policies(table)? else { return Ok(rel) };
         let mut conditions = Vec::new();
@@ -189,7 +190,8 @@ impl Binder<'_> {
         })
     }
 
-    /// What INSERT checks. `updates`: it has ON CONFLICT DO UPDATE. A statement that reads what it writes must see it, too.
+    /// Binds the policy checks of an INSERT. `updates` is set for ON CONFLICT DO UPDATE. If the statement reads the rows that it
+    /// writes, they must also pass the SELECT policies.
     pub(super) fn guard_insert(
         &mut self,
         table: &Arc<TableInfo>,
@@ -221,7 +223,7 @@ impl Binder<'_> {
         Ok(())
     }
 
-    /// What UPDATE and DELETE find, and what UPDATE checks.
+    /// Binds the row filters of an UPDATE or DELETE, and the checks on updated rows.
     fn guard_change(
         &mut self,
         table: &Arc<TableInfo>,
@@ -241,7 +243,7 @@ impl Binder<'_> {
         Ok((found, guards))
     }
 
-    /// The same of the table that a statement changes, which then knows what it finds.
+    /// Binds the policies of an UPDATE or DELETE. Stores the row filters in `target` and returns the checks.
     pub(super) fn guard_target(&mut self, target: &mut Target, command: Command) -> SqlResult<Guards> {
         let (table, way) = (&target.table, &target.way);
         let (seen, guards) =
@@ -250,7 +252,7 @@ impl Binder<'_> {
         Ok(guards)
     }
 
-    /// Refuses to copy into a table whose rows policies choose.
+    /// Rejects COPY FROM into a table to which row-level security applies.
     pub fn refuse_secured(&self, table: &Arc<TableInfo>) -> SqlResult<()> {
         if self.policies(table)?.is_none() {
             return Ok(());
@@ -259,8 +261,8 @@ impl Binder<'_> {
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).hint("Use INSERT statements instead."))
     }
 
-    /// What MERGE finds, and what it checks. What is to be done with a row is known once it is found, so a row that may be seen and not
-    /// changed is an error.
+    /// Binds the row filters and checks of a MERGE. The action is chosen only after a row is found, so a row that is visible but
+    /// may not be modified raises an error.
     pub(super) fn guard_merge(&mut self, table: &Arc<TableInfo>) -> SqlResult<(Vec<Expr>, Guards)> {
         let (mut found, mut guards) = (Vec::new(), Guards::default());
         let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
@@ -272,7 +274,7 @@ impl Binder<'_> {
         Ok((found, guards))
     }
 
-    /// A policy's condition over the table's row.
+    /// Binds a stored policy condition over the table's row.
     pub fn policy_condition(
         &mut self,
         table: &Arc<TableInfo>,
@@ -286,14 +288,14 @@ impl Binder<'_> {
         self.by_definition(condition, |binder| {
             let mut scope = Scope::of_table(table, shown);
             binder.freeze(table.oid, &mut scope);
-            // It takes no rights to be looked at by one's policies.
+            // A policy needs no column privileges on its own table.
             scope.columns.iter_mut().for_each(|column| column.attnum = 0);
             let typed = binder.expr(expr, &scope)?;
             binder.condition(typed, "POLICY")
         })
     }
 
-    /// What there is in a policy's condition, and the table's columns as it knows them.
+    /// Returns the deparse annotations of a policy condition, and the table's columns under the names that the policy uses.
     pub(crate) fn notes_of_policy(
         &mut self,
         table: &Arc<TableInfo>,
@@ -310,7 +312,7 @@ impl Binder<'_> {
         Ok((notes, scope.columns.into_iter().map(|column| (column.name, column.ty)).collect()))
     }
 
-    /// A condition of a policy that is being made, as the catalog keeps it.
+    /// Binds the condition of a new policy, and returns it in the form that the catalog stores.
     pub fn new_policy_condition(
         &mut self,
         table: &Arc<TableInfo>,

@@ -1,4 +1,4 @@
-//! Predicates with a syntax of their own: IS, IN, BETWEEN, LIKE, ANY and ALL, and regular expressions.
+//! Binds predicates with special syntax: IS, IN, BETWEEN, LIKE, ANY and ALL, and regular expression matches.
 
 use sextant_parser::ast;
 use sextant_parser::ast::{Elements, ExprKind, Matching, Quantified};
@@ -11,7 +11,7 @@ use crate::expr::{Call, Comparison, Expr, Function, ListId, Quantified as Quanti
 use crate::functions::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE, common_type};
 
 impl Binder<'_> {
-    /// The kinds of expressions that are conditions; what is not implemented is refused by its name.
+    /// Binds a predicate expression. Any expression kind that is not implemented gets an error that names it.
     #[inline(never)]
     pub(super) fn predicate(&mut self, kind: &ExprKind, scope: &Scope) -> SqlResult<Typed> {
         match kind {
@@ -75,7 +75,7 @@ impl Binder<'_> {
         }))
     }
 
-    /// `(a, b) IN ((1, 2), (3, 4))`.
+    /// Binds a row IN list: `(a, b) IN ((1, 2), (3, 4))`.
     fn row_in_list(
         &mut self,
         needle: &ast::Expr,
@@ -87,7 +87,7 @@ impl Binder<'_> {
         let mut ways = Vec::with_capacity(list.len());
         for item in list {
             let Some(fields) = self.row_fields(item, scope)? else {
-                return Err(SqlError::unsupported("IN with a row and something else than rows"));
+                return Err(SqlError::unsupported("IN comparing a row with values that are not rows"));
             };
             ways.push(self.compare_rows(Comparison::Eq, needle.clone(), fields)?.expr);
         }
@@ -96,7 +96,7 @@ impl Binder<'_> {
     }
 
     fn in_list(&mut self, mut needle: Typed, mut items: Vec<Typed>, not: bool) -> SqlResult<Typed> {
-        // A literal needle takes the type of the list.
+        // An untyped left operand takes the type of the list.
         if needle.ty.oid == oids::UNKNOWN
             && let Some(known) = items.iter().find(|i| i.ty.oid != oids::UNKNOWN).map(|i| i.ty)
         {
@@ -115,13 +115,13 @@ impl Binder<'_> {
             && let Some(ty) = common_type(&all_types).map(SqlType::plain)
             && ty.is_comparable()
         {
-            // As in PostgreSQL, the items get their common type, and the needle is compared with that.
+            // As in PostgreSQL, the items are coerced to their common type, and the left operand is compared with that type.
             let convert = |item| self.coerce(item, ty, Context::Implicit).map(|item| self.fold(item));
             items = items.into_iter().map(convert).collect::<SqlResult<_>>()?;
             simple = true;
         }
         if !simple {
-            // Different types: as so many comparisons.
+            // The types differ, so expand the list into one comparison per item.
             let parts = items
                 .drain(..)
                 .map(|item| self.compare(Comparison::Eq, needle.clone(), item).map(|t| t.expr))
@@ -144,7 +144,8 @@ impl Binder<'_> {
         Ok(condition(Expr::In(Box::new(needle), bound.into(), ty, not)))
     }
 
-    /// `left op ANY (...)`, `left op ALL (...)`: of a query what IN and NOT IN are, of an array one that is written out.
+    /// Binds `left op ANY (...)` and `left op ALL (...)`. `= ANY` and `<> ALL` become IN and NOT IN, and an array constructor is
+    /// expanded into its elements.
     fn quantified(&mut self, comparison: &Quantified, scope: &Scope) -> SqlResult<Typed> {
         let Quantified { left, op, all, right } = comparison;
         let symbol = symbol_of(op)?;
@@ -177,7 +178,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `left op ANY (array)` of an array that comes as a value.
+    /// Binds `left op ANY (array)` or `ALL` for an array value that is evaluated at run time.
     fn of_array(
         &mut self,
         symbol: &str,
@@ -215,7 +216,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The elements of an array that is written out: `ARRAY[a, b]`, `ARRAY[a, b]::text[]`.
+    /// Binds the elements of an array constructor: `ARRAY[a, b]` or `ARRAY[a, b]::text[]`.
     fn elements(&mut self, array: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
         match &array.kind {
             ExprKind::Array(items) if !items.iter().any(|item| matches!(item.kind, ExprKind::Array(_))) => {
@@ -293,7 +294,7 @@ impl Binder<'_> {
             let symbol = format!("{}{}", if not { "!" } else { "" }, operator.name);
             return Err(self.no_operator(&symbol, text.ty, pattern.ty));
         }
-        // char(n) keeps its padding here, as PostgreSQL's bpcharlike does.
+        // char(n) keeps its padding here, as in PostgreSQL's `bpcharlike`.
         self.check_pattern(operator.name, &[&text, &pattern])?;
         let text = if text.ty.oid == oids::BPCHAR {
             text
@@ -315,7 +316,7 @@ fn condition(expr: Expr) -> Typed {
     Typed::new(expr, SqlType::BOOL)
 }
 
-/// What PostgreSQL calls an expression that is not implemented.
+/// Returns the name of an unimplemented expression kind, for the error message.
 fn rare(kind: &ExprKind) -> &'static str {
     match kind {
         ExprKind::AllFields(_) => "all fields of a composite value",

@@ -1,6 +1,8 @@
-//! Tells a row that an outer join did not find from one whose columns are all NULL, for references to the whole row: `to_json(t)`.
+//! Distinguishes the null-extended row of an outer join from a real row whose columns are all NULL. Whole-row references such as
+//! `to_json(t)` need this.
 //!
-//! A NOT NULL column tells them apart. A relation without one gets a hidden constant column, but only if its whole row is used.
+//! A NOT NULL column is enough to distinguish them. A relation without one gets a hidden constant column, but only if its whole
+//! row is referenced.
 
 use sextant_parser::ast::{ExprKind, FromItem, QueryBody};
 use sextant_parser::{Node, ast, walk_query};
@@ -9,7 +11,7 @@ use sextant_values::{Datum, SqlType};
 use super::{Binder, Rel, Scope, ScopeColumn};
 use crate::expr::Expr;
 
-/// The name of the hidden column.
+/// The name of the hidden marker column.
 const PRESENT: &str = "\0present";
 
 fn has_outer_join(mut item: &FromItem) -> bool {
@@ -23,21 +25,22 @@ fn has_outer_join(mut item: &FromItem) -> bool {
 }
 
 impl Scope {
-    /// The hidden column that is NULL exactly where an outer join found no row of this relation.
+    /// Returns the hidden column that is NULL exactly when an outer join found no row of this relation.
     pub(super) fn presence_of(&self, table: &str) -> Option<usize> {
         self.columns.iter().rposition(|column| column.name == PRESENT && column.table == table)
     }
 }
 
 impl Binder<'_> {
-    /// Notes the names that a query with outer joins may use for whole rows, before its FROM is bound.
+    /// Records the names that may be whole-row references in a query with outer joins. Must be called before the FROM clause is
+    /// bound.
     pub(super) fn note_whole_rows(&mut self, query: &ast::Query) {
         if !matches!(&query.body, QueryBody::Select(select) if select.from.iter().any(has_outer_join)) {
             return;
         }
         let mut query = query.clone();
         if let QueryBody::Select(select) = &mut query.body {
-            // In a select list, `t.*` stands for the columns.
+            // In a select list, `t.*` expands to columns and is not a whole-row reference.
             select.targets.retain(|target| !matches!(target.value.kind, ExprKind::Star(_)));
         }
         walk_query(&mut query, &mut |node| match node {
@@ -49,7 +52,7 @@ impl Binder<'_> {
         });
     }
 
-    /// The nullable side of an outer join, with a hidden column for each of its relations that needs one.
+    /// Adds the hidden marker column to each relation on the nullable side of an outer join that needs one.
     pub(super) fn with_presence(&self, (rel, mut scope): (Rel, Scope)) -> (Rel, Scope) {
         let is_never_null = |column: &ScopeColumn| {
             let stored = self.view.table(column.table_oid).zip(usize::try_from(column.attnum - 1).ok());

@@ -1,4 +1,4 @@
-//! Whole queries: WITH, and the clauses at their end.
+//! Binds whole queries: WITH, the body, and the trailing ORDER BY, LIMIT and locking clauses.
 
 use sextant_parser::ast;
 use sextant_parser::ast::QueryBody;
@@ -12,12 +12,11 @@ use super::{Binder, BoundQuery, Typed};
 use crate::expr::Expr;
 
 impl Binder<'_> {
-    /// Binds a query.
     pub fn query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         self.with(query.with.as_ref(), |binder| binder.body(query))
     }
 
-    /// The query of a cursor: behind the columns of a result come the ids of the rows that each is made of, where there are such.
+    /// Binds the query of a cursor. Where possible, the IDs of the underlying table rows follow the output columns.
     pub fn query_with_places(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         let QueryBody::Select(select) = &query.body else { return self.query(query) };
         self.note_whole_rows(query);
@@ -28,7 +27,7 @@ impl Binder<'_> {
         })
     }
 
-    /// The same, whose literals and parameters without a type may still be given one: they are of type unknown.
+    /// Binds a query but leaves untyped literals and parameters in its select list as type unknown, for the caller to resolve.
     pub(super) fn open_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         self.with(query.with.as_ref(), |binder| binder.open_body(query, true))
     }
@@ -56,7 +55,7 @@ impl Binder<'_> {
         self.tail(bound, &tail, matches!(query.body, QueryBody::Values(_)))
     }
 
-    /// ORDER BY and LIMIT of a set operation or VALUES: over its columns only.
+    /// Binds the ORDER BY and LIMIT of a set operation or VALUES, which can reference only the output columns.
     fn tail(&mut self, bound: BoundQuery, tail: &Tail<'_>, is_values: bool) -> SqlResult<BoundQuery> {
         let mut outputs: Vec<Output> = bound
             .columns
@@ -97,7 +96,7 @@ impl Binder<'_> {
     }
 }
 
-/// What ORDER BY of a set operation may name.
+/// Returns the error for an ORDER BY item of a set operation that is not an output column.
 fn only_columns() -> SqlError {
     let message = "invalid UNION/INTERSECT/EXCEPT ORDER BY clause";
     SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message)

@@ -1,7 +1,7 @@
-//! WITH RECURSIVE: the first part of a UNION gives rows, the last one makes more of these.
+//! Binds WITH RECURSIVE: a UNION of a non-recursive term and a recursive term.
 //!
-//! SEARCH and CYCLE add columns to both parts, as the manual writes them out: what orders the rows, and the way by which each was
-//! found.
+//! SEARCH and CYCLE are expanded as the PostgreSQL manual shows, by adding columns to both terms: the sort sequence, and the cycle
+//! mark and path.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use super::with::INVALID_RECURSION;
 use super::{Binder, BoundQuery};
 use crate::expr::Expr;
 
-/// The parts of a recursive query.
+/// The non-recursive (`base`) and recursive (`step`) terms of a recursive query.
 struct Parts {
     base: ast::Query,
     step: ast::Query,
@@ -44,7 +44,7 @@ impl Binder<'_> {
     ) -> SqlResult<BoundQuery> {
         let base = |binder: &mut Self| binder.nested(|binder| binder.query(&parts.base));
         let mut base = self.within_recursion(&table.name, None, base)?;
-        // The rows of later steps may have other fields.
+        // Records produced by later iterations may have different fields.
         base.columns
             .iter_mut()
             .filter(|column| column.ty.oid == SqlType::RECORD.oid)
@@ -74,10 +74,10 @@ impl Binder<'_> {
             other => (other, None),
         };
         let Rel::Append(mut inputs) = inputs else {
-            return Err(SqlError::internal("a UNION that appends nothing"));
+            return Err(SqlError::internal("recursive UNION is not an Append node"));
         };
         let (Some(step), Some(first)) = (inputs.pop(), inputs.pop()) else {
-            return Err(SqlError::internal("a UNION of one part"));
+            return Err(SqlError::internal("recursive UNION has fewer than two terms"));
         };
         let base = if inputs.is_empty() {
             first
@@ -89,11 +89,11 @@ impl Binder<'_> {
         Ok(BoundQuery { rel, columns })
     }
 
-    /// The same with the columns of SEARCH and CYCLE.
+    /// Binds a recursive query that has a SEARCH or CYCLE clause.
     fn searched(&mut self, table: &CommonTable, parts: Parts) -> SqlResult<BoundQuery> {
         let subqueries = self.subqueries.len();
         let columns = self.nested(|binder| binder.query(&parts.base))?.columns;
-        // That was for the names alone.
+        // The non-recursive term was bound only for its column names, so discard its subqueries.
         self.subqueries.truncate(subqueries);
         let mut names: Vec<String> = columns.into_iter().map(|column| column.name).collect();
         names.iter_mut().zip(&table.columns).for_each(|(name, given)| name.clone_from(given));
@@ -110,7 +110,7 @@ impl Binder<'_> {
 
 /// The columns that SEARCH and CYCLE add.
 struct Added {
-    /// Name, depth or breadth first, and the columns that count.
+    /// The sequence column's name, whether the search is breadth-first, and the BY columns.
     search: Option<(String, bool, Vec<String>)>,
     cycle: Option<Cycle>,
 }
@@ -119,11 +119,11 @@ struct Cycle {
     mark: String,
     path: String,
     columns: Vec<String>,
-    /// What marks a row that closes a circle, and any other.
+    /// The mark values for a row that closes a cycle and for any other row.
     values: (String, String),
 }
 
-/// The columns that no statement sees: how far a row is from the first ones.
+/// The name of the hidden column that holds a row's recursion depth.
 const DEPTH: &str = "depth of the row";
 
 impl Added {
@@ -165,7 +165,7 @@ impl Added {
         search.chain(cycle).chain([DEPTH.to_owned()]).collect()
     }
 
-    /// Both parts with the added columns.
+    /// Rewrites both terms to compute the added columns.
     fn put(&self, table: &str, names: &[String], parts: Parts) -> SqlResult<Parts> {
         let Parts { base, mut step, all } = parts;
         let row = |columns: &[String]| {
@@ -205,7 +205,7 @@ impl Added {
         Ok(Parts { base: parse(&base)?, step: parse(&next)?, all })
     }
 
-    /// Lets the recursive part give the added columns of the row that it goes on from, and not go on from one that closes a circle.
+    /// Makes the recursive term output the added columns of its input row, and skip input rows that close a cycle.
     fn look_back(&self, table: &str, step: &mut ast::Query) -> SqlResult<()> {
         let QueryBody::Select(select) = &mut step.body else {
             return Err(SqlError::unsupported("SEARCH or CYCLE with set operations in the recursive part"));
@@ -230,7 +230,7 @@ impl Added {
     }
 }
 
-/// The name that an item of FROM gives to a table.
+/// Returns the alias under which a FROM item references `table`.
 fn name_in(item: &FromItem, table: &str) -> Option<String> {
     match item {
         FromItem::Table { relation, alias, .. } if relation.name.schema().is_none() => {
@@ -268,7 +268,7 @@ fn parts(name: &str, query: &ast::Query) -> SqlResult<Parts> {
     Ok(Parts { base, step: (*last.right).clone(), all: last.all })
 }
 
-/// What may not stand behind the parts.
+/// Rejects ORDER BY, OFFSET, LIMIT and locking clauses on a recursive query.
 fn refuse_clauses(query: &ast::Query) -> SqlResult<()> {
     if is_bare(&ast::Query { with: None, ..query.clone() }) {
         return Ok(());

@@ -1,4 +1,4 @@
-//! The logical tree: what a query means, not how it is run.
+//! The logical query tree, which describes a query's result independently of how it is executed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,25 +21,25 @@ pub struct SortKey {
     pub order: KeyOrder,
 }
 
-/// The kinds of joins. RIGHT joins are left joins with their sides exchanged.
+/// A join type. A RIGHT join is represented as a left join with its inputs swapped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JoinKind {
     Inner,
     Left,
     Full,
-    /// Left rows that find something, and those that find nothing: no columns of the right side.
+    /// Returns the left rows that have a match, without the right columns. `Anti` returns those that have none.
     Semi,
     Anti,
 }
 
 impl JoinKind {
-    /// True when it gives left rows alone.
+    /// Whether the join outputs only the columns of its left input.
     pub fn gives_left(self) -> bool {
         matches!(self, JoinKind::Semi | JoinKind::Anti)
     }
 }
 
-/// UNION, INTERSECT, EXCEPT without their ALL variants' difference.
+/// The kind of a set operation, regardless of ALL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SetOperation {
     Union,
@@ -47,7 +47,7 @@ pub enum SetOperation {
     Except,
 }
 
-/// FOR UPDATE and FOR SHARE.
+/// The lock mode and wait policy of a locking clause such as FOR UPDATE.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RowLocking {
     pub lock: RowLock,
@@ -55,66 +55,67 @@ pub struct RowLocking {
     pub skip_locked: bool,
 }
 
-/// A part of FROM whose rows are found again, when a row that they are in is judged again.
+/// Identifies the row that a FROM item contributed to a joined row, for locking it or for rechecking the join after a concurrent
+/// update (like PostgreSQL's row marks).
 #[derive(Debug, Clone)]
 pub struct LockMark {
-    /// Its name in FROM.
+    /// The item's alias in FROM.
     pub alias: String,
-    /// The column that says which row it is.
+    /// The column that holds the row ID or the whole-row copy.
     pub column: usize,
     pub of: Marked,
 }
 
-/// How they are found.
+/// How a marked row is fetched again.
 #[derive(Debug, Clone)]
 pub enum Marked {
-    /// By their ids, in the table whose OID a column has; without that column there is one table, under 0.
+    /// By row ID. Column `table` holds the OID of the row's table; if it is `None`, `tables` has a single entry under key 0.
     Rows {
         tables: BTreeMap<u32, Arc<TableInfo>>,
         table: Option<usize>,
         /// `None` for rows that are not locked.
         locking: Option<RowLocking>,
     },
-    /// The column has all of the row.
+    /// From a whole-row copy in the mark's column.
     Copy,
 }
 
-/// The rows that a recursive query made last.
+/// The working table of a recursive CTE, which holds the rows of the previous iteration.
 #[derive(Debug)]
 pub struct WorkingTable {
     pub width: usize,
 }
 
-/// A relation. Expressions are over the columns of its inputs, left to right.
+/// A node of the logical query tree. Its expressions refer to the columns of its inputs, numbered from left to right.
 #[derive(Debug, Clone)]
 pub enum Rel {
     /// One row without columns.
     One,
-    /// A table's rows, all columns.
+    /// A scan of all columns of a table.
     Table {
         table: Arc<TableInfo>,
         alias: String,
         locking: Option<RowLocking>,
-        /// One more column: the row's id.
+        /// Whether the row ID is appended as an extra column.
         with_id: bool,
     },
-    /// Locks the rows that its input is made of, and makes it again where somebody changed them.
+    /// Locks the table rows that make up each input row, and re-evaluates the input row if one was updated concurrently.
     Lock(Box<Rel>, Vec<LockMark>),
-    /// What cannot be locked, under its name, beside what is: its last column has the whole row.
+    /// A relation that cannot be locked but is joined with locked ones, and its alias. Its last column holds a whole-row copy.
     Copied(Box<Rel>, String),
-    /// Rows of expressions.
+    /// A VALUES list.
     Values {
         rows: Vec<Vec<Expr>>,
         width: usize,
     },
-    /// Functions side by side; what ends sooner gives NULL. True: rows end with their number.
+    /// Functions in FROM, evaluated in lockstep, with shorter results padded with NULL. The flag means WITH ORDINALITY.
     Functions(Vec<RowsItem>, bool),
-    /// For each row what functions give for it, in columns behind its own.
+    /// Evaluates set-returning functions for each input row, and appends their values as columns.
     ProjectSet(Box<Rel>, Vec<RowsItem>),
-    /// A relation of the system's.
+    /// A system catalog or system view.
     System(&'static SystemRelation),
     Filter(Box<Rel>, Expr),
-    /// The rows that policies let be seen: nothing else is asked of others.
+    /// A security barrier: filters rows by the condition before any other expression may see them.
     Secured(Box<Rel>, Expr),
     Project(Box<Rel>, Vec<Expr>),
     Join {
@@ -123,7 +124,7 @@ pub enum Rel {
         right: Box<Rel>,
         on: Option<Expr>,
     },
-    /// For each left row the right side, which looks at these expressions over it.
+    /// A lateral join: evaluates `right` for each left row, with `args` computed from that row as its outer references.
     Apply {
         kind: JoinKind,
         left: Box<Rel>,
@@ -131,10 +132,10 @@ pub enum Rel {
         args: Vec<Expr>,
         on: Option<Expr>,
     },
-    /// A query of WITH, which looks at these expressions.
+    /// A scan of a CTE, with the values of its outer references.
     Common(Arc<CommonQuery>, Vec<Expr>),
-    /// The rows of `base`, then again and again those that `step` makes of the last ones, which it finds in `working`. Without
-    /// duplicates if there are types.
+    /// A recursive UNION: returns the rows of `base`, then repeatedly evaluates `step` over the previous iteration's rows in
+    /// `working`. `distinct` holds the column types if duplicates are removed.
     Recursive {
         base: Box<Rel>,
         step: Box<Rel>,
@@ -147,10 +148,10 @@ pub enum Rel {
         input: Box<Rel>,
         keys: Vec<(Expr, SqlType)>,
         calls: Vec<AggregateCall>,
-        /// Keys of groups that are there even without rows.
+        /// The keys of groups that are returned even if the input is empty.
         always: Vec<Vec<Datum>>,
     },
-    /// Computes functions over windows of its rows, which come sorted as the windows need it; each is a column more.
+    /// Computes window functions and appends one column for each. The input must already be sorted as the window requires.
     Window {
         input: Box<Rel>,
         windowing: Windowing,
@@ -161,26 +162,26 @@ pub enum Rel {
         limit: Option<Expr>,
         offset: Option<Expr>,
     },
-    /// The same with the rows that are equal to the last one by these keys.
+    /// FETCH ... WITH TIES: a limit that also returns the rows that tie with the last one on `keys`.
     Ties {
         input: Box<Rel>,
         keys: Vec<SortKey>,
         limit: Expr,
         offset: Option<Expr>,
     },
-    /// Rows without duplicates; the columns' types.
+    /// Removes duplicate rows, comparing the columns in the given types.
     Distinct(Box<Rel>, Vec<SqlType>),
-    /// DISTINCT ON: the first row for each value of the leading columns' keys, of sorted input.
+    /// DISTINCT ON: returns the first row for each value of the keys. The input must be sorted by them.
     DistinctOn(Box<Rel>, Vec<(Expr, SqlType)>),
-    /// All rows of all.
+    /// UNION ALL: concatenates the rows of all inputs.
     Append(Vec<Rel>),
-    /// All rows of a partitioned table: one input for each of its partitions, in the table's columns.
+    /// A scan of a partitioned table, with one input per partition, each in the parent's column order.
     Partitions {
         of: Arc<Partitions>,
         inputs: Vec<Rel>,
         width: usize,
     },
-    /// INTERSECT and EXCEPT; true for ALL.
+    /// INTERSECT or EXCEPT, with or without ALL.
     SetOp {
         operation: SetOperation,
         all: bool,
@@ -191,7 +192,7 @@ pub enum Rel {
 }
 
 impl Rel {
-    /// The number of columns.
+    /// Returns the number of output columns.
     pub fn width(&self) -> usize {
         match self {
             Rel::One => 0,
@@ -223,7 +224,7 @@ impl Rel {
         }
     }
 
-    /// Calls `f` with the relations that it is made of.
+    /// Calls `f` on each direct input.
     pub(crate) fn each_input(&self, f: &mut dyn FnMut(&Rel)) {
         match self {
             Rel::One | Rel::Table { .. } | Rel::System(_) | Rel::Values { .. } | Rel::Functions(..) => {}
@@ -255,7 +256,7 @@ impl Rel {
         }
     }
 
-    /// Calls `f` with each of its own expressions.
+    /// Calls `f` on each expression of this node, excluding those of its inputs.
     pub(crate) fn each_expr(&self, f: &mut dyn FnMut(&Expr)) {
         match self {
             Rel::Values { rows, .. } => rows.iter().flatten().for_each(f),
@@ -282,7 +283,8 @@ impl Rel {
         }
     }
 
-    /// True if an expression anywhere in it passes the test. Those of the right side of an Apply have other arguments.
+    /// Whether any expression in the tree passes `test`. Outer references on the right side of an `Apply` refer to that node's own
+    /// arguments.
     pub fn any(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
         let mut found = false;
         self.each_expr(&mut |expr| found = found || test(expr));
@@ -290,13 +292,13 @@ impl Rel {
         found
     }
 
-    /// The arguments under which it can run as the right side of an Apply and still see the row around it: each
-    /// [`Expr::Outer`] keeps its number.
+    /// Returns the identity argument list with which this relation can become the right side of an `Apply`: each [`Expr::Outer`]
+    /// keeps its number.
     pub(crate) fn outer_arguments(&self) -> Vec<Expr> {
         (0..self.outer_count()).map(Expr::Outer).collect()
     }
 
-    /// One more than the highest number of an argument that it reads.
+    /// Returns one more than the highest outer reference number in the tree.
     fn outer_count(&self) -> usize {
         let mut count = 0;
         self.each_expr(&mut |expr| {
@@ -308,14 +310,14 @@ impl Rel {
             });
         });
         match self {
-            // The right side has arguments of its own.
+            // The outer references of the right side refer to this node's `args`.
             Rel::Apply { left, .. } => count = count.max(left.outer_count()),
             _ => self.each_input(&mut |input| count = count.max(input.outer_count())),
         }
         count
     }
 
-    /// True when it may give something else each time that it is run.
+    /// Whether the relation contains a volatile expression or function.
     pub fn is_volatile(&self) -> bool {
         let is_volatile = match self {
             Rel::Functions(items, _) | Rel::ProjectSet(_, items) => {
@@ -329,7 +331,7 @@ impl Rel {
         found
     }
 
-    /// The working tables around it that it reads, and those that the sub-queries and queries of WITH in it read.
+    /// Returns the working tables of enclosing recursive CTEs that this relation reads, including through subqueries and CTEs.
     pub(crate) fn working_tables(&self) -> Vec<Arc<WorkingTable>> {
         let mut found = Vec::new();
         self.find_working(&mut found);
@@ -363,7 +365,7 @@ impl Rel {
         }
     }
 
-    /// True when it locks rows that it gives.
+    /// Whether the relation or any of its inputs locks rows.
     pub fn locks_rows(&self) -> bool {
         let mut found = matches!(self, Rel::Lock(..) | Rel::Table { locking: Some(_), .. });
         self.each_input(&mut |input| found = found || input.locks_rows());

@@ -1,4 +1,4 @@
-//! Calls of routines that users made: which one is meant, and what its arguments are.
+//! Binds calls of user-defined functions and procedures: overload resolution and argument matching.
 
 use std::sync::Arc;
 
@@ -18,18 +18,18 @@ use crate::expr::{Callee, DomainRules, Expr, RoutineCall, RowsForm, RowsItem, Ro
 use crate::routine_body::only_query;
 use crate::{aggregates, functions};
 
-/// So many functions of SQL may be one expression within each other.
+/// The maximum nesting depth of SQL functions that are bound as plain expressions.
 const DIRECT_MAX: usize = 12;
 
-/// What a call comes to.
+/// The result of resolving a call against user-defined routines.
 pub(super) enum Called {
-    /// One of the routines, with its arguments.
+    /// The chosen routine and its coerced arguments.
     Routine(Arc<Callee>, Vec<Expr>),
-    /// None of them: the arguments as they were given.
+    /// No routine matched. Holds the arguments unchanged.
     Other(Vec<Typed>),
 }
 
-/// A call of an aggregate that a user made.
+/// A resolved call of a user-defined aggregate.
 pub(super) struct MadeCall {
     pub(super) made: MadeAggregate,
     pub(super) args: Vec<Expr>,
@@ -37,14 +37,14 @@ pub(super) struct MadeCall {
     pub(super) result: SqlType,
 }
 
-/// A routine as one call sees it.
+/// A routine whose parameters are matched to the arguments of one call.
 struct Candidate {
     routine: Arc<RoutineInfo>,
-    /// Of each argument of the call.
+    /// The parameter type for each argument of the call.
     types: Vec<SqlType>,
-    /// The parameter that each is for, among those that take values.
+    /// The index of the input parameter for each argument.
     places: Vec<usize>,
-    /// The last ones are elements of an array.
+    /// Whether the trailing arguments are collected into a VARIADIC array.
     spreads: bool,
 }
 
@@ -67,7 +67,7 @@ impl Callable for Candidate {
 }
 
 impl Candidate {
-    /// How a routine takes a call's arguments; `None` when it does not.
+    /// Matches a call's arguments to a routine's parameters. Returns `None` if they do not fit.
     fn of(routine: &Arc<RoutineInfo>, call: &FunctionCall) -> Option<Candidate> {
         let inputs: Vec<_> = routine.inputs().collect();
         let given = call.args.len();
@@ -105,12 +105,12 @@ impl Candidate {
 }
 
 impl Binder<'_> {
-    /// Routines that a name may mean, in the order of the path.
+    /// Returns the routines that a name may refer to, in search path order.
     pub fn routines_called(&self, name: &ObjectName) -> Vec<Arc<RoutineInfo>> {
         if let Some(oid) = stored_expr::routine_of_name(name) {
             return self.view.routine(oid).cloned().into_iter().collect();
         }
-        // What a view calls may have another name by now.
+        // A routine that a view calls may have been renamed since the view was created.
         if let Some(meant) = self.meant_routines(name) {
             return meant;
         }
@@ -118,7 +118,7 @@ impl Binder<'_> {
         if named.is_empty() {
             return Vec::new();
         }
-        // Temporary functions have to be called by their schema, so that nobody takes the place of another's.
+        // Temporary functions must be schema-qualified, so that they cannot shadow other functions.
         let is_temporary =
             |one: &u32| self.view.namespace_name(*one).is_some_and(|schema| schema.starts_with(TEMPORARY));
         let namespaces: Vec<u32> = match name.schema() {
@@ -128,7 +128,7 @@ impl Binder<'_> {
         let mut found: Vec<Arc<RoutineInfo>> = Vec::new();
         for namespace in namespaces.into_iter().filter(|namespace| *namespace != PG_CATALOG) {
             for routine in named.iter().filter(|routine| routine.namespace == namespace) {
-                // One earlier in the path hides those with the same arguments.
+                // A routine earlier in the search path hides later ones with the same argument types.
                 if !found.iter().any(|other| other.input_oids() == routine.input_oids()) {
                     found.push(routine.clone());
                 }
@@ -137,7 +137,7 @@ impl Binder<'_> {
         found
     }
 
-    /// The same for a call: only aggregates where it is written as one of these.
+    /// Returns the routines that a call may refer to. If the call uses aggregate syntax, only aggregates are returned.
     pub(super) fn routines_meant(&self, call: &FunctionCall) -> SqlResult<Vec<Arc<RoutineInfo>>> {
         let is_aggregates = call.over.is_some() || call.star || call.distinct || call.filter.is_some();
         if call.spelled.is_some() || !call.within_group.is_empty() {
@@ -166,7 +166,8 @@ impl Binder<'_> {
         Ok(found)
     }
 
-    /// Binds a call of one of these, if one of them is meant.
+    /// Binds a call's arguments and resolves the call against `routines`. An exact match with a built-in function takes
+    /// precedence.
     pub(super) fn routine_or_args(
         &mut self,
         call: &FunctionCall,
@@ -186,7 +187,7 @@ impl Binder<'_> {
         self.routine_for(call, routines, args, by_call)
     }
 
-    /// The same for arguments that are bound already.
+    /// Resolves a call against `routines`, with arguments that are already bound.
     pub(super) fn routine_for(
         &mut self,
         call: &FunctionCall,
@@ -199,7 +200,7 @@ impl Binder<'_> {
         let functions = routines.iter().filter(|routine| routine.aggregate().is_none());
         let mut candidates: Vec<Candidate> =
             functions.filter_map(|routine| Candidate::of(routine, call)).collect();
-        // Of those that take the same, one whose last arguments are no array counts, and one that leaves nothing out.
+        // Among candidates with the same argument types, prefer a non-variadic one, and then one that needs no defaults.
         candidates.sort_by_key(|candidate| (candidate.spreads, candidate.routine.inputs().count()));
         let alone = |n: usize| {
             let is_same = |other: &Candidate| other.types == candidates[n].types;
@@ -232,7 +233,7 @@ impl Binder<'_> {
         Ok(Called::Routine(callee, args))
     }
 
-    /// Whether a call means an aggregate that a user made. Where functions of the name take as many arguments, their types decide.
+    /// Whether a call refers to a user-defined aggregate. If plain functions of that name also fit, the argument types decide.
     pub(super) fn means_made(
         &mut self,
         call: &FunctionCall,
@@ -260,7 +261,7 @@ impl Binder<'_> {
         Ok(resolve(&candidates, &given).is_ok_and(|chosen| is_made(chosen.function)))
     }
 
-    /// The aggregate among these that arguments are for, and how it takes them, with their types and that of its result; or the arguments.
+    /// Resolves a call to a user-defined aggregate and coerces its arguments. Returns the arguments unchanged if none matches.
     pub(super) fn made_called(
         &mut self,
         call: &FunctionCall,
@@ -285,7 +286,7 @@ impl Binder<'_> {
         Ok(Ok(MadeCall { made, args, types, result }))
     }
 
-    /// The arguments as the parameters take them, with what was left out; and their types.
+    /// Coerces the arguments, puts them in parameter order and fills in defaults. Also returns their types.
     fn placed_arguments(
         &mut self,
         candidate: &Candidate,
@@ -332,7 +333,7 @@ impl Binder<'_> {
         Ok((exprs, of))
     }
 
-    /// What is called, for these types.
+    /// Builds the call target for a routine with the given argument and result types.
     pub fn callee(
         &mut self,
         routine: &Arc<RoutineInfo>,
@@ -355,12 +356,13 @@ impl Binder<'_> {
         Ok(Arc::new(Callee { routine: routine.clone(), types, result, shape, direct, waits }))
     }
 
-    /// A function as one expression over its arguments, if it is one.
+    /// Binds a function's body as a single expression over its arguments, if possible.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
         if self.direct >= DIRECT_MAX || !routine.settings.is_empty() || types.iter().any(|ty| ty.is_row()) {
             return None;
         }
-        // What it calls is called by its owner. An index knows no roles.
+        // Calls inside a SECURITY DEFINER function must run as its owner. Index expressions are exempt, because they are evaluated
+        // without a role.
         if routine.definer && self.db.is_some() {
             return None;
         }
@@ -384,7 +386,7 @@ impl Binder<'_> {
         Some(expr)
     }
 
-    /// The value of a query that is nothing but one expression; `None` for any other query.
+    /// Binds a query of the form `SELECT expression` as that expression. Returns `None` for any other query.
     pub fn lone_value(&mut self, query: &ast::Query) -> SqlResult<Option<Typed>> {
         let QueryBody::Select(select) = &query.body else { return Ok(None) };
         let [target] = &select.targets[..] else { return Ok(None) };
@@ -396,13 +398,13 @@ impl Binder<'_> {
         self.no_aggregate = ONLY_QUERY;
         self.no_sets = ONLY_QUERY;
         match self.expr(&target.value, &Scope::default()).and_then(|typed| self.known(typed)) {
-            // A query can have what an expression on its own cannot.
+            // Aggregates and set-returning functions need a full query.
             Err(error) if error.message == ONLY_QUERY => Ok(None),
             other => other.map(Some),
         }
     }
 
-    /// A call as a value, or among the functions of a select list that give rows.
+    /// Builds a routine call as a scalar expression or, if it returns a set, as a set-returning call of the select list.
     pub(super) fn routine_called(&mut self, callee: Arc<Callee>, args: Vec<Expr>) -> SqlResult<Typed> {
         let routine = &callee.routine;
         if routine.is_of_triggers() || routine.is_of_events() {
@@ -433,7 +435,8 @@ impl Binder<'_> {
         if ty.is_composite() { Names::new(Some(&self.view), &[]).row_shape(ty.oid) } else { None }
     }
 
-    /// A routine in FROM that gives rows, with its columns as fields; `None` for anything else.
+    /// Binds a routine in FROM that returns a set, a record or named OUT parameters, and returns its columns. Returns `None` for
+    /// any other call.
     pub(super) fn rows_of_routine(
         &mut self,
         call: &FunctionCall,
@@ -441,7 +444,7 @@ impl Binder<'_> {
         name: &str,
     ) -> SqlResult<Option<(RowsItem, RowShape)>> {
         let routines = self.routines_meant(call)?;
-        // One OUT parameter names the column.
+        // A single OUT parameter gives the column its name.
         let names_column = |routine: &RoutineInfo| routine.outputs().any(|output| output.name.is_some());
         let gives_rows = |routine: &Arc<RoutineInfo>| {
             routine.gives_rows || routine.result.ty.oid == oids::RECORD || names_column(routine)
@@ -495,7 +498,7 @@ impl Binder<'_> {
         Ok(Some((RowsItem { source, form }, given)))
     }
 
-    /// Binds the default of a parameter, for its mistakes.
+    /// Validates the default expression of a parameter.
     pub fn parameter_default(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<()> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
@@ -506,11 +509,11 @@ impl Binder<'_> {
         self.coerce(typed, ty, Context::Assignment).map(|_| ())
     }
 
-    /// The procedure that CALL means.
+    /// Resolves the procedure of a CALL statement and binds its arguments.
     pub fn procedure(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
         let name = ast_name(&call.name);
         let routines = self.routines_called(&call.name);
-        // OUT arguments are written, and mean nothing.
+        // CALL lists arguments for OUT parameters too, but their values are ignored.
         let mut inner = call.clone();
         let kept = |routine: &Arc<RoutineInfo>| -> Option<Vec<ast::Argument>> {
             let of = |(n, arg): (usize, &ast::Argument)| match &arg.name {
@@ -544,7 +547,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The routine that the catalog keeps a call by; `None` where only its name can say which.
+    /// Returns the OID under which a call is stored in the catalog, or `None` if the call must be stored by name.
     pub(super) fn routine_kept(&self, call: &FunctionCall) -> Option<u32> {
         if let Some(chosen) = self.spellings.as_ref().and_then(|spellings| spellings.called(&call.name)) {
             return Some(chosen);
@@ -563,12 +566,12 @@ impl Binder<'_> {
         }
     }
 
-    /// A routine's name with the types of its arguments: `f(integer,text)`.
+    /// Returns a routine's name with its argument types, such as `f(integer,text)`.
     pub fn signature(&self, routine: &RoutineInfo) -> String {
         signature(&Names::new(Some(&self.view), &self.ctx.session().search_path), routine)
     }
 
-    /// What a type name means where the rows of a relation are types, too.
+    /// Resolves a type name, also accepting the row type of a relation.
     pub fn type_or_row(&self, name: &ast::TypeName) -> SqlResult<Declared> {
         let error = match self.type_named(name) {
             Ok(declared) => return Ok(declared),
@@ -583,7 +586,7 @@ impl Binder<'_> {
         }
     }
 
-    /// What a variable of this type becomes when a value is assigned to it: by a conversion if there is one, else by its text.
+    /// Coerces a value for assignment to a PL/pgSQL variable: by an assignment cast if there is one, and otherwise through text.
     pub fn as_variable(&mut self, value: Typed, ty: SqlType) -> SqlResult<Expr> {
         match self.coerce(value.clone(), ty, Context::Assignment) {
             Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && !value.ty.is_row() => {
@@ -594,7 +597,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The type of a variable as PL/pgSQL declares it, and what its values must meet.
+    /// Resolves the declared type of a PL/pgSQL variable, and returns its domain constraints if it has any.
     pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainRules>>)> {
         let relation = |binder: &Self, names: &[String]| {
             let name = ObjectName { parts: names.to_vec(), at: ast::At(0) };
@@ -632,7 +635,7 @@ impl Binder<'_> {
         Ok((declared.ty, rules.filter(|rules| !rules.is_empty())))
     }
 
-    /// A variable's type with the collation that its declaration names.
+    /// Applies the COLLATE clause of a variable declaration to its type.
     pub fn collated_variable(&self, ty: SqlType, collation: &ObjectName) -> SqlResult<SqlType> {
         if !ty.is_collatable() {
             return Err(self.not_collatable(ty));
@@ -640,7 +643,7 @@ impl Binder<'_> {
         Ok(ty.with_collation(super::collation::find_collation(&self.view, self.ctx, collation)?))
     }
 
-    /// A variable with a new value in a part of it.
+    /// Builds the new value of a variable when one of its elements or fields is assigned.
     pub fn variable_with_part(
         &mut self,
         variable: &[String],
@@ -654,10 +657,10 @@ impl Binder<'_> {
 }
 
 const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
-/// An error that only says that there is no lone value.
+/// An internal error message, which signals to `lone_value` that the expression needs a full query.
 const ONLY_QUERY: &str = "an expression that only a query can have";
 
-/// `"x" is not a known variable`.
+/// Returns the error `"x" is not a known variable`.
 pub fn not_a_variable(name: &str) -> SqlError {
     SqlError::syntax(format!("\"{name}\" is not a known variable"))
 }
@@ -688,7 +691,7 @@ fn ast_name(name: &ObjectName) -> String {
     sextant_catalog::identifiers::shown(name)
 }
 
-/// What a pseudo-type of an OUT parameter stands for in a call.
+/// Resolves a polymorphic type in a routine's signature for the argument types of one call.
 pub(super) fn settled(ty: SqlType, routine: &RoutineInfo, types: &[SqlType]) -> SqlType {
     if !is_polymorphic(ty) {
         return ty;
@@ -698,7 +701,7 @@ pub(super) fn settled(ty: SqlType, routine: &RoutineInfo, types: &[SqlType]) -> 
     meaning.and_then(|meaning| meaning.of_type(ty)).unwrap_or(SqlType::TEXT)
 }
 
-/// Puts the columns of the arguments' row in the place of the parameters that stand for them.
+/// Replaces each parameter reference with the corresponding column of the argument row.
 pub(super) fn over_arguments(expr: &mut Expr, used: &[Use]) {
     if let Expr::Param(n) = expr {
         *expr = Expr::Column(used[*n].variable);
@@ -708,7 +711,7 @@ pub(super) fn over_arguments(expr: &mut Expr, used: &[Use]) {
 }
 
 impl Variables {
-    /// The arguments of a routine, by name and by number.
+    /// Returns a routine's arguments as variables, accessible by name and by number.
     pub fn of_arguments(routine: &RoutineInfo, types: &[SqlType], names: &Names<'_>) -> Variables {
         use sextant_values::TypeCatalog;
         let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
@@ -727,7 +730,8 @@ impl Variables {
     }
 }
 
-/// The variable that a target begins with, its names, and the steps into it: a label may stand before its name.
+/// Resolves an assignment target, which may be qualified by a block label. Returns the variable's index, its name parts and the
+/// remaining subscripts and fields.
 pub fn target_of<'t>(
     scopes: &[super::variables::Names],
     target: &'t ColumnTarget,

@@ -1,5 +1,5 @@
-//! Fields of rows that are of a relation's type, or of a composite one, in views: those are known that were there when the view was
-//! made, by the names of that time.
+//! Resolves fields of composite values inside views. A view sees only the fields that existed when it was created, under the names
+//! that they had then.
 
 use sextant_catalog::{ColumnInfo, Relation, TypeKind};
 use sextant_values::types::ROW_OF;
@@ -8,17 +8,18 @@ use sextant_values::{RowShape, SqlType};
 use super::view::GivenField;
 use super::{Binder, Scope};
 
-/// A field of such a row.
+/// A field of a table's row type or of a composite type, as the current view sees it.
 #[derive(Debug, Clone)]
 pub(super) struct KnownField {
-    /// The relation or type, and the column of it from 0.
+    /// The OID of the relation or type, and the 0-based column index.
     origin: (u32, usize),
-    /// Its name; `None` for one that the view being bound does not know.
+    /// The field's name, or `None` if the view being bound does not see the field.
     pub(super) name: Option<String>,
 }
 
 impl Binder<'_> {
-    /// The fields of a row, in order; `None` where its type is no relation's, or has other fields than the row.
+    /// Returns the fields of a composite value in order. Returns `None` if its type is not a named composite type, or if the field
+    /// counts differ.
     pub(super) fn known_fields(&self, ty: SqlType, shape: &RowShape) -> Option<Vec<KnownField>> {
         let oid = ty.oid.checked_sub(ROW_OF).filter(|_| ty.is_composite())?;
         let columns = self.columns_of_rows(oid)?;
@@ -36,7 +37,7 @@ impl Binder<'_> {
         (fields.len() == shape.fields.len()).then_some(fields)
     }
 
-    /// The columns, dropped ones too, of what has such rows.
+    /// Returns the columns of a table, view or composite type, including dropped ones.
     pub(super) fn columns_of_rows(&self, oid: u32) -> Option<&[ColumnInfo]> {
         match self.view.relation(oid) {
             Some(Relation::Table(table)) => Some(&table.columns),
@@ -48,7 +49,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes that fields are looked at, while a view is made.
+    /// Records that the view being created depends on these fields.
     pub(super) fn note_fields<'f>(&self, fields: impl IntoIterator<Item = &'f KnownField>) {
         for KnownField { origin: (oid, n), .. } in fields {
             self.note(String::new(), *oid);
@@ -56,7 +57,8 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes which fields the columns of a function in FROM are. They count as looked at once the columns are.
+    /// Records which composite fields the columns of a function in FROM come from. A field becomes a dependency once its column is
+    /// referenced.
     pub(super) fn note_function(&self, scope: &Scope, fields: &[Option<KnownField>]) {
         let given = scope.columns.iter().zip(fields).filter_map(|(column, field)| {
             let origin = field.as_ref()?.origin;

@@ -1,7 +1,7 @@
-//! Functions that give rows: items of FROM, and calls in select lists.
+//! Binds set-returning functions, in FROM and in select lists.
 //!
-//! A call in a select list is noted while the list is bound, and stands there as [`Expr::Set`]. Afterwards all of them run below the
-//! list, side by side; one whose arguments have another one in them runs above that.
+//! A call in a select list is collected during binding and replaced by [`Expr::Set`]. All calls are then evaluated in lockstep
+//! below the projection. A call with another one in its arguments is evaluated one level above that one.
 
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -25,19 +25,19 @@ use crate::expr::cast::Context;
 use crate::expr::{Expr, RowsCall, RowsForm, RowsItem, RowsSource};
 use crate::functions;
 
-/// Functions in FROM as they were written.
+/// The syntax of a function item in FROM.
 pub(super) struct TableFunctions<'q> {
     pub(super) functions: &'q [(ast::Expr, Vec<ColumnDeclaration>)],
     pub(super) ordinality: bool,
     pub(super) alias: Option<&'q Alias>,
-    /// `AS t(a int, b text)`.
+    /// The column definition list: `AS t(a int, b text)`.
     pub(super) columns: &'q [ColumnDeclaration],
 }
 
 const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 
 impl Binder<'_> {
-    /// Functions in FROM.
+    /// Binds a function item in FROM, including ROWS FROM and WITH ORDINALITY.
     pub(super) fn table_functions(&mut self, from: &TableFunctions<'_>) -> SqlResult<(Rel, Scope)> {
         let (mut items, mut fields, mut known) = (Vec::new(), Vec::new(), Vec::new());
         let is_one = from.functions.len() == 1;
@@ -61,7 +61,7 @@ impl Binder<'_> {
         let column = |(n, field): (usize, RowField)| {
             let known = known.get(n).and_then(Option::as_ref);
             let name = known.map_or(Some(field.name), |known| known.name.clone());
-            // What the view being bound does not know is not seen.
+            // Hide the fields that were added after the current view was created.
             let merged = name.is_none();
             let name = name.unwrap_or_default();
             ScopeColumn { table: table.clone(), name, ty: field.ty, table_oid: 0, attnum: 0, merged }
@@ -73,7 +73,7 @@ impl Binder<'_> {
         Ok((rel, scope))
     }
 
-    /// Which fields of a relation's rows the columns of a function are.
+    /// Maps each output column of a function to the field of a named composite type that it comes from, if any.
     fn fields_given(&self, given: &RowShape) -> Vec<Option<KnownField>> {
         match self.known_fields(given.ty, given) {
             Some(known) => known.into_iter().map(Some).collect(),
@@ -81,7 +81,7 @@ impl Binder<'_> {
         }
     }
 
-    /// One of them, and its columns; with the type of its rows, if that has them as fields.
+    /// Binds one function in FROM. Also returns its output columns, with their composite type if they have one.
     fn table_function(
         &mut self,
         function: &ast::Expr,
@@ -140,7 +140,7 @@ impl Binder<'_> {
         Ok((RowsItem { source: RowsSource::Value(value.expr), form }, fields))
     }
 
-    /// The columns that the statement declares, if it does.
+    /// Binds a column definition list. Returns `None` if the list is empty.
     fn declared_columns(&self, columns: &[ColumnDeclaration]) -> SqlResult<Option<Arc<RowShape>>> {
         if columns.is_empty() {
             return Ok(None);
@@ -152,7 +152,7 @@ impl Binder<'_> {
         Ok(Some(Arc::new(RowShape { ty: SqlType::RECORD, fields })))
     }
 
-    /// The columns of a function that gives several, and how they are made.
+    /// Returns the output form and the columns of a function that returns multiple columns, or `None` for a single column.
     fn several(&self, call: &RowsCall) -> SqlResult<Option<(RowsForm, Arc<RowShape>)>> {
         if call.function.columns.len() > 1 {
             let field = |(name, ty): &(&str, SqlType)| RowField { name: (*name).to_owned(), ty: *ty };
@@ -168,18 +168,18 @@ impl Binder<'_> {
         Ok(Some((RowsForm::Fields(shape.fields.len()), shape)))
     }
 
-    /// The arguments of a call.
+    /// Binds a call's arguments in declaration order, with defaults filled in.
     pub(super) fn arguments(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Vec<Typed>> {
         let args = self.given_arguments(call, scope)?;
         self.whole_arguments(call, args)
     }
 
-    /// The same as they were given.
+    /// Binds a call's arguments in the order in which they are written.
     pub(super) fn given_arguments(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<Vec<Typed>> {
         call.args.iter().map(|arg| self.expr(&arg.value, scope)).collect()
     }
 
-    /// What was given in the order that the function declares, with what was left out.
+    /// Puts bound arguments in declaration order and fills in defaults.
     pub(super) fn whole_arguments(&self, call: &FunctionCall, mut args: Vec<Typed>) -> SqlResult<Vec<Typed>> {
         if call.args.iter().any(|arg| arg.name.is_some()) {
             return self.in_order(call.name.name(), &call.args, args);
@@ -202,7 +202,7 @@ impl Binder<'_> {
         Ok(RowsCall { function: function.run, args, types, result, declared: None })
     }
 
-    /// A call in a select list.
+    /// Binds a built-in set-returning function call in a select list.
     pub(super) fn set_call(&mut self, call: &FunctionCall, args: Vec<Typed>) -> SqlResult<Typed> {
         if self.sets.is_none() {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
@@ -219,7 +219,7 @@ impl Binder<'_> {
         };
         let item = RowsItem { source: RowsSource::Call(call), form };
         let sets = self.sets.get_or_insert_default();
-        // What is written twice runs once: side by side both would give the same.
+        // Identical non-volatile calls are evaluated once, because in lockstep they would return the same values.
         let known = sets.iter().position(|other| !item.source.is_volatile() && other.source == item.source);
         let n = known.unwrap_or_else(|| {
             sets.push(item);
@@ -228,7 +228,7 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Set(n), ty))
     }
 
-    /// Binds what may have no function in it that gives rows.
+    /// Runs `f` with set-returning functions disallowed. `why` is the error message.
     pub(super) fn without_sets<T>(
         &mut self,
         why: &'static str,
@@ -240,8 +240,8 @@ impl Binder<'_> {
         result
     }
 
-    /// Has the type of a row that has none of its own say what its fields are, for the query above. Its modifier becomes a hash of them, so
-    /// it means nothing else to another statement that meets it.
+    /// Registers the fields of an anonymous record so that the enclosing query can resolve them. The type modifier becomes a hash
+    /// of the fields, so another statement cannot misinterpret it.
     pub(super) fn name_record(&mut self, row: &mut Typed) {
         if row.ty.oid == oids::RECORD
             && let Some(shape) = self.shape_of(row)
@@ -255,7 +255,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The fields of a row as a value.
+    /// Returns the fields of a composite expression, if they are known.
     pub(super) fn shape_of(&self, row: &Typed) -> Option<Arc<RowShape>> {
         match &row.expr {
             Expr::Row(shape, _) => Some(shape.clone()),
@@ -264,7 +264,7 @@ impl Binder<'_> {
             {
                 Some(shape.clone())
             }
-            // Of a table that an outer join may leave out.
+            // A whole-row reference to the nullable side of an outer join.
             Expr::Case(whens, _) if let [(_, Expr::Row(shape, _))] = &whens[..] => Some(shape.clone()),
             Expr::Routine(call) if call.callee.shape.is_some() => call.callee.shape.clone(),
             Expr::Param(n) if row.ty.is_row() && self.shape_of_parameter(*n).is_some() => {
@@ -285,17 +285,17 @@ fn no_definition() -> SqlError {
     SqlError::syntax("a column definition list is required for functions returning \"record\"")
 }
 
-/// Functions that give their rows as an array.
+/// Set-returning functions that are implemented as functions returning an array.
 pub(super) const SPREAD: [&str; 1] = ["pg_listening_channels"];
 
-/// `unnest(f())`
+/// Wraps a call as `unnest(f())`.
 pub(super) fn spread(call: &FunctionCall, at: ast::At) -> FunctionCall {
     let value = ast::Expr { kind: ExprKind::Call(Box::new(call.clone())), at };
     let name = ast::ObjectName { parts: vec!["unnest".to_owned()], at };
     FunctionCall { name, args: vec![ast::Argument { name: None, value, at }], ..call.clone() }
 }
 
-/// `unnest(a, b)` is `unnest(a)` beside `unnest(b)`.
+/// Splits `unnest(a, b)` into `unnest(a)` and `unnest(b)`, and wraps the functions of `SPREAD` in `unnest`.
 fn separated(function: &ast::Expr) -> Vec<ast::Expr> {
     match &function.kind {
         ExprKind::Call(call) if SPREAD.contains(&call.name.name()) => {
@@ -313,7 +313,7 @@ fn separated(function: &ast::Expr) -> Vec<ast::Expr> {
     }
 }
 
-/// The functions of a select list, and the columns that their values are in once they run.
+/// The set-returning calls of a select list, and the output column of each call that has been added to the query tree.
 pub(super) struct Sets {
     items: Vec<RowsItem>,
     places: Vec<Option<usize>>,
@@ -328,18 +328,18 @@ impl Sets {
         self.items.is_empty()
     }
 
-    /// The expressions that they look at.
+    /// Returns the arguments of all calls.
     pub(super) fn args(&self) -> impl Iterator<Item = &Expr> {
         self.items.iter().flat_map(|item| item.source.exprs())
     }
 
-    /// The same of those that do not run yet, to change them.
+    /// Returns the arguments of the calls that have not been added to the query tree yet.
     pub(super) fn args_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
         let waiting = self.items.iter_mut().zip(&self.places).filter(|(_, place)| place.is_none());
         waiting.flat_map(|(item, _)| item.source.exprs_mut())
     }
 
-    /// Runs those that these expressions have in them.
+    /// Adds `ProjectSet` nodes for the calls that `exprs` contain.
     pub(super) fn run_for<'e>(&mut self, rel: Rel, exprs: impl Iterator<Item = &'e Expr>) -> Rel {
         let mut wanted = vec![false; self.items.len()];
         let mut open: Vec<usize> = exprs.flat_map(sets_in).collect();
@@ -351,7 +351,7 @@ impl Sets {
         self.run(rel, &wanted)
     }
 
-    /// Runs all that do not run yet.
+    /// Adds `ProjectSet` nodes for all remaining calls.
     pub(super) fn run_all(&mut self, rel: Rel) -> Rel {
         self.run(rel, &vec![true; self.items.len()])
     }
@@ -375,7 +375,7 @@ impl Sets {
         }
     }
 
-    /// Puts the columns in the place of those that run.
+    /// Replaces each call that has been added to the query tree with a reference to its output column.
     pub(super) fn settle(&self, expr: &mut Expr) {
         settle(expr, &self.places);
     }

@@ -1,4 +1,4 @@
-//! Rules: actions that are kept, and whose rights count for what they use.
+//! Binds the actions and conditions of rules (CREATE RULE), and chooses whose privileges apply to them.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use super::{Binder, Scope, VariableNames, VariableType, Variables, undefined_tab
 use crate::rewrite::ROWS;
 
 impl Binder<'_> {
-    /// An action of a rule, for its mistakes. What it changes may have rules of its own, so it need not be what can be changed.
+    /// Binds a rule action only to validate it. Its target need not be updatable, because the target may have rules of its own.
     pub(super) fn action(&mut self, action: &Statement) -> SqlResult<()> {
         let bound = match action {
             Statement::Query(query) => self.query(query).map(drop),
@@ -38,20 +38,21 @@ impl Binder<'_> {
         }
     }
 
-    /// The same for a new rule.
+    /// Validates an action of a new rule.
     pub fn check_action(mut self, action: &Statement, rows: Arc<Variables>) -> SqlResult<()> {
         self.variables = Some(rows);
         self.action(action)
     }
 
-    /// The condition of a new rule.
+    /// Validates the condition of a new rule.
     pub fn check_rule_condition(mut self, condition: &ast::Expr, rows: Arc<Variables>) -> SqlResult<()> {
         self.variables = Some(rows);
         let typed = self.expr(condition, &Scope::default())?;
         self.condition(typed, "WHERE").map(drop)
     }
 
-    /// RETURNING of a change with its stars spelled out: read with more items in FROM, they would mean more.
+    /// Returns a statement's RETURNING list with each `*` expanded, so that its meaning does not change when rewriting adds FROM
+    /// items.
     pub fn returning_spelled_out(&mut self, change: &Statement) -> SqlResult<Vec<Target>> {
         let (table, alias, from, returning): (_, Option<&str>, &[FromItem], _) = match change {
             Statement::Insert(insert) => (&insert.table, insert.alias.as_deref(), &[], &insert.returning),
@@ -96,7 +97,7 @@ impl Binder<'_> {
         Ok(spelled)
     }
 
-    /// Gives an INSERT that names no columns those that it means: the relation may get others later.
+    /// Gives an INSERT without a column list an explicit one, because columns may be added to the relation later.
     pub fn name_columns(mut self, action: &mut Statement, rows: Arc<Variables>) -> SqlResult<()> {
         let Statement::Insert(insert) = action else { return Ok(()) };
         let Some(source) = insert.source.as_deref().filter(|_| insert.columns.is_empty()) else {
@@ -116,7 +117,7 @@ impl Binder<'_> {
         Ok(())
     }
 
-    /// How many columns a query gives.
+    /// Returns the number of output columns of a query.
     pub(crate) fn width_of(&self, query: &ast::Query, with: Option<&ast::With>) -> SqlResult<usize> {
         let mut inner = Binder::detached(self.ctx, self.view.clone());
         (inner.db, inner.variables) = (self.db, self.variables.clone());
@@ -125,12 +126,12 @@ impl Binder<'_> {
         Ok(inner.query(&query)?.columns.len())
     }
 
-    /// Lets an action use what its relation's owner may.
+    /// Makes the binder check privileges as the owner of the rule's relation.
     pub fn with_rule_of(&mut self, relation: u32) {
         self.whose = counting(&self.view, self.view.owner_of(Commented::Relation(relation, 0)));
     }
 
-    /// Binds an item of FROM with the session's rights, if it is what the session has written.
+    /// Runs `f` with the session's privileges if the FROM item is the subquery that holds the user's original statement.
     pub(super) fn as_written<T>(
         &mut self,
         item: &FromItem,
@@ -145,7 +146,7 @@ impl Binder<'_> {
     }
 }
 
-/// `old` and `new` as rows that can be named.
+/// Returns the `old` and `new` rows of a rule as variables.
 pub fn rule_variables(rule: &RuleInfo, view: &CatalogView) -> Arc<Variables> {
     let field = |(name, _, ty): (String, usize, SqlType)| RowField { name, ty };
     let fields = rule.columns(view).into_iter().map(field).collect();

@@ -1,4 +1,4 @@
-//! What every new row of a table goes through, bound over the table's row: columns that are generated, CHECK constraints.
+//! Binds expressions over a single table row: generated columns, CHECK constraints, and index expressions and predicates.
 
 use std::sync::Arc;
 
@@ -12,23 +12,23 @@ use super::{Binder, Scope, Typed};
 use crate::expr::immutable::tree_of;
 use crate::expr::{DomainRules, Expr};
 
-/// See the module.
+/// The generated columns and constraints that apply to every new row of a table.
 #[derive(Debug, Default)]
 pub struct Rules {
-    /// Column, its value over the others.
+    /// Each generated column and its expression over the other columns.
     pub generated: Vec<(usize, Expr)>,
-    /// By name, the order in which they are asked.
+    /// The CHECK constraints, evaluated in name order.
     pub checks: Vec<Check>,
-    /// Of a partition: what it is of the tables above it.
+    /// The partition constraint, if the table is a partition.
     pub partition: Option<Membership>,
-    /// Columns of domains, and what these want of values that no expression has made.
+    /// The domain columns and their constraints, for values that no bound expression has checked.
     pub domains: Vec<(usize, Arc<DomainRules>)>,
     /// The error for every new row, if a definition that the row needs could not be loaded.
     pub broken: Option<SqlError>,
 }
 
 impl Rules {
-    /// The columns that generated ones and conditions look at.
+    /// Returns the columns that the generation expressions and CHECK constraints reference.
     pub fn columns(&self) -> Vec<usize> {
         let generated = self.generated.iter().map(|(_, value)| value);
         let mut columns = Vec::new();
@@ -38,11 +38,12 @@ impl Rules {
     }
 }
 
-/// What a partition is of the tables above it.
+/// The partition constraint of a table, with one entry per ancestor from the parent upwards.
 #[derive(Debug)]
 pub struct Membership(pub Vec<Above>);
 
-/// A table above a partition, the partition of it that the row must belong to, and the places of its columns in the row.
+/// One level of a partition constraint: the ancestor's partitions, the OID of the partition that the row must belong to, and the
+/// positions of the ancestor's columns in the row.
 pub type Above = (Arc<Partitions>, u32, Vec<Option<usize>>);
 
 /// A CHECK constraint.
@@ -53,12 +54,12 @@ pub struct Check {
 }
 
 impl Binder<'_> {
-    /// The rules of a table.
+    /// Binds a table's generated columns and constraints.
     pub fn rules(&mut self, table: &TableInfo) -> SqlResult<Rules> {
         Ok(Rules { partition: self.membership(table), ..self.rules_without_bound(table)? })
     }
 
-    /// The rules for rows that were routed to a table, and so are within its partition bound.
+    /// Like `rules`, but without the partition constraint, which rows routed to the table already satisfy.
     pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<Rules> {
         let mut rules = Rules { broken: self.view.require_writable(table).err(), ..Rules::default() };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
@@ -95,7 +96,7 @@ impl Binder<'_> {
         })
     }
 
-    /// The bounds that the rows of a partition must be within, at every level above it.
+    /// Returns the partition constraint of a table, or `None` if it is not a partition.
     pub fn membership(&self, table: &TableInfo) -> Option<Membership> {
         let mut levels = Vec::new();
         let (mut child, mut of) = (table.oid, table.partition_of.clone());
@@ -108,7 +109,7 @@ impl Binder<'_> {
         (!levels.is_empty()).then_some(Membership(levels))
     }
 
-    /// A CHECK's condition.
+    /// Binds the condition of a CHECK constraint.
     pub fn check(&mut self, table: &TableInfo, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(condition, &Scope::of_table(table, &table.name))?;
@@ -117,7 +118,8 @@ impl Binder<'_> {
         Ok(condition)
     }
 
-    /// Binds the expression of a generated column. One that `is_new` must be immutable, although the checks of its domain need not be.
+    /// Binds the expression of a generated column. If `is_new` is set, the expression must be immutable, although the checks of
+    /// its domain need not be.
     pub fn generation(
         &mut self,
         table: &TableInfo,
@@ -133,7 +135,7 @@ impl Binder<'_> {
         Ok(self.value_of_declared(value, column.declared.as_deref())?.expr)
     }
 
-    /// It is computed from columns that are not generated themselves.
+    /// Binds a generation expression and checks that it references no generated column.
     fn generated_of(
         &mut self,
         table: &TableInfo,
@@ -155,14 +157,14 @@ impl Binder<'_> {
         Ok(value)
     }
 
-    /// An expression over a row that was found to be fit for an index before.
+    /// Binds an expression over a row, without checking that it is valid in an index.
     pub fn over_row(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<(Expr, SqlType)> {
         let typed = self.expr(expr, scope)?;
         let typed = self.known(typed)?;
         Ok((typed.expr, typed.ty))
     }
 
-    /// A column of an index that is an expression.
+    /// Binds and validates an index expression.
     pub fn index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<Formula> {
         self.no_aggregate = "aggregate functions are not allowed in index expressions";
         let subqueries = self.subqueries.len();
@@ -172,7 +174,7 @@ impl Binder<'_> {
         formula(&self.view, table, &self.kept_text(expr)?, &bound)
     }
 
-    /// The WHERE of an index.
+    /// Binds and validates the predicate of a partial index.
     pub fn index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<Formula> {
         self.no_aggregate = "aggregate functions are not allowed in index predicates";
         let subqueries = self.subqueries.len();
@@ -183,7 +185,8 @@ impl Binder<'_> {
         formula(&self.view, table, &self.kept_text(expr)?, &bound)
     }
 
-    /// A row's rules look at nothing but the row.
+    /// Rejects subqueries and parameters in an expression that may depend only on one row. `subqueries` is the subquery count from
+    /// before the expression was bound.
     pub(super) fn refuse_outside(&self, subqueries: usize, expr: &Expr, place: &str) -> SqlResult<()> {
         if self.subqueries.len() > subqueries || expr.has_subquery() {
             let message = format!("cannot use subquery in {place}");
@@ -214,17 +217,17 @@ fn refuse_mutable(expr: &Expr, place: &str) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message))
 }
 
-/// An expression as the catalog keeps it. It must mean the same to whoever reads it there, in whatever session.
+/// Builds the stored form of an index expression, and checks that it has the same meaning in every session.
 fn formula(view: &Arc<CatalogView>, table: &TableInfo, text: &str, bound: &Expr) -> SqlResult<Formula> {
     limits::check(bound.depth(), limits::INDEX_EXPRESSION_DEPTH_MAX, "too deep an expression for an index")?;
     if bound.has_subplan() {
-        return Err(SqlError::unsupported("a function that is more than one expression, in an index")
+        return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint("Write it as one SELECT, or with IF and RETURN alone; or index a generated column."));
     }
     let formula = Formula::of_text(text, &table.name, &table.columns, view)?;
     if tree_of(&formula) != bound {
         return Err(SqlError::unsupported(
-            "an index over a literal that means something else in another time zone",
+            "an index on a literal whose value depends on the time zone",
         )
         .hint("Write the literal with its offset from UTC."));
     }

@@ -1,4 +1,4 @@
-//! SELECT: where, groups, the select list, DISTINCT, ORDER BY, LIMIT.
+//! Binds SELECT: WHERE, grouping, the select list, DISTINCT, ORDER BY and LIMIT.
 
 use std::borrow::Cow;
 
@@ -22,19 +22,20 @@ pub(super) struct Output {
     pub(super) name: String,
 }
 
-/// ORDER BY, LIMIT and OFFSET as they stand in the statement.
+/// The unbound ORDER BY, LIMIT and OFFSET clauses of a query.
 pub(super) struct Tail<'q> {
     pub(super) order: &'q [SortBy],
     pub(super) limit: Option<&'q ast::Expr>,
     pub(super) offset: Option<&'q ast::Expr>,
-    /// WITH TIES.
+    /// Whether FETCH has WITH TIES.
     pub(super) ties: bool,
-    /// Whether literals and parameters in the select list are given types later, by other parts of a set operation.
+    /// Whether untyped literals and parameters in the select list stay unknown, to be resolved by an enclosing set operation or
+    /// INSERT.
     pub(super) open: bool,
 }
 
 impl<'q> Tail<'q> {
-    /// The clauses at a query's end.
+    /// Extracts the trailing clauses of a query.
     pub(super) fn of(query: &'q ast::Query) -> SqlResult<Tail<'q>> {
         let ties = query.limit.as_ref().is_some_and(|limit| limit.with_ties);
         if ties && query.order_by.is_empty() {
@@ -70,7 +71,7 @@ impl Binder<'_> {
         self.windows = Some(self.named_windows(&select.windows, &scope)?);
         let mut targets = Cow::from(&select.targets[..]);
         if scope.columns.is_empty() && !select.from.is_empty() {
-            // `*` of tables without columns stands for nothing.
+            // For tables without columns, `*` expands to nothing.
             targets
                 .to_mut()
                 .retain(|target| !matches!(&target.value.kind, ExprKind::Star(of) if of.is_empty()));
@@ -124,7 +125,7 @@ impl Binder<'_> {
             }
         }
         if !windows.is_empty() {
-            // Functions that give rows run behind window functions, but for those that windows look at.
+            // Set-returning functions are evaluated after window functions, except for those that the windows reference.
             rel = sets.run_for(rel, windows.exprs());
             exprs_of(&mut outputs).chain(windows.exprs_mut()).for_each(|expr| sets.settle(expr));
             rel = windows.apply(rel, exprs_of(&mut outputs).chain(sets.args_mut()));
@@ -143,10 +144,10 @@ impl Binder<'_> {
         }
         let (marks, behind) = self.lock_marks(&scope, locks, outputs.len())?;
         let first_id = outputs.len();
-        // What is grouped or told apart is no single row any more.
+        // After grouping or DISTINCT, an output row no longer corresponds to a single table row.
         let is_row = !is_grouped && select.distinct.is_none() && locks.gives_places();
         let ids = scope.columns.iter().enumerate().filter(|(_, column)| is_row && is_id(column));
-        // A cursor finds rows of one table again, not of several.
+        // A cursor can locate rows only in a plain table, not in one with partitions or child tables.
         let table_of = |id: &ScopeColumn| if scope.is_spread(&id.table) { 0 } else { id.table_oid };
         let places = locks.wants_places().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
         let hidden = ids.map(|(n, _)| n).chain(behind);
@@ -156,7 +157,7 @@ impl Binder<'_> {
         if is_distinct {
             rel = Rel::Distinct(Box::new(rel), self.all_told_apart(&types)?);
         }
-        // The rows of one key of DISTINCT ON must come together; what else ORDER BY says decides among them.
+        // Rows with equal DISTINCT ON keys must be adjacent. The remaining ORDER BY keys decide which of them is kept.
         let sorts = |key: &SortKey, (n, ty): &(usize, SqlType)| {
             key.expr == Expr::Column(*n) && key.ty.tells_apart_as(*ty)
         };
@@ -187,14 +188,14 @@ impl Binder<'_> {
         Ok(BoundQuery { rel, columns })
     }
 
-    /// A select list. Literals and parameters that nothing gave a type are text.
+    /// Binds a select list. Literals and parameters that are still untyped become text.
     pub(super) fn outputs(&mut self, items: &[Target], scope: &Scope) -> SqlResult<Vec<Output>> {
         let outputs = self.open_outputs(items, scope)?;
         let known = |output: Output| Ok(Output { typed: self.known(output.typed)?, name: output.name });
         outputs.into_iter().map(known).collect()
     }
 
-    /// A select list whose literals and parameters may still be given types.
+    /// Binds a select list, leaving untyped literals and parameters as type unknown.
     fn open_outputs(&mut self, items: &[Target], scope: &Scope) -> SqlResult<Vec<Output>> {
         let mut outputs = Vec::with_capacity(items.len());
         for Target { value, alias } in items {
@@ -246,7 +247,7 @@ impl Binder<'_> {
         Ok(outputs)
     }
 
-    /// ORDER BY over the select list; expressions that are not in it are added at its end.
+    /// Binds ORDER BY. Sort expressions that are not in the select list are appended to `outputs`.
     fn order(
         &mut self,
         order: &[SortBy],
@@ -258,7 +259,7 @@ impl Binder<'_> {
         for item in order {
             let (n, ty) = match self.output_reference(&item.value, &outputs[..shown], "ORDER BY")? {
                 Some(n) => {
-                    // What is sorted has a type.
+                    // A sort key needs a resolved type.
                     outputs[n].typed = self.known(outputs[n].typed.clone())?;
                     (n, outputs[n].typed.ty)
                 }
@@ -266,7 +267,7 @@ impl Binder<'_> {
                     let typed = self.expr(&item.value, scope)?;
                     let typed = self.known(typed)?;
                     let ty = typed.ty;
-                    // The same column may be shown in another collation than it is sorted by.
+                    // The sort key may have a different collation than the same column in the select list.
                     (place(typed, outputs), ty)
                 }
             };
@@ -282,7 +283,7 @@ impl Binder<'_> {
         Ok(keys)
     }
 
-    /// The keys of DISTINCT ON: their places in the select list, and the types that they are compared as.
+    /// Binds the DISTINCT ON keys. Returns each key's position in the select list and its comparison type.
     fn distinct_on(
         &mut self,
         keys: &[ast::Expr],
@@ -303,7 +304,7 @@ impl Binder<'_> {
             .collect()
     }
 
-    /// A number or name that refers to the select list.
+    /// Resolves an output column number or name, as used in ORDER BY and GROUP BY. Returns `None` for other expressions.
     pub(super) fn output_reference(
         &self,
         expr: &ast::Expr,
@@ -335,7 +336,7 @@ impl Binder<'_> {
         }
     }
 
-    /// LIMIT and OFFSET: bigint, without columns.
+    /// Binds LIMIT and OFFSET, which are bigint expressions without column references.
     pub(super) fn limit(&mut self, rel: Rel, tail: &Tail<'_>) -> SqlResult<Rel> {
         if tail.limit.is_none() && tail.offset.is_none() {
             return Ok(rel);
@@ -364,7 +365,7 @@ impl Binder<'_> {
     }
 }
 
-/// What a query is sorted by.
+/// Returns the sort keys of a relation, if it is sorted.
 fn order_of(rel: &Rel) -> Option<&[SortKey]> {
     match rel {
         Rel::Sort(_, keys) => Some(keys),
@@ -373,7 +374,7 @@ fn order_of(rel: &Rel) -> Option<&[SortKey]> {
     }
 }
 
-/// The type that something is sorted as: `USING ~<~` goes by bytes.
+/// Returns the type in which an ORDER BY item is sorted. `USING ~<~` and `USING ~>~` sort bytewise.
 pub(super) fn ordered_by(item: &SortBy, ty: SqlType) -> SqlType {
     match item.using.as_ref().map(symbol_of) {
         Some(Ok("~<~" | "~>~")) => ty.with_collation(Collation::C),
@@ -381,7 +382,7 @@ pub(super) fn ordered_by(item: &SortBy, ty: SqlType) -> SqlType {
     }
 }
 
-/// ASC, DESC, NULLS FIRST, NULLS LAST.
+/// Returns the sort direction and NULL ordering of an ORDER BY item.
 pub(super) fn key_order(item: &SortBy) -> SqlResult<KeyOrder> {
     let descending = match item.using.as_ref().map(symbol_of).transpose()? {
         None => item.descending,
@@ -404,7 +405,7 @@ fn exprs_of(outputs: &mut [Output]) -> impl Iterator<Item = &mut Expr> {
     outputs.iter_mut().map(|output| &mut output.typed.expr)
 }
 
-/// Where an expression is in the select list; added at its end if need be.
+/// Returns the position of an expression in the select list, appending it if necessary.
 pub(super) fn place(typed: Typed, outputs: &mut Vec<Output>) -> usize {
     outputs.iter().position(|o| o.typed.expr == typed.expr).unwrap_or_else(|| {
         outputs.push(Output { typed, name: String::new() });
@@ -423,7 +424,7 @@ pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<
     }
 }
 
-/// The description of a result's columns; a column of a table says so, unless it was grouped.
+/// Describes the result columns. A plain column reference reports its source table and column, unless the query is grouped.
 fn columns(outputs: &[Output], scope: &Scope, grouped: bool) -> Vec<Column> {
     let describe = |output: &Output| {
         let origin = match output.typed.expr {
@@ -436,7 +437,7 @@ fn columns(outputs: &[Output], scope: &Scope, grouped: bool) -> Vec<Column> {
     outputs.iter().map(describe).collect()
 }
 
-/// RETURNING's columns.
+/// Describes the result columns of RETURNING.
 pub(super) fn returning_columns(outputs: &[Output], scope: &Scope) -> Vec<Column> {
     columns(outputs, scope, false)
 }

@@ -1,4 +1,4 @@
-//! UNION, INTERSECT, EXCEPT, and VALUES.
+//! Binds UNION, INTERSECT, EXCEPT and VALUES.
 
 use sextant_catalog::limits;
 use sextant_parser::ast;
@@ -16,8 +16,8 @@ use crate::expr::{Cast, Expr};
 pub(super) const NO_SETS: &str = "set-returning functions are not allowed in VALUES";
 
 impl Binder<'_> {
-    /// A query without the clauses around its body. `part`: it is a part of a set operation, so its literals are given types
-    /// by the other parts.
+    /// Binds a query body without its WITH and trailing clauses. `part` means that it is a branch of a set operation, so the other
+    /// branches determine the types of its literals.
     pub(super) fn bare_body(&mut self, query: &ast::Query, part: bool) -> SqlResult<BoundQuery> {
         match &query.body {
             QueryBody::Select(select) => {
@@ -69,7 +69,7 @@ impl Binder<'_> {
         Ok(BoundQuery { rel: Rel::Values { rows, width }, columns })
     }
 
-    /// The error for a row that is not as long as the first.
+    /// Returns the error for a VALUES row whose length differs from that of the first row.
     pub(super) fn uneven(&self, row: &[ast::Expr]) -> SqlError {
         self.placed(
             SqlError::syntax("VALUES lists must all be the same length"),
@@ -116,7 +116,7 @@ impl Binder<'_> {
         Ok(BoundQuery { rel, columns })
     }
 
-    /// The query with types for those of its literals and parameters that have none.
+    /// Coerces the untyped literals and parameters in a query's output to `types`.
     fn settled(&mut self, mut query: BoundQuery, types: &[SqlType]) -> SqlResult<BoundQuery> {
         let Rel::Project(_, exprs) = &mut query.rel else { return Ok(query) };
         for ((column, expr), ty) in query.columns.iter_mut().zip(exprs).zip(types) {
@@ -130,13 +130,13 @@ impl Binder<'_> {
     }
 }
 
-/// True for a query that is no more than its body.
+/// Whether a query has no WITH, ORDER BY, LIMIT, OFFSET or locking clause.
 pub(super) fn is_bare(query: &ast::Query) -> bool {
     let ast::Query { with, body: _, order_by, limit, offset, locking, at: _ } = query;
     with.is_none() && order_by.is_empty() && limit.is_none() && offset.is_none() && locking.is_empty()
 }
 
-/// One list of all that is appended.
+/// Appends `right` to `left`, flattening a chain of unions into one node.
 fn append(left: Rel, right: Rel) -> Rel {
     match left {
         Rel::Append(mut inputs) => {
@@ -147,7 +147,7 @@ fn append(left: Rel, right: Rel) -> Rel {
     }
 }
 
-/// Duplicates that are removed later need not be removed now.
+/// Drops a `Distinct` node that an enclosing UNION makes redundant.
 fn undistinct(rel: Rel, types: &[SqlType]) -> Rel {
     match rel {
         Rel::Distinct(input, of) if of == types => *input,
@@ -155,7 +155,7 @@ fn undistinct(rel: Rel, types: &[SqlType]) -> Rel {
     }
 }
 
-/// The query with its columns converted.
+/// Casts a query's output columns to `types`.
 fn converted(query: BoundQuery, types: &[SqlType]) -> Rel {
     if query.columns.iter().zip(types).all(|(c, ty)| c.ty.oid == ty.oid) {
         return query.rel;

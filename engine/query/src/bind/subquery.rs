@@ -1,4 +1,4 @@
-//! Sub-queries in expressions, and comparisons of rows, which they give, too.
+//! Binds subqueries in expressions, and row comparisons.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::expr::{Comparison, Expr, ListId, Quantified};
 use crate::subquery::{OuterSubquery, SubPlan};
 
 impl Binder<'_> {
-    /// Binds a sub-query over the row that it stands in; and what it looks at there.
+    /// Binds a subquery with `scope` as its enclosing query level. Also returns its outer references.
     pub(super) fn subquery(
         &mut self,
         query: &ast::Query,
@@ -25,7 +25,7 @@ impl Binder<'_> {
         bound
     }
 
-    /// What stands for a sub-query in an expression. One that looks at nothing is run before the statement.
+    /// Returns the expression that evaluates a subquery. An uncorrelated subquery normally runs once, before the statement.
     pub(super) fn place_subquery(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
         let is_list = subquery.kind == SubqueryKind::List;
         let waits =
@@ -38,7 +38,7 @@ impl Binder<'_> {
         Expr::SubPlan(Box::new(SubPlan { query, args }))
     }
 
-    /// Binds what may never be evaluated.
+    /// Runs `bind` for an expression that may never be evaluated, such as a CASE branch.
     pub(super) fn conditionally<T>(&mut self, bind: impl FnOnce(&mut Self) -> T) -> T {
         let before = std::mem::replace(&mut self.is_conditional, true);
         let bound = bind(self);
@@ -46,7 +46,7 @@ impl Binder<'_> {
         bound
     }
 
-    /// `(SELECT ...)`.
+    /// Binds a scalar subquery, `(SELECT ...)`.
     pub(super) fn scalar_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Typed> {
         let (bound, args) = self.subquery(query, scope)?;
         let [column] = &bound.columns[..] else {
@@ -57,7 +57,7 @@ impl Binder<'_> {
         Ok(Typed::new(self.place_subquery(scalar, args), ty))
     }
 
-    /// `ARRAY(SELECT ...)`.
+    /// Binds `ARRAY(SELECT ...)`.
     pub(super) fn array_of_query(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Typed> {
         let (bound, args) = self.subquery(query, scope)?;
         let [column] = &bound.columns[..] else {
@@ -73,7 +73,7 @@ impl Binder<'_> {
         Ok(Typed::new(self.place_subquery(array, args), result))
     }
 
-    /// The columns of a sub-query that gives one row; it is run once for all of them.
+    /// Binds a single-row subquery and returns one expression per column. The subquery runs once for all of them.
     pub(super) fn row_subquery(&mut self, query: &ast::Query, scope: &Scope) -> SqlResult<Vec<Typed>> {
         let (bound, args) = self.subquery(query, scope)?;
         let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
@@ -82,7 +82,7 @@ impl Binder<'_> {
         Ok(fields_of(&row, &types))
     }
 
-    /// `value IN (SELECT ...)`, of one column or several.
+    /// Binds `value IN (SELECT ...)`, with one or several columns.
     pub(super) fn in_subquery(
         &mut self,
         needle: &ast::Expr,
@@ -101,9 +101,9 @@ impl Binder<'_> {
         };
         let element = Typed::new(Expr::Column(0), column.ty);
         let (needle, element, ty) = self.comparable("=", needle, element)?;
-        // Its values are found by what the needle is compared by.
+        // The subquery's values are looked up with the collation of the comparison.
         let column = SqlType { collation: ty.collation, ..column.ty };
-        // A conversion of its values is part of the query.
+        // A cast of the subquery's values is evaluated inside the subquery.
         let (rel, column) = match element {
             Expr::Column(0) => (bound.rel, column),
             element => (Rel::Project(Box::new(bound.rel), vec![element]), ty),
@@ -126,7 +126,7 @@ impl Binder<'_> {
         Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
     }
 
-    /// `left op ANY (SELECT ...)`, `left op ALL (SELECT ...)`.
+    /// Binds `left op ANY (SELECT ...)` and `left op ALL (SELECT ...)`.
     pub(super) fn of_query(
         &mut self,
         (symbol, all): (&str, bool),
@@ -161,7 +161,8 @@ impl Binder<'_> {
         }))))
     }
 
-    /// The same of rows. The sub-query is asked for its rows while the expression runs, so a condition of this kind can be a join.
+    /// Binds ANY or ALL with a row on the left. The subquery is always a subplan, so the planner can turn the condition into a
+    /// join.
     fn row_quantified(
         &mut self,
         fields: &[ast::Expr],
@@ -199,7 +200,7 @@ impl Binder<'_> {
         Ok(condition(Expr::Quantified(Box::new(Quantified { id: ListId::new(), all, left, array, test }))))
     }
 
-    /// The fields of a row that is compared: of `(a, b)`, or of a sub-query.
+    /// Binds one side of a row comparison, `(a, b)` or a subquery, and returns its fields.
     pub(super) fn row_fields(&mut self, row: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<Typed>>> {
         match &row.kind {
             ExprKind::Row { fields, .. } => self.fields(fields, scope).map(Some),
@@ -208,7 +209,7 @@ impl Binder<'_> {
         }
     }
 
-    /// `(a, b) op (c, d)`: as the first pair that differs.
+    /// Binds the row comparison `(a, b) op (c, d)`, which is decided by the first pair that differs.
     pub(super) fn compare_rows(
         &mut self,
         op: Comparison,
@@ -259,7 +260,7 @@ fn condition(expr: Expr) -> Typed {
     Typed::new(expr, SqlType::BOOL)
 }
 
-/// The query with each of its rows as one value.
+/// Wraps each output row of a query in a single record value.
 fn as_rows(bound: BoundQuery) -> Rel {
     let types: Vec<SqlType> = bound.columns.iter().map(|column| column.ty).collect();
     let fields = (0..types.len()).map(Expr::Column).collect();

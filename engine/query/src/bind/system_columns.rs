@@ -1,4 +1,4 @@
-//! System columns: what every row of a table has beside its own columns. Clients tell by `xmin` whether somebody changed a row.
+//! Binds system columns such as `ctid` and `xmin`. Clients use `xmin` to detect that a row has been modified.
 
 use sextant_values::{Datum, SqlResult, SqlType};
 
@@ -9,19 +9,19 @@ use crate::expr::cast::Context;
 
 const NAMES: [&str; 6] = ["ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"];
 
-/// Whether it is called so: no column of a table may be.
+/// Whether `name` is the name of a system column, which no table column may use.
 pub fn is_system_column(name: &str) -> bool {
     NAMES.contains(&name)
 }
 
-/// Whether a statement's text may name one of them.
+/// Whether the statement text may mention a system column. False positives are possible.
 pub(super) fn are_named(source: &str) -> bool {
     let ends = [b"ctid", b"eoid", b"xmin", b"xmax", b"cmin", b"cmax"];
     source.as_bytes().windows(4).any(|word| ends.iter().any(|end| word.eq_ignore_ascii_case(*end)))
 }
 
 impl Binder<'_> {
-    /// A system column of a table in `scope`; `None` where the name means none.
+    /// Binds a system column of a table in `scope`. Returns `None` if the name does not refer to one.
     pub(super) fn system_column(
         &mut self,
         (table, name): (Option<&str>, &str),
@@ -30,7 +30,7 @@ impl Binder<'_> {
         if !NAMES.contains(&name) {
             return None;
         }
-        // Where an outer join has found no row, the row's id is NULL, and so are these.
+        // In a null-extended row of an outer join, the row ID is NULL and so are the system columns.
         let nullable_id =
             scope.hidden(table, is_id).filter(|n| scope.left_out.contains(&scope.columns[*n].table));
         let constant = |datum, ty| {
@@ -71,7 +71,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Of the partition that the row goes to, if its table has such.
+    /// Binds `tableoid` for an inserted row. For a partitioned table, this is the partition that the row is routed to.
     fn table_of_new_row(&mut self, owner: u32) -> SqlResult<Typed> {
         let table = Typed::new(Expr::Const(Datum::Oid(owner)), SqlType::OID);
         let Some(divided) = self.view.table(owner).filter(|table| table.partitioning.is_some()) else {

@@ -1,4 +1,4 @@
-//! Trigger functions that are part of the system, with PostgreSQL's OIDs. Dumps are full of the one that keeps a tsvector.
+//! Built-in trigger functions, with PostgreSQL's OIDs. `tsvector_update_trigger` in particular is common in dumps.
 
 use sextant_catalog::{Firing, TableInfo, TriggerInfo, quoted, stored_expr};
 use sextant_parser::ast;
@@ -7,18 +7,19 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use super::{Binder, Does, Scope};
 use crate::expr::cast::Context;
 
-/// One of them.
+/// A built-in trigger function.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SystemTrigger {
-    /// Makes a tsvector of other columns, with the configuration that its second argument names.
+    /// `tsvector_update_trigger`: computes a tsvector from other columns, with the text search configuration that its second
+    /// argument names.
     Words,
-    /// The same with the configuration that a column names.
+    /// `tsvector_update_trigger_column`: computes a tsvector with the configuration that is stored in a column.
     WordsByColumn,
-    /// Drops updates that change nothing.
+    /// `suppress_redundant_updates_trigger`: skips updates that change nothing.
     Redundant,
 }
 
-/// With their OIDs and names.
+/// All built-in trigger functions, with their OIDs and names.
 pub(crate) const ALL: [(SystemTrigger, u32, &str); 3] = [
     (SystemTrigger::Redundant, 1291, "suppress_redundant_updates_trigger"),
     (SystemTrigger::Words, 3752, "tsvector_update_trigger"),
@@ -26,7 +27,7 @@ pub(crate) const ALL: [(SystemTrigger, u32, &str); 3] = [
 ];
 
 impl SystemTrigger {
-    /// The OID of the one that a name means.
+    /// Returns the OID of the built-in trigger function with this name.
     pub fn named(name: &ast::ObjectName) -> Option<u32> {
         let is_systems = matches!(name.schema(), None | Some("pg_catalog"));
         ALL.iter().find(|(.., known)| is_systems && *known == name.name()).map(|(_, oid, _)| *oid)
@@ -36,14 +37,14 @@ impl SystemTrigger {
         ALL.iter().find(|(_, known, _)| *known == oid).map(|(of, ..)| *of)
     }
 
-    /// Its name.
+    /// Returns the name of the built-in trigger function with this OID.
     pub fn name_of(oid: u32) -> Option<&'static str> {
         ALL.iter().find(|(_, known, _)| *known == oid).map(|(.., name)| *name)
     }
 }
 
 impl Binder<'_> {
-    /// What one of them does with the rows of a table.
+    /// Validates the arguments of a built-in trigger and binds its action for `table`.
     pub(super) fn system_trigger(
         &mut self,
         of: SystemTrigger,

@@ -1,4 +1,4 @@
-//! The triggers of a table, with their conditions bound.
+//! Collects the triggers of a table or view and binds their WHEN conditions.
 
 use std::sync::Arc;
 
@@ -13,33 +13,33 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, TypeCatalog, sqlstate
 use super::{Binder, Scope, SystemTrigger};
 use crate::expr::Expr;
 
-/// What fires when rows of a table change.
+/// The enabled triggers of a table or view.
 #[derive(Debug)]
 pub struct Triggers {
     /// Schema, name and OID of the relation.
     pub relation: (String, String, u32),
-    /// How many columns its rows have, and the places of those that are there.
+    /// The number of columns including dropped ones. `live` holds the positions of those that are not dropped.
     pub width: usize,
     live: Vec<usize>,
-    /// What functions see of its rows.
+    /// The row type that trigger functions see.
     pub shape: Arc<RowShape>,
-    /// By name, the order in which they fire.
+    /// The triggers in firing order: exclusion constraint checks first, then the others by name.
     pub all: Vec<BoundTrigger>,
 }
 
-/// What a trigger does.
+/// The action that a trigger performs.
 #[derive(Debug)]
 pub enum Does {
     Call(Arc<RoutineInfo>),
-    /// Asks an EXCLUDE constraint, which has the trigger's OID.
+    /// Checks the exclusion constraint whose index has the trigger's OID.
     Exclude,
-    /// Gives a column of the new row a value that it makes of this.
+    /// Sets a column of the new row to an expression over that row.
     Set(usize, Expr),
-    /// Drops updates that change nothing.
+    /// Skips updates that change nothing.
     SkipRedundant,
 }
 
-/// The trigger that asks an EXCLUDE constraint.
+/// Builds the internal trigger that checks an exclusion constraint.
 fn asking(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
     let info = TriggerInfo {
         oid: index.oid,
@@ -65,19 +65,20 @@ pub(super) fn function_of(info: &TriggerInfo, view: &CatalogView) -> SqlResult<A
     view.routine(info.routine).cloned().ok_or_else(missing)
 }
 
-/// One of them.
+/// A trigger with its action and WHEN condition bound.
 #[derive(Debug)]
 pub struct BoundTrigger {
     pub info: Arc<TriggerInfo>,
     pub does: Does,
-    /// WHEN, over the old row and the new one behind it.
+    /// The WHEN condition, over the old row followed by the new row.
     pub condition: Option<Expr>,
-    /// UPDATE OF these columns of the table.
+    /// The columns listed in UPDATE OF, as positions in the table.
     columns: Vec<usize>,
 }
 
 impl Triggers {
-    /// Those that fire then, for rows or for the statement. `set` are the columns that an UPDATE sets.
+    /// Returns the row-level or statement-level triggers that fire at `time` for `event`. `set` lists the columns that an UPDATE
+    /// assigns.
     pub fn firing<'t>(
         &'t self,
         time: Firing,
@@ -93,22 +94,22 @@ impl Triggers {
         })
     }
 
-    /// Whether any wants the rows of a whole statement.
+    /// Whether any trigger uses transition tables.
     pub fn want_tables(&self) -> bool {
         self.all.iter().any(|one| one.info.old_table.is_some() || one.info.new_table.is_some())
     }
 
-    /// Whether any is for rows.
+    /// Whether any trigger is a row-level trigger.
     pub fn looks_at_rows(&self) -> bool {
         self.all.iter().any(|one| one.info.each_row)
     }
 
-    /// A row without what was dropped of it.
+    /// Returns a row without its dropped columns, as trigger functions see it.
     pub fn shown(&self, row: &[Datum]) -> Vec<Datum> {
         self.live.iter().map(|n| row[*n].clone()).collect()
     }
 
-    /// A row of the table of one that a function gave.
+    /// Converts a row returned by a trigger function to the table's layout, with NULL in dropped columns.
     pub fn whole(&self, shown: Vec<Datum>) -> Vec<Datum> {
         let mut row = vec![Datum::Null; self.width];
         self.live.iter().zip(shown).for_each(|(n, value)| row[*n] = value);
@@ -117,12 +118,13 @@ impl Triggers {
 }
 
 impl Binder<'_> {
-    /// Whether a trigger, rule or foreign key in this state fires. The plan is one for the session's replication role from now on.
+    /// Whether a trigger, rule or foreign key with this enabled state fires. Calling this makes the plan depend on
+    /// `session_replication_role`.
     pub fn fires(&self, state: &str) -> bool {
         fires(state, *self.is_replica.get_or_init(|| self.ctx.is_replica()))
     }
 
-    /// The triggers of a table that fire, and those of the tables that it is a partition of, for rows.
+    /// Collects the enabled triggers of a table, including the row-level triggers of its partitioned ancestors.
     pub fn triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
         let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
         let mut asking: Vec<BoundTrigger> = exclusions.map(|index| asking(table, index)).collect();
@@ -158,7 +160,7 @@ impl Binder<'_> {
             is_own = false;
         }
         all.sort_by(|a, b| a.info.name.cmp(&b.info.name));
-        // What a constraint forbids no trigger sees.
+        // Exclusion checks come first, so that no user trigger sees a row that violates them.
         asking.append(&mut all);
         if asking.is_empty() {
             return Ok(None);
@@ -172,7 +174,7 @@ impl Binder<'_> {
         })))
     }
 
-    /// The triggers of a view that fire.
+    /// Collects the enabled triggers of a view.
     pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
         let view = self.view.clone();
         let mut all = Vec::new();
@@ -194,7 +196,7 @@ impl Binder<'_> {
         })))
     }
 
-    /// A condition over OLD and NEW.
+    /// Binds a trigger's WHEN condition over OLD and NEW.
     pub fn trigger_condition(&mut self, columns: &[ColumnInfo], condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let scope = Scope::of_columns(columns, "old", 0).beside(Scope::of_columns(columns, "new", 0));
@@ -207,7 +209,7 @@ impl Binder<'_> {
         Ok(condition)
     }
 
-    /// The function that a trigger is made for.
+    /// Resolves the function of a new trigger, and checks that it returns `trigger`.
     pub fn trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
         let found = self.routines_called(name).into_iter().find(|routine| routine.inputs().count() == 0);
         let shown = sextant_catalog::identifiers::shown(name);
@@ -221,7 +223,7 @@ impl Binder<'_> {
         Ok(routine)
     }
 
-    /// The function that an event trigger is made for.
+    /// Resolves the function of a new event trigger, and checks that it returns `event_trigger`.
     pub fn event_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
         let found = self.routines_called(name).into_iter().find(|routine| routine.inputs().count() == 0);
         let shown = sextant_catalog::identifiers::shown(name);
@@ -235,7 +237,7 @@ impl Binder<'_> {
         Ok(routine)
     }
 
-    /// What the catalog calls things along the session's path.
+    /// Returns a resolver for catalog object names that uses the session's search path.
     pub fn names(&self) -> Names<'_> {
         Names::new(Some(&self.view), &self.ctx.session().search_path)
     }

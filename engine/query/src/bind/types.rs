@@ -1,4 +1,4 @@
-//! Type names, and types that users made.
+//! Resolves and displays type names, including user-defined types.
 
 use std::sync::Arc;
 
@@ -15,16 +15,16 @@ use super::{Binder, SqlError, SqlResult, SqlType, Typed};
 use crate::SessionContext;
 use crate::expr::Expr;
 
-/// What a type name means.
+/// A resolved type name.
 #[derive(Debug, Clone)]
 pub struct Declared {
-    /// The type of the values.
+    /// The type of the values. For a domain, this is the base type.
     pub ty: SqlType,
-    /// The type itself, if a user made it.
+    /// The type's definition, if it is user-defined.
     pub user: Option<Arc<TypeInfo>>,
 }
 
-/// A type that a user made, by name: in its schema, else along the search path.
+/// Looks up a user-defined type in the named schema, or else along the search path.
 pub fn find_type(
     view: &CatalogView,
     ctx: &SessionContext,
@@ -47,12 +47,12 @@ pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
 }
 
 impl Binder<'_> {
-    /// What a type name means.
+    /// Resolves a type name in the statement. Errors carry the name's position.
     pub fn type_named(&self, name: &TypeName) -> SqlResult<Declared> {
         self.declared_type(name).map_err(|error| self.placed(error, name.name.at))
     }
 
-    /// The same for a name that does not stand in the statement's text.
+    /// Resolves a type name without adding a position to errors.
     pub(super) fn declared_type(&self, name: &TypeName) -> SqlResult<Declared> {
         if let Some(oid) = type_of_name(&name.name) {
             if let Some(info) = self.row_type(oid) {
@@ -62,7 +62,7 @@ impl Binder<'_> {
                 });
             }
             let user = self.view.type_info(oid).cloned();
-            let user = user.ok_or_else(|| SqlError::corrupt("a definition uses a type that is gone"))?;
+            let user = user.ok_or_else(|| SqlError::corrupt("a stored definition references a type that no longer exists"))?;
             return Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) });
         }
         if let Some(ty) = identifiers::system_type(name)? {
@@ -73,7 +73,7 @@ impl Binder<'_> {
             && matches!(bare, "citext" | "_citext" | "hstore" | "_hstore")
             && self.view.namespace(self.ctx.schema(schema)).is_some()
         {
-            // It is an extension's, which was made in some schema.
+            // These types belong to extensions, which may have been created in any schema.
             let mut own = name.clone();
             own.name.parts.drain(..own.name.parts.len() - 1);
             return Ok(Declared {
@@ -90,7 +90,7 @@ impl Binder<'_> {
             Some(meant) => meant,
             None => match find(bare)? {
                 Some(found) => found,
-                // Arrays have a type with a name, too.
+                // `_name` is the name of the array type of `name`.
                 None => {
                     let element = match bare.strip_prefix('_') {
                         Some(element) => match find(element)? {
@@ -113,12 +113,12 @@ impl Binder<'_> {
         Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) })
     }
 
-    /// The type of a relation's rows, by its OID.
+    /// Returns a relation's row type, given the OID of that type.
     fn row_type(&self, oid: u32) -> Option<Arc<TypeInfo>> {
         self.view.row_type(oid.checked_sub(ROW_OF)?)
     }
 
-    /// The same by its name, where that is no other type's.
+    /// Looks up a relation's row type by name, unless another type has that name.
     fn row_type_named(&self, schema: Option<&str>, name: &str) -> SqlResult<Option<Arc<TypeInfo>>> {
         if let Some(info) = self.meant_rows(schema, name).and_then(|oid| self.row_type(oid)) {
             return Ok(Some(info));
@@ -131,7 +131,7 @@ impl Binder<'_> {
         Ok(found.and_then(|of| self.row_type(of.oid() + ROW_OF)))
     }
 
-    /// As errors spell a type.
+    /// Returns a type's name as error messages spell it.
     pub fn shown(&self, ty: SqlType) -> String {
         let of_user = |ty: &SqlType| ty.is_enum() || ty.is_composite();
         let of = ty.element().filter(of_user).unwrap_or(ty);
@@ -145,14 +145,14 @@ impl Binder<'_> {
         }
     }
 
-    /// The same of one that a user made.
+    /// Returns a user-defined type's name as error messages spell it.
     pub(super) fn type_shown(&self, info: &TypeInfo) -> String {
         let names = Names::new(Some(&self.view), &self.ctx.session().search_path);
         let name = names.object_name(SqlType::REGTYPE, info.oid);
         name.unwrap_or_else(|| TypeInfo::spelled(&info.schema, &info.name))
     }
 
-    /// The same of a column's.
+    /// Returns the name of a column's declared type as error messages spell it.
     pub(super) fn column_shown(&self, column: &ColumnInfo) -> String {
         match &column.declared {
             Some(info) if info.is_element_of(column.ty) => self.type_shown(info) + "[]",
@@ -161,7 +161,7 @@ impl Binder<'_> {
         }
     }
 
-    /// An enum type that values are of.
+    /// Returns the definition of an enum type.
     pub(crate) fn enum_type(&self, ty: SqlType) -> SqlResult<Arc<EnumType>> {
         let of = self.view.type_info(ty.oid).and_then(|info| info.enum_type()).cloned();
         of.ok_or_else(|| {
@@ -169,18 +169,18 @@ impl Binder<'_> {
         })
     }
 
-    /// An expression as the catalog keeps it: what users made is named by what does not change.
+    /// Returns an expression as the SQL text that the catalog stores, in which user-defined objects are named by OID.
     pub fn kept_text(&self, expr: &Tree) -> SqlResult<String> {
         self.with_meanings(&|_| None, |meanings| stored_expr::text_of(expr, meanings))
     }
 
-    /// The same of a query, with its relations.
+    /// Returns a query as the SQL text that the catalog stores, in which relations are also named by OID.
     pub fn kept_query(&self, query: &Query) -> SqlResult<String> {
         let relation = |name: &ObjectName| self.relation_kept(name, query.with.as_ref());
         self.with_meanings(&relation, |meanings| stored_expr::query_text_of(query, meanings))
     }
 
-    /// The same of a statement that changes rows.
+    /// Returns a data-modifying statement as the SQL text that the catalog stores.
     pub fn kept_statement(&self, statement: &Statement) -> SqlResult<String> {
         let with = match statement {
             Statement::Query(query) => query.with.as_ref(),
@@ -193,7 +193,7 @@ impl Binder<'_> {
         self.with_meanings(&relation, |meanings| stored_expr::statement_text_of(statement, meanings))
     }
 
-    /// A relation that users made, unless a query of WITH has the name.
+    /// Returns the OID of the user-defined relation that a name refers to, unless a CTE shadows it.
     fn relation_kept(&self, name: &ObjectName, with: Option<&With>) -> Option<u32> {
         let mut common = with.into_iter().flat_map(|with| &with.queries);
         let is_common = name.schema().is_none() && common.any(|one| one.name == name.name());
@@ -224,7 +224,7 @@ impl Binder<'_> {
         })
     }
 
-    /// enum_first(e) and enum_last(e): of the type of `e`.
+    /// Binds `enum_first(e)` or `enum_last(e)` to a constant of the type of `e`.
     pub(super) fn enum_end(&mut self, name: &str, args: Vec<Typed>) -> SqlResult<Typed> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let [ty] = types[..] else { return Err(self.undefined_function(name, &types)) };
@@ -240,7 +240,7 @@ impl Binder<'_> {
         Ok(Typed::new(Expr::Const(of.usable(label)?), ty))
     }
 
-    /// enum_range(e) and enum_range(from, to): labels of a type, which the arguments say, and the ends, which have to be known.
+    /// Binds `enum_range(e)` or `enum_range(from, to)` to a constant array of labels. The bounds must be literals.
     pub(super) fn enum_range(&mut self, args: Vec<Typed>) -> SqlResult<Typed> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
         let ty = types.iter().copied().find(|ty| ty.is_enum());
@@ -255,7 +255,7 @@ impl Binder<'_> {
             ends.push(match &arg.expr {
                 Expr::Const(Datum::Null) => None,
                 Expr::Const(Datum::Enum(label)) => of.labels().iter().position(|one| one.oid == label.oid),
-                // Of one it is the type that counts.
+                // With a single argument, only its type matters.
                 _ if args.len() == 1 => None,
                 _ => return Err(SqlError::unsupported("enum_range() between values that are not literals")),
             });

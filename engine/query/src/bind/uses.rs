@@ -1,8 +1,8 @@
-//! What a statement uses, and whether it may: relations with their columns, routines, sequences.
+//! Collects and checks the privileges that a statement requires on relations, columns, routines and sequences.
 //!
-//! The binder notes each use with the role whose rights count: the session's, or the owner of the view that the use stands in. One check
-//! compares all of them with what was given; a plan keeps its answer as long as catalog and role stay the same. Where a superuser's
-//! rights count nothing is noted.
+//! The binder records each use with its effective role: the session's role, or the owner of the view that contains the use. A
+//! single check then compares all uses with the granted privileges. A plan reuses the result until the catalog or the role
+//! changes. Nothing is recorded for a superuser.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,27 +13,27 @@ use sextant_values::SqlResult;
 use super::{Binder, ScopeColumn};
 use crate::expr::Expr;
 
-/// Whose rights count; `None` for one who may do everything, and for the system's own definitions.
+/// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
 pub(super) type Whose = Option<u32>;
 
-/// See the module.
+/// The privileges that a statement requires.
 #[derive(Debug, Default)]
 pub(crate) struct Uses {
     relations: Vec<RelationUse>,
     called: Vec<Called>,
 }
 
-/// How a relation is used.
+/// The privileges that one role needs on one relation.
 #[derive(Debug)]
 struct RelationUse {
     oid: u32,
     role: u32,
     needs: Rights,
-    /// By number from 1, with what is done to them.
+    /// The 1-based numbers of the columns used, each with the kind of access.
     columns: BTreeSet<(i16, ColumnUse)>,
-    /// The use of the view that it is behind: if that reads, it is read, too.
+    /// The index of the use of the view through which this relation is written. If that use needs SELECT, so does this one.
     behind: Option<usize>,
-    /// It is behind a view. Its columns are read with the view's, not for themselves.
+    /// Whether the relation is written through a view. Reading its columns then needs SELECT only if the view is read.
     is_behind: bool,
 }
 
@@ -44,28 +44,28 @@ enum ColumnUse {
     Update,
 }
 
-/// What the session's role calls, whatever view the call stands in.
+/// A routine or sequence that is checked against the session's role, even when the call is inside a view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Called {
     Routine(u32),
-    /// By `nextval`.
+    /// A sequence passed to `nextval`.
     Sequence(u32),
 }
 
-/// For each column of a relation the one behind it, if that is a column.
+/// For each column of a view, the underlying column that it maps to, or `None` if it is computed.
 type Behind = Vec<Option<usize>>;
 
-/// The relations that a change goes through, from the one that the statement names to the table: the use of each, and which of its
-/// columns is behind each column of the one before it. `None` for just the same ones.
+/// The chain of relations that a write passes through, from the named target down to the base table. Each entry holds the index of
+/// the relation's use, and a map from the previous relation's columns to its own (`None` for the identity).
 #[derive(Debug, Clone, Default)]
 pub(super) struct WayThrough(pub(super) Vec<(Option<usize>, Option<Behind>)>);
 
-/// The role whose rights are to be looked at, if it has not all of them.
+/// Returns the role to check privileges for, or `None` if it is a superuser.
 pub(super) fn counting(view: &CatalogView, role: u32) -> Whose {
     (!view.is_superuser(role)).then_some(role)
 }
 
-/// What it takes to read a relation, and to lock rows of it.
+/// Returns the privileges needed to read a relation and, if `is_locked`, to lock its rows.
 pub(super) fn to_read(is_locked: bool) -> Rights {
     if is_locked { Rights::SELECT | Rights::UPDATE } else { Rights::SELECT }
 }
@@ -88,7 +88,7 @@ impl Uses {
         }
     }
 
-    /// 42501 for the first use that is not allowed.
+    /// Fails with 42501 for the first use that is not permitted.
     fn check(&self, view: &CatalogView, session: Whose) -> SqlResult<()> {
         let mut needed = Vec::with_capacity(self.relations.len());
         for one in &self.relations {
@@ -116,7 +116,7 @@ impl Uses {
 impl RelationUse {
     fn is_allowed(&self, needs: Rights, view: &CatalogView) -> bool {
         let lacking = needs.without(view.rights(self.role, Commented::Relation(self.oid, 0)));
-        // What is not given on the relation may be given on all columns that it is wanted of.
+        // A privilege that is missing on the relation may instead be granted on every column that needs it.
         let of_columns = [
             (Rights::SELECT, ColumnUse::Read),
             (Rights::INSERT, ColumnUse::Insert),
@@ -130,7 +130,7 @@ impl RelationUse {
             let mut wanted = self.columns.iter().filter(|(_, other)| other == how).peekable();
             match wanted.peek() {
                 Some(_) => wanted.all(|(column, _)| is_given(right, *column)),
-                // `count(*)`, FOR UPDATE: any column will do.
+                // No specific column is used, as with `count(*)` or FOR UPDATE, so a privilege on any column is enough.
                 None => view.columns_given(self.oid).any(|column| is_given(right, column as i16)),
             }
         })
@@ -138,22 +138,22 @@ impl RelationUse {
 }
 
 impl Binder<'_> {
-    /// 42501 where the statement does what its role may not.
+    /// Checks all privileges that the statement requires. Fails with 42501 if one is missing.
     pub fn check_rights(&self) -> SqlResult<()> {
         self.uses.borrow().check(&self.view, self.session)
     }
 
-    /// Notes that a relation is used.
+    /// Records that the effective role needs `needs` on a relation. Returns the index of the use, or `None` if checks are skipped.
     pub(super) fn use_relation(&self, oid: u32, needs: Rights) -> Option<usize> {
         self.whose.map(|role| self.uses.borrow_mut().relation(oid, role, needs))
     }
 
-    /// Notes that a relation's rows are changed, though its rules may do something else.
+    /// Records the privileges needed to modify a relation, even if its rules rewrite the statement.
     pub(crate) fn use_changed(&self, oid: u32, needs: Rights) {
         self.use_relation(oid, needs);
     }
 
-    /// Notes a relation that is written to through a view.
+    /// Records the privileges needed on a relation that is written through a view.
     pub(super) fn use_behind(&self, oid: u32, needs: Rights, view: Option<usize>) -> Option<usize> {
         let role = self.whose?;
         let relations = &mut self.uses.borrow_mut().relations;
@@ -162,14 +162,14 @@ impl Binder<'_> {
         Some(relations.len() - 1)
     }
 
-    /// Whether a statement reads what it changes. One whose rights are not looked at may.
+    /// Whether a statement reads the relation that it modifies. Assumed true if privileges are not checked.
     pub(super) fn is_read(&self, way: &WayThrough) -> bool {
         let relations = &self.uses.borrow().relations;
         let is_read = |used: Option<usize>| used.is_none_or(|n| relations[n].needs.has(Rights::SELECT));
         way.0.iter().any(|(used, _)| is_read(*used))
     }
 
-    /// Notes that a column is looked at.
+    /// Records that a column is read.
     pub(super) fn use_column(&self, column: &ScopeColumn) {
         let Some(role) = self.whose.filter(|_| column.attnum > 0) else { return };
         let mut uses = self.uses.borrow_mut();
@@ -181,7 +181,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes that a column (from 0) of what a statement changes is given a value.
+    /// Records that a column (0-based) of the statement's target is assigned.
     pub(super) fn use_written(&self, way: &WayThrough, column: usize, right: Rights) {
         let how = if right == Rights::INSERT { ColumnUse::Insert } else { ColumnUse::Update };
         let mut column = Some(column);
@@ -196,7 +196,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes that what a statement changes needs another right.
+    /// Records that the statement needs an additional privilege on its target.
     pub(super) fn use_more(&self, way: &WayThrough, right: Rights) {
         for used in way.0.iter().filter_map(|(used, _)| *used) {
             let one = &mut self.uses.borrow_mut().relations[used];
@@ -204,21 +204,21 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes that a routine is called.
+    /// Records that a routine is called.
     pub(super) fn use_routine(&self, routine: &RoutineInfo) {
         if self.session.is_some() {
             self.uses.borrow_mut().call(Called::Routine(routine.oid));
         }
     }
 
-    /// Notes that values are drawn from a sequence.
+    /// Records that `nextval` is called on a sequence.
     pub(super) fn use_sequence(&self, oid: u32) {
         if self.session.is_some() {
             self.uses.borrow_mut().call(Called::Sequence(oid));
         }
     }
 
-    /// Binds what may turn out not to be used: calls in it are not noted.
+    /// Runs `f` without recording routine and sequence calls, for an expression that may not be used.
     pub(super) fn unused<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
         let before = self.uses.borrow().called.len();
         let result = f(self);
@@ -226,7 +226,7 @@ impl Binder<'_> {
         result
     }
 
-    /// Notes the calls in an expression that is used after all.
+    /// Records the routine and sequence calls of an expression that was bound with `unused`.
     pub(super) fn use_calls(&self, expr: &Expr) {
         if self.session.is_none() {
             return;
@@ -243,7 +243,7 @@ impl Binder<'_> {
         });
     }
 
-    /// Binds what a view says, with the rights of its owner or, as `security_invoker`, of the session.
+    /// Runs `f` with the privileges of the view's owner, or with the session's if the view is `security_invoker`.
     pub(super) fn as_owner<T>(
         &mut self,
         view: &Arc<ViewInfo>,
@@ -256,7 +256,7 @@ impl Binder<'_> {
         self.with_rights_of(whose, f)
     }
 
-    /// Binds with the rights of another role.
+    /// Runs `f` with `whose` as the effective role for privilege checks.
     pub(super) fn with_rights_of<T>(
         &mut self,
         whose: Whose,
@@ -268,7 +268,7 @@ impl Binder<'_> {
         result
     }
 
-    /// Notes what another binder has found for this one.
+    /// Copies the routine and sequence calls that another binder recorded.
     pub(super) fn use_all_of(&self, other: &Binder<'_>) {
         let found = other.uses.borrow();
         found.called.iter().for_each(|called| self.uses.borrow_mut().call(*called));

@@ -1,6 +1,7 @@
-//! Names that mean neither a column nor a relation: the variables and arguments of the routine that a statement is part of.
+//! Resolves references to the variables and arguments of the routine that contains a statement.
 //!
-//! A statement gets them as parameters. What it uses is noted, so that whoever runs it knows which values to give.
+//! Each referenced variable becomes a parameter of the statement. The binder records the references, so that the caller knows
+//! which values to pass.
 
 use std::sync::Arc;
 
@@ -11,22 +12,22 @@ use super::rel::Rel;
 use super::{Binder, Scope, ScopeColumn, Typed};
 use crate::expr::Expr;
 
-/// What can be named at a place of a routine.
+/// The variables that are visible at one point in a routine.
 #[derive(Debug, Clone, Default)]
 pub struct Variables {
-    /// The innermost last.
+    /// The nested scopes, innermost last.
     pub scopes: Vec<Names>,
-    /// By the places that the scopes give.
+    /// The type of each variable, by the indexes that `scopes` holds.
     pub types: Vec<VariableType>,
-    /// The places of $1, $2 ...
+    /// The variable indexes of `$1`, `$2` and so on.
     pub arguments: Vec<usize>,
-    /// What counts where a column has the same name.
+    /// How to resolve a name that is both a variable and a column.
     pub conflict: Conflict,
-    /// Rows that it can name as tables.
+    /// The transition tables that are visible.
     pub tables: Vec<GivenTable>,
 }
 
-/// Rows with a name that a trigger's function reads as a table.
+/// A transition table: a named set of rows that a trigger function can query.
 #[derive(Debug, Clone)]
 pub struct GivenTable {
     pub name: String,
@@ -34,20 +35,20 @@ pub struct GivenTable {
     pub rows: Arc<Vec<Vec<Datum>>>,
 }
 
-/// The names of a block, a loop or a routine.
+/// The variables that a block, a loop or a routine declares.
 #[derive(Debug, Clone, Default)]
 pub struct Names {
     pub label: Option<String>,
-    /// Each with its place among all variables.
+    /// Each variable's name and its index among all variables.
     pub all: Vec<(String, usize)>,
 }
 
-/// What a variable holds.
+/// The type of a routine variable.
 #[derive(Debug, Clone, PartialEq)]
 pub enum VariableType {
     Value(SqlType),
     Row(Arc<RowShape>),
-    /// A record that nothing was assigned to.
+    /// A record variable that has not been assigned yet.
     Unassigned,
 }
 
@@ -59,13 +60,13 @@ pub struct Use {
 }
 
 impl Variables {
-    /// The place of a variable, and the names behind its own.
+    /// Resolves a dotted name to a variable's index and the remaining name parts.
     pub fn find<'n>(&self, names: &'n [String]) -> Option<(usize, &'n [String])> {
         find(&self.scopes, names)
     }
 }
 
-/// The place of a variable, and the names behind its own: a label may stand before that.
+/// Resolves a dotted name, which may start with a block label, to a variable's index and the remaining name parts.
 pub(crate) fn find<'n>(scopes: &[Names], names: &'n [String]) -> Option<(usize, &'n [String])> {
     let (first, rest) = names.split_first()?;
     let named =
@@ -85,12 +86,12 @@ pub(crate) fn find<'n>(scopes: &[Names], names: &'n [String]) -> Option<(usize, 
 }
 
 impl Binder<'_> {
-    /// The variables that names may mean here: none in what the catalog keeps.
+    /// Returns the variables in scope. There are none inside a view or another stored definition.
     fn variables_here(&self) -> Option<Arc<Variables>> {
         self.variables.clone().filter(|_| self.within.is_empty())
     }
 
-    /// Whether a name that means a column means a variable, too, and nothing says which.
+    /// Rejects a column reference that also matches a variable, unless the conflict setting chooses between them.
     pub(super) fn refuse_ambiguous(&self, names: &[String]) -> SqlResult<()> {
         match self.variables_here() {
             Some(variables) if variables.conflict == Conflict::Error && variables.find(names).is_some() => {
@@ -102,13 +103,13 @@ impl Binder<'_> {
         }
     }
 
-    /// Whether variables count before columns.
+    /// Resolves a name as a variable if variables take precedence over columns.
     pub(super) fn variable_first(&mut self, names: &[String]) -> Option<SqlResult<Typed>> {
         self.variables_here().filter(|variables| variables.conflict == Conflict::Variable)?;
         self.variable(names)
     }
 
-    /// What a name means that is no column's, if a variable has it.
+    /// Binds a reference to a variable or one of its fields. Returns `None` if no variable has that name.
     pub(super) fn variable(&mut self, names: &[String]) -> Option<SqlResult<Typed>> {
         let variables = self.variables_here()?;
         let (place, rest) = variables.find(names)?;
@@ -130,7 +131,7 @@ impl Binder<'_> {
         Some(Ok(self.used(used, ty)))
     }
 
-    /// `$1` of a routine.
+    /// Binds a positional reference to a routine argument, such as `$1`.
     pub(super) fn argument(&mut self, number: u32) -> Option<Typed> {
         let variables = self.variables_here()?;
         let place = usize::try_from(number).ok()?.checked_sub(1)?;
@@ -143,7 +144,7 @@ impl Binder<'_> {
         Some(self.used(Use { variable, field: None }, ty))
     }
 
-    /// The rows that a name means as a table.
+    /// Binds a reference to a transition table.
     pub(super) fn given_table(&self, name: &str, shown: &str) -> Option<(Rel, Scope)> {
         let variables = self.variables_here()?;
         let table = variables.tables.iter().find(|table| table.name == name)?;
@@ -161,7 +162,7 @@ impl Binder<'_> {
         Some((Rel::Values { rows, width: table.shape.fields.len() }, scope))
     }
 
-    /// The parameter that a variable is given as.
+    /// Returns the parameter that passes a variable's value, adding it if necessary.
     fn used(&mut self, one: Use, ty: SqlType) -> Typed {
         let known = self.used.iter().position(|other| *other == one);
         let n = known.unwrap_or_else(|| {
@@ -172,7 +173,7 @@ impl Binder<'_> {
         Typed::new(Expr::Param(n), ty)
     }
 
-    /// The fields of a variable that a parameter stands for.
+    /// Returns the fields of the row variable that parameter `n` passes.
     pub(super) fn shape_of_parameter(&self, n: usize) -> Option<Arc<RowShape>> {
         let of = self.used.get(n).filter(|used| used.field.is_none())?;
         match self.variables.as_ref()?.types.get(of.variable)? {

@@ -11,8 +11,8 @@ use sextant_values::{SqlResult, SqlType};
 use super::{Binder, Check, Rules, Scope, is_polymorphic};
 
 impl Binder<'_> {
-    /// The rules that every stored row of a table must satisfy: without constraints that are NOT VALID, and without those that cannot
-    /// be bound, which the check of definitions reports.
+    /// Returns the constraints that every stored row of a table must satisfy. Skips NOT VALID constraints, and those that cannot
+    /// be bound, which the definition check reports.
     pub fn rules_to_verify(&mut self, table: &TableInfo) -> Rules {
         let mut rules = Rules { partition: self.membership(table), ..Rules::default() };
         for (n, column) in table.live_columns() {
@@ -43,14 +43,14 @@ impl Binder<'_> {
         }
     }
 
-    /// Binds the defaults of a routine's parameters, and the functions behind an aggregate, an operator or a cast.
+    /// Binds the defaults of a routine's parameters, and the functions that implement an aggregate, an operator or a cast.
     pub fn check_stored_routine(&mut self, routine: &Arc<RoutineInfo>) -> SqlResult<()> {
         for default in routine.parameters.iter().filter_map(|parameter| parameter.default.as_deref()) {
             self.expr(&stored_expr::expression(default)?, &Scope::default())?;
         }
         let types: Vec<SqlType> = routine.inputs().map(|input| input.of.ty).collect();
         let call = match &routine.body {
-            // Only a call says which types these stand for.
+            // Polymorphic types can be resolved only for an actual call.
             _ if types.iter().any(|ty| is_polymorphic(*ty) || *ty == SqlType::ANY) => None,
             Body::Aggregate(_) => return self.made(routine, &types).map(drop),
             Body::Operator(operator) => Some(&operator.call),
@@ -61,7 +61,7 @@ impl Binder<'_> {
     }
 }
 
-/// A type without those constraints of its domains that are NOT VALID.
+/// Returns a copy of a type without the NOT VALID constraints of its domains.
 fn validated(info: &TypeInfo) -> TypeInfo {
     let Some(domain) = info.domain() else { return info.clone() };
     let below = domain.below.as_ref().map(|below| validated(below).into());

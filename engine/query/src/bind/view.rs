@@ -1,4 +1,4 @@
-//! Views that are made, and those that are written through: these are unfolded to the table behind them.
+//! Records name resolution for new views, and resolves writes through updatable views to their base table.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use super::uses::{WayThrough, Whose};
 use super::{Binder, BoundQuery, Check, Scope, ScopeColumn, undefined_table};
 use crate::expr::Expr;
 
-/// What the names of a query meant, kept while a view is made of it.
+/// The objects and columns that a query references, recorded while a view is created from it.
 #[derive(Debug, Default)]
 pub(super) struct Recorder {
     relations: RefCell<Vec<(String, u32)>>,
@@ -28,18 +28,18 @@ pub(super) struct Recorder {
     functions: RefCell<Vec<GivenField>>,
 }
 
-/// A column of a function in FROM that is a field of a relation's rows.
+/// An output column of a function in FROM that comes from a field of a relation's row type.
 #[derive(Debug)]
 pub(super) struct GivenField {
-    /// The function's name there.
+    /// The function's alias in FROM.
     pub(super) table: String,
-    /// The column's.
+    /// The column's name.
     pub(super) name: String,
-    /// The relation, and its column from 0.
+    /// The relation's OID and the 0-based column index.
     pub(super) origin: (u32, usize),
 }
 
-/// How a statement changes rows.
+/// The kind of a data-modifying statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verb {
     Insert,
@@ -48,7 +48,7 @@ pub(super) enum Verb {
 }
 
 impl Verb {
-    /// What it takes to do that.
+    /// Returns the privilege that the statement requires.
     fn needs(self) -> Rights {
         match self {
             Verb::Insert => Rights::INSERT,
@@ -58,43 +58,43 @@ impl Verb {
     }
 }
 
-/// What a statement changes: a table, or one behind views.
+/// The target of a data-modifying statement: a table, named directly or reached through updatable views.
 pub(super) struct Target {
     pub(super) table: Arc<TableInfo>,
     /// The table's name in plans.
     pub(super) alias: String,
-    /// The name that the statement knows it by.
+    /// The name of the table or view that the statement names.
     pub(super) name: String,
     /// The columns that the statement sees.
     pub(super) scope: Scope,
-    /// What is between it and the statement.
+    /// The combined effect of the views between the statement and the table, if there are any.
     through: Option<Through>,
-    /// The relations on the way to it, as they are used.
+    /// The relations from the named target down to the table, for recording privileges.
     pub(super) way: WayThrough,
-    /// Whose rights count on the table: the session's, or those of the owner of the innermost view.
+    /// The role whose privileges apply to the table: the session's role, or the owner of the innermost view.
     pub(super) whose: Whose,
-    /// What policies choose its rows by.
+    /// The row-level security conditions on existing rows.
     pub(super) seen: Vec<Expr>,
-    /// The tables that its rows lie in, if there are several.
+    /// The partitions or child tables that store the rows, if there are any.
     pub(super) parts: Option<Arc<Partitions>>,
     verb: Verb,
 }
 
-/// What views make of a table.
+/// The combined definition of a stack of updatable views over one table.
 #[derive(Debug, Default)]
 struct Through {
-    /// The columns of the outermost over the table's row.
+    /// The columns of the outermost view, as expressions over the table's row.
     exprs: Vec<Expr>,
-    /// What they choose its rows by.
+    /// The combined WHERE conditions of the views.
     filter: Option<Expr>,
-    /// One of them is a `security_barrier`.
+    /// Whether any of the views is a `security_barrier`.
     is_barrier: bool,
-    /// What their check options want of new rows, the innermost first.
+    /// The WITH CHECK OPTION conditions, innermost view first.
     checks: Vec<Check>,
-    /// What is behind the outermost.
+    /// The relations below the outermost view, for recording privileges.
     way: WayThrough,
     whose: Whose,
-    /// What they give the table's columns, where they say something else.
+    /// The column defaults of the views, which override those of the table.
     defaults: Vec<(usize, Expr)>,
 }
 
@@ -106,7 +106,7 @@ fn written(schema: Option<&str>, name: &str) -> String {
 }
 
 impl Target {
-    /// What the views that it goes through give the table's columns.
+    /// Returns the column defaults that the views override, by table column.
     pub(super) fn defaults(&self) -> &[(usize, Expr)] {
         self.through.as_ref().map_or(&[], |through| &through.defaults)
     }
@@ -115,7 +115,7 @@ impl Target {
         self.through.is_some()
     }
 
-    /// An expression over `scope` as one over the table's row.
+    /// Rewrites an expression over `scope` into one over the table's row.
     pub(super) fn over_table(&self, mut expr: Expr) -> Expr {
         if let Some(through) = &self.through {
             expr.substitute(&through.exprs);
@@ -123,7 +123,8 @@ impl Target {
         expr
     }
 
-    /// The same of one that looks at others' columns, too; `behind` says where those are in the row that there is when it runs.
+    /// Like `over_table`, for an expression that also references other relations. `behind` locates their columns in the run-time
+    /// row.
     pub(super) fn over_row(&self, mut expr: Expr, behind: &[Expr]) -> Expr {
         if behind.is_empty() {
             return self.over_table(expr);
@@ -136,33 +137,34 @@ impl Target {
         expr
     }
 
-    /// What comes before the statement's own condition: policies', then those of the views that the table is behind.
+    /// Returns the conditions that precede the statement's own WHERE: first row-level security, then those of the views.
     pub(super) fn conditions(&self) -> Option<Expr> {
         Expr::and(self.seen.iter().cloned().chain(self.of_views()).collect())
     }
 
-    /// What the views that it is behind choose its rows by.
+    /// Returns the combined WHERE conditions of the views.
     pub(super) fn of_views(&self) -> Option<Expr> {
         self.through.as_ref()?.filter.clone()
     }
 
-    /// Whether what they leave out has to stay as hidden as what policies do.
+    /// Whether any of the views is a security barrier, so that the rows it filters out must stay as hidden as with row-level
+    /// security.
     pub(super) fn is_behind_barrier(&self) -> bool {
         self.through.as_ref().is_some_and(|through| through.is_barrier)
     }
 
-    /// What WITH CHECK OPTION wants of the table's new rows.
+    /// Takes the WITH CHECK OPTION conditions that new rows must satisfy.
     pub(super) fn view_checks(&mut self) -> Vec<Check> {
         self.through.as_mut().map(|through| std::mem::take(&mut through.checks)).unwrap_or_default()
     }
 
-    /// The condition that a row to be changed meets: the views' and the statement's.
+    /// Returns the full condition on target rows: row-level security, the views' conditions and `own`.
     pub(super) fn filter(&self, own: Option<Expr>) -> Option<Expr> {
         let own = own.map(|expr| self.over_table(expr));
         Expr::and(self.conditions().into_iter().chain(own).collect())
     }
 
-    /// The table's column behind a column of `scope`; 0A000 where the view computes it.
+    /// Maps a column of `scope` to the table's column. Fails with 0A000 if the view computes the column.
     pub(super) fn column(&self, n: usize) -> SqlResult<usize> {
         let Some(through) = &self.through else { return Ok(n) };
         let why = match through.exprs[n] {
@@ -176,26 +178,26 @@ impl Target {
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(why))
     }
 
-    /// Whether the views that it is behind look at where a row is, which then stands behind its columns.
+    /// Whether the views reference system columns, which requires the row ID after the table's columns.
     pub(super) fn names_places(&self) -> bool {
         let is_behind = |part: &Expr| matches!(part, Expr::Column(n) if *n >= self.table.columns.len());
         let mut exprs = self.through.iter().flat_map(|through| through.exprs.iter().chain(&through.filter));
         exprs.any(|expr| expr.any(&mut |part| is_behind(part)))
     }
 
-    /// ONLY: the rows of tables that inherit it are left out.
+    /// Applies ONLY: if `only` is set, excludes the rows of child tables.
     pub(super) fn alone(&mut self, only: bool) {
         self.parts.take_if(|parts| only && parts.inherited);
     }
 
-    /// A column of `scope` by its name.
+    /// Looks up a column of `scope` by name.
     pub(super) fn find(&self, name: &str) -> Option<usize> {
         self.scope.columns.iter().position(|c| c.name == name && !c.merged)
     }
 }
 
 impl Binder<'_> {
-    /// What a name of the view that is being bound meant when it was made.
+    /// Returns the relation that a name referred to when the current view was created.
     pub(super) fn meant(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
         let view = self.within.last()?;
         let written = written(schema, name);
@@ -203,7 +205,7 @@ impl Binder<'_> {
         meant.find_map(|meant| self.view.relation(meant.oid)).cloned()
     }
 
-    /// The same of a type.
+    /// Returns the type that a name referred to when the current view was created.
     pub(super) fn meant_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
         let view = self.within.last()?;
         let written = written(schema, name);
@@ -211,14 +213,14 @@ impl Binder<'_> {
         meant.find_map(|meant| self.view.type_info(meant.oid)).cloned()
     }
 
-    /// The same of a relation whose rows are meant, by the OID of their type.
+    /// Returns the OID of the row type that a name referred to when the current view was created.
     pub(super) fn meant_rows(&self, schema: Option<&str>, name: &str) -> Option<u32> {
         let written = written(schema, name);
         let mut meant = self.within.last()?.definition.meant().iter().filter(|m| m.written == written);
         meant.find(|meant| meant.oid >= ROW_OF).map(|meant| meant.oid)
     }
 
-    /// The same of a collation.
+    /// Returns the collation that a name referred to when the current view was created.
     pub(super) fn meant_collation(&self, name: &ast::ObjectName) -> Option<u32> {
         let view = self.within.last()?;
         let written = written(name.schema(), name.name());
@@ -226,7 +228,7 @@ impl Binder<'_> {
         meant.find(|oid| *oid >= FIRST_USER_OID && self.view.collation_name(*oid).is_some())
     }
 
-    /// The same of routines; `None` where nothing says what was meant.
+    /// Returns the routines that a name referred to when the current view was created, or `None` if none were recorded.
     pub(super) fn meant_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
         let view = self.within.last()?;
         let written = written(name.schema(), name.name()) + "()";
@@ -235,7 +237,7 @@ impl Binder<'_> {
         (!found.is_empty()).then_some(found)
     }
 
-    /// Notes which routine a name means, while a view is made.
+    /// Records which routine a name resolved to, for the definition that is being created or deparsed.
     pub(super) fn note_routine(&self, name: &ast::ObjectName, routine: &RoutineInfo) {
         self.note_in(|notes| {
             notes.routines.insert(name.at.0, routine.oid);
@@ -246,22 +248,23 @@ impl Binder<'_> {
         self.note(written(name.schema(), name.name()) + "()", routine.oid);
     }
 
-    /// Notes what a name means, while a view is made.
+    /// Records which relation a name resolved to, for the view being created.
     pub(super) fn note_relation(&self, schema: Option<&str>, name: &str, found: &Relation) {
         self.note(written(schema, name), found.oid());
     }
 
-    /// The same of a type.
+    /// Records which type a name resolved to, for the view being created.
     pub(super) fn note_type(&self, schema: Option<&str>, name: &str, oid: u32) {
         self.note(written(schema, name), oid);
     }
 
-    /// Notes that there is a value of a type, which is not named.
+    /// Records a dependency on a type that the view uses without naming it.
     pub(super) fn note_value_type(&self, oid: u32) {
         self.note(String::new(), oid);
     }
 
-    /// Notes what a text means, which is empty for what is not named.
+    /// Records that the name `written` resolved to `oid`, for the view being created. `written` is empty for an unnamed
+    /// dependency.
     pub(super) fn note(&self, written: String, oid: u32) {
         if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
             let one = (written, oid);
@@ -272,7 +275,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes that a column is looked at: for the rights that this takes, and while a view is made.
+    /// Records a column reference, for privilege checks and as a dependency of the view being created.
     pub(super) fn note_column(&self, column: &ScopeColumn) {
         self.use_column(column);
         if let Ok(n) = usize::try_from(column.attnum - 1) {
@@ -285,14 +288,14 @@ impl Binder<'_> {
         }
     }
 
-    /// Notes that a column of a relation is looked at, while a view is made.
+    /// Records that the view being created depends on a relation's column.
     pub(super) fn note_used(&self, oid: u32, column: usize) {
         if let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) {
             recorder.columns.borrow_mut().insert((oid, column));
         }
     }
 
-    /// Notes columns of functions in FROM, while a view is made.
+    /// Records the output columns of functions in FROM, for the view being created.
     pub(super) fn note_given(&self, fields: impl Iterator<Item = GivenField>) {
         let Some(recorder) = self.recorder.as_ref().filter(|_| self.within.is_empty()) else { return };
         for field in fields {
@@ -301,12 +304,12 @@ impl Binder<'_> {
         }
     }
 
-    /// Binds the query of a view that is being made; what its names mean.
+    /// Binds the query of a new view, and returns what its names resolved to.
     pub fn view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<Meant>)> {
         self.noting_meant(|binder| binder.query(query))
     }
 
-    /// Binds what the catalog is to keep; and what the names in it mean.
+    /// Runs `f` to bind a definition that will be stored, and returns what its names resolved to.
     pub(super) fn noting_meant<T>(
         &mut self,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
@@ -326,7 +329,7 @@ impl Binder<'_> {
         Ok((bound, meant.collect()))
     }
 
-    /// Gives the columns of a relation the names that the view being bound knows them by; others it does not see.
+    /// Renames a relation's columns to the names that they had when the current view was created, and hides columns added since.
     pub(super) fn freeze(&self, oid: u32, scope: &mut Scope) {
         let Some(view) = self.within.last() else { return };
         let Some(meant) = view.definition.meant().iter().find(|m| m.oid == oid) else { return };
@@ -338,7 +341,7 @@ impl Binder<'_> {
         }
     }
 
-    /// Binds with the names of a view.
+    /// Runs `f` inside a view: with its recorded names and its owner's privileges. Fails if the view is recursive.
     pub(super) fn inside<T>(
         &mut self,
         view: &Arc<ViewInfo>,
@@ -351,7 +354,7 @@ impl Binder<'_> {
         self.as_owner(view, |binder| binder.by_definition(view, f))
     }
 
-    /// Binds with the names that something meant when it was made, and nothing around it.
+    /// Runs `f` with the names that a stored definition recorded at creation, and with the enclosing queries and CTEs hidden.
     pub(super) fn by_definition<T>(
         &mut self,
         view: &Arc<ViewInfo>,
@@ -371,7 +374,7 @@ impl Binder<'_> {
         result
     }
 
-    /// What a statement changes rows of.
+    /// Resolves the target table or view of a data-modifying statement.
     pub(super) fn target(
         &mut self,
         name: &ast::ObjectName,
@@ -381,7 +384,7 @@ impl Binder<'_> {
         self.target_for(name, alias, verb, verb.needs())
     }
 
-    /// The same of a statement that needs other rights.
+    /// Like `target`, but with the required privileges given explicitly.
     pub(super) fn target_for(
         &mut self,
         name: &ast::ObjectName,
@@ -410,12 +413,13 @@ impl Binder<'_> {
         Ok(Target { name, table, alias, scope, through: None, way, whose, seen, parts, verb })
     }
 
-    /// Where a statement finds rows: what is inserted into a table that others inherit is in itself.
+    /// Returns the partitions or child tables that a statement affects. INSERT ignores child tables, because it adds rows to the
+    /// parent itself.
     fn parts_for(&self, table: &Arc<TableInfo>, verb: Verb) -> Option<Arc<Partitions>> {
         if verb == Verb::Insert { self.view.partitions(table) } else { self.view.spread(table) }
     }
 
-    /// Which of a view's columns can be changed through it; none where its rows cannot be.
+    /// Returns whether each column of a view is updatable. The result is empty if the view is not automatically updatable.
     pub(crate) fn changeable(&mut self, view: &Arc<ViewInfo>) -> Vec<bool> {
         let found = self.unfold(view, Verb::Delete, false, (None, Rights::NONE));
         found.map_or_else(
@@ -424,13 +428,13 @@ impl Binder<'_> {
         )
     }
 
-    /// Whether rows can be changed through a view; else why not.
+    /// Checks that a view is automatically updatable. The error explains why it is not.
     pub fn changes_through(&mut self, view: &Arc<ViewInfo>) -> SqlResult<()> {
         self.unfold(view, Verb::Update, false, (None, Rights::NONE)).map(|_| ())
     }
 
-    /// The table behind a view. With `cascaded` the check option of a view above counts for this one. `used` is the view's use, and what
-    /// the statement needs of it.
+    /// Resolves an updatable view to its base table. `cascaded` means that an outer view's check option also applies to this one.
+    /// `used` holds the index of the view's use and the privileges that the statement needs.
     fn unfold(
         &mut self,
         view: &Arc<ViewInfo>,
@@ -519,7 +523,7 @@ impl Binder<'_> {
                 let width = target.table.columns.len();
                 if condition.any(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
                     return Err(SqlError::unsupported(
-                        "WITH CHECK OPTION of a view that chooses rows by ctid",
+                        "WITH CHECK OPTION on a view that filters by ctid",
                     ));
                 }
                 checks.push(Check { name: view.name.clone(), condition });
@@ -543,7 +547,7 @@ impl Binder<'_> {
     }
 }
 
-/// Whether it is a column of the table, not where its rows are.
+/// Whether an expression is a user column of the table, as opposed to a system column or a computed value.
 fn is_own_column(expr: &Expr, table: &TableInfo) -> bool {
     matches!(expr, Expr::Column(n) if *n < table.columns.len())
 }
@@ -554,7 +558,7 @@ fn names_of(columns: &[sextant_catalog::ColumnInfo]) -> Vec<String> {
 
 type Simple<'q> = (&'q ast::Select, &'q ast::ObjectName, Option<&'q Alias>);
 
-/// The parts of a query whose rows are rows of one relation; else why they are not.
+/// Returns the parts of a query that selects rows of a single relation, or the reason why it is not automatically updatable.
 pub(super) fn simple(query: &ast::Query) -> Result<Simple<'_>, &'static str> {
     const NOT_ONE: &str =
         "Views that do not select from a single table or view are not automatically updatable.";

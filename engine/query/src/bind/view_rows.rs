@@ -1,5 +1,4 @@
-//! Views that are read: bound as sub-queries under their own names. Where their rows are to be locked, the rows of the table behind
-//! them are.
+//! Binds reads of views, as subqueries under the view's name. A locking clause on a view locks the rows of its base tables.
 
 use std::sync::Arc;
 
@@ -21,7 +20,7 @@ use crate::expr::Expr;
 use crate::expr::cast::Context;
 
 impl Binder<'_> {
-    /// A view in FROM.
+    /// Binds a view in FROM.
     pub(super) fn read_view(
         &mut self,
         view: &Arc<ViewInfo>,
@@ -38,9 +37,9 @@ impl Binder<'_> {
         let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
         scope.columns.extend(ids);
         if rel.width() != scope.columns.len() {
-            let message = format!("view \"{}\" has other columns than its query gives now", view.name);
+            let message = format!("view \"{}\" no longer matches the columns that its query returns", view.name);
             let hint =
-                "A type or function that it uses was changed. Make the view again: CREATE OR REPLACE VIEW.";
+                "A type or function that the view uses has changed. Recreate it with CREATE OR REPLACE VIEW.";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message).hint(hint));
         }
         let rel = self.with_column_types(rel, &found, &scope);
@@ -63,15 +62,15 @@ impl Binder<'_> {
         Rel::Project(Box::new(rel), (0..declared.columns.len()).map(column).collect())
     }
 
-    /// The rows of a view, as they are now.
+    /// Binds a query that returns all rows of a view.
     pub fn rows_of_view(&mut self, view: &Arc<ViewInfo>) -> SqlResult<BoundQuery> {
         let (rel, _) = self.read_view(view, view.name.clone(), &Locks::none())?;
         let column = |column: &sextant_catalog::ColumnInfo| Column::new(&*column.name, column.ty);
         Ok(BoundQuery { rel, columns: view.columns.iter().map(column).collect() })
     }
 
-    /// A query in FROM. Where `locks` want rows of `alias`, those of the tables in it are locked: of a single one with the rows that
-    /// the statement gives, so that its conditions count, else with the query's own.
+    /// Binds a subquery in FROM and pushes down any locking clause for `alias`. A single-table subquery is locked together with
+    /// the outer query, so that the outer conditions apply first. Any other subquery locks the rows that it returns.
     pub(super) fn rows_to_lock(
         &mut self,
         query: &ast::Query,
@@ -104,7 +103,8 @@ impl Binder<'_> {
         found.map(plain).map(|found| locks.copied(found, alias))
     }
 
-    /// The rows of a query that are rows of one table; `None` when they turn out to be something else.
+    /// Binds a single-table subquery so that its row IDs reach the outer query. Returns `None` if its rows do not correspond to
+    /// table rows.
     fn rows_of_one(
         &mut self,
         (select, name, own_alias): (&ast::Select, &ast::ObjectName, Option<&Alias>),
@@ -119,7 +119,7 @@ impl Binder<'_> {
             return Ok(None);
         }
         let found = found.ok_or_else(|| self.placed(undefined_table(name), name.at))?;
-        // The name of the outermost is told from all others in FROM.
+        // Scan under the outermost alias, which is unique in the locking query's FROM clause.
         let (rel, mut scope) = match &found {
             Relation::View(view) => self.read_view(view, alias.to_owned(), locks)?,
             _ => self.rows_of_table((name, false), alias, locks)?,
@@ -151,7 +151,7 @@ impl Binder<'_> {
     }
 }
 
-/// The columns of a view by its query and the list of names behind its own.
+/// Builds the column definitions of a view from its query's output and its optional column name list.
 pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnInfo>> {
     if named.len() > bound.len() {
         return Err(SqlError::syntax("CREATE VIEW specifies more column names than columns"));

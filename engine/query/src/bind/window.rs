@@ -1,5 +1,5 @@
-//! Window functions: OVER and WINDOW. Calls are collected while the select list is bound, as those of aggregates are; then the
-//! query's relation gets a column more for each.
+//! Binds window functions and the OVER and WINDOW clauses. Like aggregates, calls are collected while the select list is bound;
+//! each call then adds one column to the query's relation.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -17,10 +17,10 @@ use crate::aggregates::WindowFunction;
 use crate::expr::Expr;
 use crate::{aggregates, functions};
 
-/// `42P20`: window functions or windows where they cannot be.
+/// `42P20`: a window function or window definition is invalid or misplaced.
 pub(super) const WINDOWING_ERROR: &str = "42P20";
 
-/// What is computed over a window.
+/// A call with OVER: an aggregate or a dedicated window function.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Windowed {
     Aggregate(AggregateCall),
@@ -28,7 +28,7 @@ pub enum Windowed {
 }
 
 impl Windowed {
-    /// Whether it looks at the frame, and not at the partition.
+    /// Whether the call reads the window frame, as opposed to the whole partition.
     pub fn is_of_frame(&self) -> bool {
         match self {
             Windowed::Aggregate(_) => true,
@@ -36,7 +36,8 @@ impl Windowed {
         }
     }
 
-    /// The same where rows leave the frame: an aggregate that a user made may take them out again, unless its arguments change.
+    /// Switches a user-defined aggregate to moving-aggregate mode, for frames whose start moves. Calls with volatile arguments are
+    /// unchanged.
     fn moving(self) -> Windowed {
         match self {
             Windowed::Aggregate(call) if !call.exprs().any(Expr::is_volatile) => {
@@ -47,7 +48,7 @@ impl Windowed {
         }
     }
 
-    /// The expressions over the rows.
+    /// Returns the expressions that are evaluated for each input row.
     pub fn exprs(&self) -> Vec<&Expr> {
         match self {
             Windowed::Aggregate(call) => call.exprs().collect(),
@@ -63,38 +64,38 @@ impl Windowed {
     }
 }
 
-/// A window, over the input's columns.
+/// A bound window definition, over the input columns.
 #[derive(Debug, Clone, PartialEq)]
 struct Window {
     partition: Vec<(Expr, SqlType)>,
     order: Vec<SortKey>,
     frame: Frame,
-    /// The frame was written.
+    /// Whether the definition has an explicit frame clause.
     has_frame: bool,
 }
 
-/// The windows of a query that is being bound, and what is computed over them.
+/// The window definitions and window calls collected for the current query.
 #[derive(Debug, Default)]
 pub(super) struct Windows {
     named: Vec<(String, Window)>,
-    /// What is computed, and over which of the windows.
+    /// Each call, with the index of its window in `used`.
     calls: Vec<(Windowed, usize)>,
     used: Vec<Window>,
 }
 
-/// Windows with the same partitions and order, as the executor sees them.
+/// A group of window calls that share PARTITION BY and ORDER BY, and so are computed by one plan node.
 #[derive(Debug, Clone)]
 pub struct Windowing {
-    /// The columns that partition the rows, and those that order them then.
+    /// The PARTITION BY columns. `order` holds the ORDER BY columns.
     pub partition: Vec<(usize, SqlType)>,
     pub order: Vec<(usize, SortKey)>,
     pub frames: Vec<Frame>,
-    /// What is computed, and over which of the frames.
+    /// Each call, with the index of its frame in `frames`.
     pub calls: Vec<(Windowed, usize)>,
 }
 
 impl Binder<'_> {
-    /// Binds a part in which window functions may not stand.
+    /// Runs `f` with window functions disallowed. `why` is the error message.
     pub(super) fn without_windows<T>(
         &mut self,
         why: &'static str,
@@ -106,7 +107,7 @@ impl Binder<'_> {
         result
     }
 
-    /// Why there are no window functions here.
+    /// Returns the error for a window function in a place that does not allow one.
     pub(super) fn no_window_here(&self) -> SqlError {
         match self.no_window {
             "" => {
@@ -118,7 +119,7 @@ impl Binder<'_> {
         }
     }
 
-    /// The windows that WINDOW names. Each may refine those before it.
+    /// Binds the WINDOW clause. Each definition may extend an earlier one.
     pub(super) fn named_windows(
         &mut self,
         windows: &[(String, Box<ast::Window>)],
@@ -136,7 +137,7 @@ impl Binder<'_> {
         Ok(Windows { named, ..Windows::default() })
     }
 
-    /// A call with OVER.
+    /// Binds a call with OVER.
     pub(super) fn windowed(&mut self, call: &FunctionCall, over: &Over, scope: &Scope) -> SqlResult<Typed> {
         let Some(mut windows) = self.windows.take() else { return Err(self.no_window_here()) };
         let bound = self.without_windows("window function calls cannot be nested", |binder| {
@@ -214,7 +215,7 @@ impl Binder<'_> {
         }
     }
 
-    /// A window as it is written; `over`: behind OVER, not in WINDOW.
+    /// Binds a window definition. `over` is true in an OVER clause and false in the WINDOW clause.
     fn window(
         &mut self,
         window: &ast::Window,
@@ -280,7 +281,7 @@ fn find<'w>(named: &'w [(String, Window)], name: &str) -> SqlResult<&'w Window> 
         .ok_or_else(|| SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("window \"{name}\" does not exist")))
 }
 
-/// Where something is in a list; added at its end if need be.
+/// Returns the index of `item` in `list`, appending it if necessary.
 fn place<T: PartialEq>(list: &mut Vec<T>, item: T) -> usize {
     list.iter().position(|other| *other == item).unwrap_or_else(|| {
         list.push(item);
@@ -289,12 +290,12 @@ fn place<T: PartialEq>(list: &mut Vec<T>, item: T) -> usize {
 }
 
 impl Windows {
-    /// True when nothing is computed over a window.
+    /// Whether the query has no window calls.
     pub(super) fn is_empty(&self) -> bool {
         self.calls.is_empty()
     }
 
-    /// All expressions over the query's rows, to change them.
+    /// Mutable version of `exprs`.
     pub(super) fn exprs_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
         let of_windows = self.used.iter_mut().flat_map(|window| {
             let order = window.order.iter_mut().map(|by| &mut by.expr);
@@ -303,7 +304,7 @@ impl Windows {
         of_windows.chain(self.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()))
     }
 
-    /// The same to look at.
+    /// Returns the partition keys, sort keys and call arguments of all windows.
     pub(super) fn exprs(&self) -> impl Iterator<Item = &Expr> {
         let of_windows = self.used.iter().flat_map(|window| {
             let order = window.order.iter().map(|by| &by.expr);
@@ -312,10 +313,10 @@ impl Windows {
         of_windows.chain(self.calls.iter().flat_map(|(call, _)| call.exprs()))
     }
 
-    /// Adds a column for each call behind those of the relation, and puts these columns into expressions over it.
+    /// Adds the window nodes to `rel`, with one new column per call, and rewrites `exprs` to refer to these columns.
     pub(super) fn apply<'e>(self, mut rel: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
         let width = rel.width();
-        // What partitions and orders is a column, too: so it is computed once, and sorts of the same are seen to be.
+        // Partition and sort keys become columns, so that each is computed once and identical sorts can be recognized.
         let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
         let mut steps: Vec<Windowing> = Vec::new();
         let mut places = Vec::with_capacity(self.calls.len());
@@ -369,7 +370,8 @@ fn put_columns(expr: &mut Expr, column: &dyn Fn(usize) -> usize) {
     expr.each_part_mut(&mut |part| put_columns(part, column));
 }
 
-/// The steps in PostgreSQL's order: what was written last first, and behind each those that its order suffices for.
+/// Orders the window nodes as PostgreSQL does: the last written comes first, and each is followed by those that can reuse its sort
+/// order.
 fn in_turn(steps: &[Windowing]) -> Vec<usize> {
     let keys: Vec<Vec<SortKey>> = steps.iter().map(Windowing::sort_keys).collect();
     let mut known: Vec<usize> = Vec::new();
@@ -395,14 +397,14 @@ fn in_turn(steps: &[Windowing]) -> Vec<usize> {
 }
 
 impl Windowing {
-    /// Whether another one has the same partitions in the same order.
+    /// Whether `other` has the same partition keys and the same ordering.
     fn has_rows_of(&self, other: &Windowing) -> bool {
         let all_in =
             |a: &Windowing, b: &Windowing| a.partition.iter().all(|column| b.partition.contains(column));
         self.order == other.order && all_in(self, other) && all_in(other, self)
     }
 
-    /// What brings the rows of a partition together, in their order.
+    /// Returns the sort keys that group the input by partition and order it within each one.
     fn sort_keys(&self) -> Vec<SortKey> {
         let partition = self.partition.iter().map(|(n, ty)| SortKey {
             expr: Expr::Column(*n),
@@ -411,7 +413,7 @@ impl Windowing {
         });
         let mut keys: Vec<SortKey> = Vec::new();
         for key in partition.chain(self.order.iter().map(|(_, by)| by.clone())) {
-            // A column that is the same in all rows orders nothing.
+            // A repeated sort key has no effect.
             if !keys.iter().any(|known| known.expr == key.expr) {
                 keys.push(key);
             }

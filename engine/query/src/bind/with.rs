@@ -1,4 +1,5 @@
-//! WITH: each query is bound once, where it stands, and sees those before it; with RECURSIVE also those behind it, and itself.
+//! Binds WITH clauses. Each CTE is bound once, where it is defined, and can reference the CTEs before it. With RECURSIVE, it can
+//! also reference itself and later ones.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use super::{Binder, BoundDelete, BoundInsert, BoundQuery, BoundUpdate, Scope};
 use crate::Column;
 use crate::expr::Expr;
 
-/// A change of rows in WITH.
+/// The bound statement of a data-modifying CTE.
 #[derive(Debug)]
 pub enum BoundChange {
     Insert(BoundInsert),
@@ -22,29 +23,29 @@ pub enum BoundChange {
     Delete(BoundDelete),
 }
 
-/// A query of WITH.
+/// A CTE name that is in scope.
 pub(super) struct Common {
     name: String,
     source: Source,
     scope: Scope,
-    /// Its sub-queries among the statement's.
+    /// The range of the statement's subqueries that belong to this CTE.
     subqueries: Range<usize>,
     used: bool,
 }
 
 enum Source {
-    /// What it looks at of the queries around, over what is at that level.
+    /// An ordinary CTE. `args` are its outer references, as expressions at nesting `level`.
     Query { query: Arc<CommonQuery>, args: Vec<Expr>, level: usize },
-    /// The query itself, in its recursive part; and how many sub-queries of expressions are around that.
+    /// The self-reference in a recursive term. `within_expressions` is the subquery nesting depth of that term.
     Itself { table: Arc<WorkingTable>, within_expressions: usize },
-    /// The query itself, in its first part.
+    /// The self-reference in the non-recursive term, where using it is an error.
     Early,
-    /// A change without RETURNING.
+    /// A data-modifying CTE without RETURNING, which cannot be read.
     Nothing,
 }
 
 impl Binder<'_> {
-    /// Binds with the queries of a WITH clause.
+    /// Runs `f` with the CTEs of a WITH clause in scope.
     pub(super) fn with<T>(
         &mut self,
         with: Option<&With>,
@@ -55,7 +56,7 @@ impl Binder<'_> {
         let result = self.common_tables(with).and_then(|()| f(self));
         for unused in self.common.drain(known..).filter(|common| !common.used) {
             if matches!(&unused.source, Source::Query { query, .. } if !query.changes_rows) {
-                // Nothing asks for what they come to.
+                // The CTE is never read, so its subqueries must not run.
                 for subquery in &mut self.subqueries[unused.subqueries] {
                     subquery.rel = Rel::Values { rows: Vec::new(), width: subquery.rel.width() };
                 }
@@ -101,7 +102,7 @@ impl Binder<'_> {
         }
         let (first, level) = (self.subqueries.len(), self.around.len());
         let outer = self.aggregates.take();
-        // What it looks at is known by itself: it may be read from further within.
+        // Collect the CTE's outer references separately, because it may be read from a deeper query level.
         let bound = self.looking_at(&Scope::default(), |binder| match &*table.statement {
             Statement::Query(query) if is_recursive => {
                 binder.nested(|binder| binder.recursive(table, query)).map(|bound| (bound, true, None))
@@ -128,7 +129,7 @@ impl Binder<'_> {
         Ok(Common { name: table.name.clone(), source, scope, subqueries, used: false })
     }
 
-    /// INSERT, UPDATE or DELETE: its rows are there when the query is read.
+    /// Binds a data-modifying CTE. The relation is a placeholder, because the RETURNING rows are produced before the CTE is read.
     fn common_change(&mut self, change: &Statement) -> SqlResult<(BoundQuery, BoundChange)> {
         if self.depth > 0 {
             let message = "WITH clause containing a data-modifying statement must be at the top level";
@@ -161,7 +162,7 @@ impl Binder<'_> {
         Ok((BoundQuery { rel, columns }, change))
     }
 
-    /// Binds with the name of a recursive query meaning what it made last; nothing yet in its first part.
+    /// Runs `f` with `name` bound to the working table of a recursive CTE. `last` is `None` for the non-recursive term.
     pub(super) fn within_recursion<T>(
         &mut self,
         name: &str,
@@ -180,12 +181,12 @@ impl Binder<'_> {
         result
     }
 
-    /// Whether a name in FROM means a query of WITH.
+    /// Whether a name in FROM refers to a CTE.
     pub(super) fn is_common(&self, name: &str) -> bool {
         self.common.iter().any(|common| common.name == name)
     }
 
-    /// The query of WITH that a name in FROM means.
+    /// Binds a reference to a CTE. Returns `None` if no CTE has that name.
     pub(super) fn common(&mut self, name: &str) -> SqlResult<Option<(Rel, Scope)>> {
         let Some(n) = self.common.iter().rposition(|common| common.name == name) else { return Ok(None) };
         self.common[n].used = true;
@@ -217,10 +218,10 @@ impl Binder<'_> {
     }
 }
 
-/// `42P19`: a recursive query that has not the form of one.
+/// `42P19`: a recursive query does not have the required form.
 pub(super) const INVALID_RECURSION: &str = "42P19";
 
-/// Which queries of the clause one names.
+/// Returns the indexes of the CTEs in `with` that `table` references.
 fn names_of(table: &CommonTable, with: &With) -> Vec<usize> {
     let mut named = Vec::new();
     if let Statement::Query(query) = &*table.statement {

@@ -1,4 +1,4 @@
-//! A database: its transactions and its catalog.
+//! An open database: its transaction system and its catalog.
 
 pub(crate) mod name;
 pub mod sessions;
@@ -23,24 +23,22 @@ use crate::bound_catalog::BoundCatalog;
 use crate::database::sessions::{Around, Databases, Users};
 use crate::database::statement_stats::Statements;
 
-/// The sql crate's work when a writer opens a database, before any session uses it.
+/// A callback from the SQL layer that runs when a writer opens a database, before any session uses it.
 pub type OnOpen = for<'a> fn(&'a Arc<OpenDatabase>) -> BoxFuture<'a, SqlResult<()>>;
 
-/// One open database.
+/// The state of an open database, shared by all its sessions.
 pub struct OpenDatabase {
-    /// Its transactions.
     pub txns: Arc<TransactionSystem>,
-    /// Its catalog.
     pub catalog: BoundCatalog,
-    /// Room for what statements cannot hold in memory.
+    /// Temporary file storage for data that does not fit in a statement's memory.
     pub spill: Arc<Spill>,
-    /// What its statements took.
+    /// The statistics for `pg_stat_statements`.
     pub statements: Statements,
-    /// When it was opened, microseconds since 2000-01-01 UTC.
+    /// The time at which the database was opened, in microseconds since 2000-01-01 UTC.
     pub(crate) started: i64,
-    /// The name in the volume's properties, which counts as long as there is one database.
+    /// The name stored in the volume's properties, which is used while the volume has only one database.
     name: RwLock<Option<Arc<str>>>,
-    /// The other engines of the volume.
+    /// The interface to the other engines of the volume.
     replication: OnceLock<Arc<dyn Replication>>,
     pub around: Around,
     pub(crate) users: Users,
@@ -88,7 +86,7 @@ impl OpenDatabase {
     ) -> SqlResult<Arc<OpenDatabase>> {
         let txns = first.txns.beside(database.oid).ok_or_else(|| {
             SqlError::new(sqlstate::PROGRAM_LIMIT, "too many databases are open")
-                .hint("Restart the engine: it opens again those that are left.")
+                .hint("Restart the engine. It reopens only the databases that still exist.")
         })?;
         let catalog = BoundCatalog(first.catalog.beside(txns.clone(), database).await?);
         let replication = OnceLock::new();
@@ -114,7 +112,7 @@ impl OpenDatabase {
         Ok(opened)
     }
 
-    /// Drops what sessions have left behind, and has garbage removed from now on.
+    /// Removes objects left over from earlier sessions, logs unusable definitions and starts background vacuum.
     async fn clean_up(self: &Arc<OpenDatabase>) -> SqlResult<()> {
         (self.on_open)(self).await?;
         self.name_old_indexes();
@@ -125,7 +123,8 @@ impl OpenDatabase {
         Ok(())
     }
 
-    /// The stored definitions that could not be loaded, in all open databases of the volume, each with the name of its database.
+    /// Returns the stored definitions that could not be loaded in any open database of the volume, each with the name of its
+    /// database.
     #[must_use]
     pub fn broken_definitions(&self) -> Vec<(Arc<str>, BrokenDefinition)> {
         let view = self.catalog.view(None);
@@ -154,7 +153,7 @@ impl OpenDatabase {
         }
     }
 
-    /// Says which indexes are not read, because another version of the rules has put their text in order.
+    /// Logs a warning for each index that is unusable because it was built with another collation version.
     fn name_old_indexes(&self) {
         let view = self.catalog.view(None);
         let database = self.name().unwrap_or_default();
@@ -167,13 +166,13 @@ impl OpenDatabase {
                     index = index.name,
                     database = &*database,
                     version,
-                    "an index has the order of another version of the rules for text, and is not read until REINDEX"
+                    "index was built with a different collation version and is not used until REINDEX"
                 );
             }
         }
     }
 
-    /// Opens the database of a replica: `pool` has the writer's log up to `at`, and goes on getting it.
+    /// Opens the database of a replica. `pool` has applied the writer's log up to `at` and continues to receive it.
     pub fn follow(
         pool: Arc<BufferPool>,
         temp_dir: PathBuf,
@@ -203,7 +202,8 @@ impl OpenDatabase {
         })
     }
 
-    /// On a replica, after the writer has changed the catalog: reads it as of `at`. `show` runs when statements are given it.
+    /// Reloads a replica's catalog as of `at`, after the writer has changed it. `show` runs when the new catalog becomes visible
+    /// to statements.
     pub fn read_catalog<'a>(
         &'a self,
         at: Lsn,
@@ -229,30 +229,30 @@ impl OpenDatabase {
         })
     }
 
-    /// Replaces the in-memory catalog by what its stored rows say, as a restart would. For tests: no DDL may commit meanwhile.
+    /// Reloads the in-memory catalog from its stored rows, as a restart would. For tests only: no DDL may commit meanwhile.
     pub fn reload_catalog(&self) -> BoxFuture<'_, SqlResult<()>> {
         Box::pin(async move { self.catalog.read_again(&[], self.txns.pool().store().vdl(), || ()).await })
     }
 
-    /// Says, before the first session, how the other engines of the volume are asked. Once.
+    /// Sets the interface to the other engines of the volume. Call this once, before the first session starts.
     pub fn set_replication(&self, replication: Arc<dyn Replication>) {
         let _ = self.catalog.others.set(replication.clone());
         let _ = self.replication.set(replication);
     }
 
-    /// The other engines of the volume; `None` where there can be none.
+    /// Returns the interface to the other engines of the volume, or `None` if there can be no other engines.
     #[must_use]
     pub fn replication(&self) -> Option<&Arc<dyn Replication>> {
         self.replication.get()
     }
 
-    /// Whether another engine writes it.
+    /// Whether this engine is a read replica.
     #[must_use]
     pub fn is_replica(&self) -> bool {
         self.catalog.follows()
     }
 
-    /// The name that clients have to ask for; `None` in a volume that answers to any, because it is older than names.
+    /// Returns the name that clients must connect to. `None` means that the volume predates database names and accepts any name.
     #[must_use]
     pub fn name(&self) -> Option<Arc<str>> {
         let view = self.catalog.view(None);
@@ -262,7 +262,7 @@ impl OpenDatabase {
         }
     }
 
-    /// Gives the only database of a volume a name, for every engine to come.
+    /// Durably renames the only database of a volume.
     pub fn rename<'a>(&'a self, name: &'a str) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
             name::write(self.txns.pool(), name).await?;
@@ -271,7 +271,7 @@ impl OpenDatabase {
         })
     }
 
-    /// Every table with its indexes, as committed.
+    /// Returns every committed table with its indexes, for vacuum.
     fn cleanable(&self) -> Vec<Cleanable> {
         if self.is_gone() {
             return Vec::new();

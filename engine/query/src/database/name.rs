@@ -1,7 +1,7 @@
-//! The name that a volume's database answers to.
+//! Stores the name of a volume's database.
 //!
-//! It is a property of the volume, so that every engine that opens it agrees. Volumes made before names were kept have none, and
-//! answer to any until one is given to them.
+//! The name is a property of the volume, so that all engines agree on it. Volumes created before names were stored have none, and
+//! accept any name until they are given one.
 
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, Step};
@@ -11,7 +11,7 @@ use sextant_redo::PageId;
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 
-/// The name in a new volume.
+/// The database name of a new volume.
 pub(crate) const DEFAULT: &str = "postgres";
 
 const KEY: &[u8] = b"database name";
@@ -20,7 +20,7 @@ fn properties(root: u64) -> Option<Tree> {
     (root != 0).then_some(Tree { root: PageId(root) })
 }
 
-/// The name, if there is one.
+/// Reads the stored name, if there is one.
 pub(crate) async fn read(pool: &BufferPool) -> SqlResult<Option<String>> {
     let step = || match properties(Roots::get(pool, Roots::PROPERTIES)?) {
         Some(tree) => tree.lookup(pool, KEY, |value| value.map(<[u8]>::to_vec)),
@@ -30,7 +30,7 @@ pub(crate) async fn read(pool: &BufferPool) -> SqlResult<Option<String>> {
     Ok(name.map(|name| String::from_utf8_lossy(&name).into_owned()))
 }
 
-/// Gives it one, durably.
+/// Stores the name and waits until the write is durable.
 pub(crate) async fn write(pool: &BufferPool, name: &str) -> SqlResult<()> {
     let step = |mtr: &mut MiniTxn<'_>| -> Step<()> {
         let tree = match properties(Roots::get(mtr.pool(), Roots::PROPERTIES)?) {
@@ -48,7 +48,7 @@ pub(crate) async fn write(pool: &BufferPool, name: &str) -> SqlResult<()> {
     Ok(())
 }
 
-/// Whether the volume has a catalog, which is made last: one without is new.
+/// Whether the volume is new, meaning that it has no catalog yet. The catalog is created last.
 pub(crate) async fn is_new(pool: &BufferPool) -> SqlResult<bool> {
     Ok(pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)? == 0)
 }

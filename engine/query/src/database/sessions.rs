@@ -1,10 +1,11 @@
-//! The databases of a volume that are open, and who is in them.
+//! Tracks the open databases of a volume and the sessions connected to each.
 //!
-//! An engine begins with one of them, whose [`OpenDatabase`] stays even when that database is dropped: it knows what all share. The others are
-//! opened when somebody comes, or by and by after a start, so that what sessions have left behind is cleaned up in all of them.
+//! An engine starts by opening one database. That [`OpenDatabase`] holds the shared state, so it stays even if the database is
+//! dropped. The others are opened on the first connection, or in the background after startup, so that leftovers of earlier
+//! sessions are cleaned up in all of them.
 //!
-//! What must hold: whoever drops, renames or copies a database keeps sessions out of it from before its look at who is there until that is
-//! committed; whoever wants to come in meanwhile waits, and looks up the name again.
+//! Invariants: a statement that drops, renames or copies a database blocks new connections from before it checks for sessions
+//! until it commits. A connection attempt during that time waits, and then looks up the name again.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -21,49 +22,49 @@ use tokio::sync::Notify;
 
 use crate::OpenDatabase;
 
-/// How long the sessions of a database may take to go before it counts as in use, as in PostgreSQL.
+/// How long to wait for a database's sessions to end before reporting it as in use, as in PostgreSQL.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 const NOT_IN_STATE: &str = "55000";
 const TOO_MANY_CONNECTIONS: &str = "53300";
 
-/// The error for a name that is no database's.
+/// Returns the error (3D000) for a database that does not exist.
 pub fn undefined_database(name: &str) -> SqlError {
     SqlError::new("3D000", format!("database \"{name}\" does not exist"))
 }
 
-/// See the module.
+/// The registry of a volume's open databases.
 #[derive(Default)]
 pub struct Databases {
-    /// By OID, without the one that the engine began with.
+    /// The open databases by OID, excluding the one that the engine opened first.
     open: tokio::sync::Mutex<BTreeMap<u32, Arc<OpenDatabase>>>,
 }
 
-/// The others as a database knows them.
+/// How an open database reaches the other databases of its volume.
 pub enum Around {
-    /// It is the one that the engine began with.
+    /// This is the database that the engine opened first, and it owns the registry.
     First(Databases),
-    /// That one.
+    /// This is another database, with a reference to the first one.
     Beside(Weak<OpenDatabase>),
 }
 
-/// Who is in a database.
+/// The connection counts and drop state of a database.
 #[derive(Debug, Default)]
 pub(crate) struct Users {
     count: Mutex<Count>,
     changed: Notify,
-    /// It is dropped, or about to be.
+    /// Whether the database has been dropped or is being dropped.
     gone: AtomicBool,
 }
 
 #[derive(Debug, Default)]
 struct Count {
     sessions: usize,
-    /// How many keep others out.
+    /// The number of guards that currently block new connections.
     kept_out: usize,
 }
 
-/// A database with a session in it, until this is dropped.
+/// A guard that counts one session as connected to a database.
 pub struct SessionSlot(Arc<OpenDatabase>);
 
 impl Deref for SessionSlot {
@@ -82,13 +83,13 @@ impl Drop for SessionSlot {
 }
 
 impl SessionSlot {
-    /// Resolves when the database is gone: on a replica its writer may drop it under a session.
+    /// Completes when the database is dropped. On a replica, the writer may drop it while sessions are connected.
     pub async fn dropped(&self) {
         self.0.users.until(|| self.0.is_gone()).await;
     }
 }
 
-/// Keeps sessions out of a database until it is dropped.
+/// A guard that blocks new connections to a database.
 pub struct KeptOut(Arc<OpenDatabase>);
 
 impl Drop for KeptOut {
@@ -98,11 +99,11 @@ impl Drop for KeptOut {
     }
 }
 
-/// A database that is being dropped: nothing looks any more into its trees, which may be freed. Once this is dropped it is closed, or
-/// goes on if its transaction has not committed.
+/// A guard that marks a database as being dropped, so that nothing reads its trees while they may be freed. When the guard is
+/// released, the database is closed, or returns to service if the DROP did not commit.
 pub struct Dropping {
     database: Arc<OpenDatabase>,
-    /// Who drops it.
+    /// The database in which DROP DATABASE runs.
     by: Arc<OpenDatabase>,
 }
 
@@ -120,7 +121,7 @@ impl Drop for Dropping {
             self.database.users.set_gone(false);
             return;
         }
-        // Where somebody has the list right now, the next one who looks there forgets it.
+        // If the registry is locked right now, the next lookup removes the entry.
         if let Ok(first) = self.by.first()
             && let Around::First(databases) = &first.around
             && let Ok(mut open) = databases.open.try_lock()
@@ -143,7 +144,7 @@ impl Users {
         }
     }
 
-    /// Says that the database is dropped, or that it was not after all.
+    /// Marks the database as dropped, or clears the mark after a rollback.
     pub(crate) fn set_gone(&self, gone: bool) {
         self.gone.store(gone, Ordering::Release);
         self.changed.notify_waiters();
@@ -151,7 +152,7 @@ impl Users {
 }
 
 impl OpenDatabase {
-    /// The one that the engine began with.
+    /// Returns the database that the engine opened first.
     pub fn first(self: &Arc<OpenDatabase>) -> SqlResult<Arc<OpenDatabase>> {
         match &self.around {
             Around::First(_) => Ok(self.clone()),
@@ -161,18 +162,18 @@ impl OpenDatabase {
         }
     }
 
-    /// Whether it was dropped.
+    /// Whether the database has been dropped or is being dropped.
     #[must_use]
     pub fn is_gone(&self) -> bool {
         self.users.gone.load(Ordering::Acquire)
     }
 
-    /// How many sessions it has.
+    /// Returns the number of connected sessions.
     pub fn sessions(&self) -> usize {
         self.users.count.lock().sessions
     }
 
-    /// One of the databases that are listed, opened if need be.
+    /// Returns a database of the same volume, opening it if necessary.
     pub fn beside<'a>(
         self: &'a Arc<OpenDatabase>,
         database: &'a DatabaseInfo,
@@ -194,7 +195,7 @@ impl OpenDatabase {
         })
     }
 
-    /// Opens all that are listed, one by one: what was left behind in them is cleaned up then.
+    /// Opens all databases one by one, which cleans up the leftovers of earlier sessions in each.
     pub(crate) async fn open_all(first: Weak<OpenDatabase>) {
         let listed = |database: &Arc<OpenDatabase>| -> Vec<Arc<DatabaseInfo>> {
             database.catalog.view(None).databases().cloned().collect()
@@ -202,7 +203,7 @@ impl OpenDatabase {
         let all = first.upgrade().map(|first| listed(&first)).unwrap_or_default();
         for database in all {
             let Some(first) = first.upgrade() else { return };
-            // It may be gone by now.
+            // The database may have been dropped in the meantime.
             if let Err(error) = first.beside(&database).await
                 && first.catalog.view(None).database(database.oid).is_some()
             {
@@ -211,11 +212,11 @@ impl OpenDatabase {
         }
     }
 
-    /// Opens the database that a client asks for, and counts it there. The only database of a volume answers to any name as long as it
-    /// has none.
+    /// Opens the database that a client requests and counts the new session. If the volume's only database has no name, any name
+    /// matches.
     ///
     /// # Errors
-    /// 3D000 for a name that is no database's, 55000 and 53300 where it takes no connections or no more.
+    /// 3D000 if the database does not exist, 55000 if it does not allow connections, and 53300 if its connection limit is reached.
     pub fn connect<'a>(
         self: &'a Arc<OpenDatabase>,
         name: &'a str,
@@ -257,7 +258,8 @@ impl OpenDatabase {
         })
     }
 
-    /// Makes the list of databases, and with it the templates. `name` is for an only database that has none.
+    /// Creates the volume's database list and the template databases. `name` is used for the existing database if that has no
+    /// name.
     pub async fn list_databases(&self, name: &str) -> SqlResult<()> {
         self.may_list_databases().await?;
         let mut txn = self.txns.begin(Isolation::ReadCommitted);
@@ -268,7 +270,7 @@ impl OpenDatabase {
         Ok(())
     }
 
-    /// 55000 as long as a process of the cluster does not know of several databases.
+    /// Fails with 55000 while any process in the cluster does not support multiple databases.
     pub async fn may_list_databases(&self) -> SqlResult<()> {
         match self.replication() {
             Some(others) => others.adopt_databases().await,
@@ -276,7 +278,7 @@ impl OpenDatabase {
         }
     }
 
-    /// Bytes of the pages that a database has; the only one has all of the volume's.
+    /// Returns the size of a database's pages in bytes. A volume's only database is charged with all pages in use.
     pub async fn size_of(self: &Arc<OpenDatabase>, database: u32) -> SqlResult<u64> {
         let Some(listed) = self.catalog.view(None).database(database).cloned() else {
             return Ok(self.txns.bytes_in_use().await?);
@@ -289,7 +291,7 @@ impl OpenDatabase {
         Ok(bytes)
     }
 
-    /// Keeps sessions out once all but `own` have gone; else says how many others there are.
+    /// Blocks new connections and waits until only `own` sessions remain. On timeout, returns the number of other sessions.
     pub async fn keep_out(self: &Arc<OpenDatabase>, own: usize) -> Result<KeptOut, usize> {
         self.users.count.lock().kept_out += 1;
         let kept = KeptOut(self.clone());
@@ -300,7 +302,8 @@ impl OpenDatabase {
         }
     }
 
-    /// On a replica: the others that are open.
+    /// Locks and returns the other open databases, for a replica's catalog reload. Returns `None` unless this is the first
+    /// database.
     pub async fn others(&self) -> Option<tokio::sync::MutexGuard<'_, BTreeMap<u32, Arc<OpenDatabase>>>> {
         match &self.around {
             Around::First(databases) => Some(databases.open.lock().await),
@@ -309,7 +312,7 @@ impl OpenDatabase {
     }
 }
 
-/// 55006 for a database that others are in.
+/// Returns the error (55006) for a database that other sessions are using.
 pub fn in_use(message: String, others: usize) -> SqlError {
     let detail = match others {
         1 => "There is 1 other session using the database.".to_owned(),

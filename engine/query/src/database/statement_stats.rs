@@ -1,4 +1,4 @@
-//! `pg_stat_statements`: how often statements ran and how long they took, by their text without its constants.
+//! `pg_stat_statements`: call counts and execution times, grouped by statement text with constants removed.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-/// As many texts as PostgreSQL keeps by default; beyond them those go that ran least often.
+/// The maximum number of entries, which is PostgreSQL's default. Beyond it, the least frequently called entries are evicted.
 const TEXTS_MAX: usize = 5000;
-/// Of a long text this much is kept.
+/// Longer statement texts are truncated to this many bytes.
 const TEXT_BYTES_MAX: usize = 4096;
 
-/// What is known of a text.
+/// The statistics entry of one normalized statement.
 #[derive(Debug)]
 pub struct Tally {
     pub id: i64,
@@ -20,7 +20,7 @@ pub struct Tally {
     counts: Mutex<Counts>,
 }
 
-/// Times are in milliseconds.
+/// The counters of one statement. Times are in milliseconds.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Counts {
     pub calls: u64,
@@ -28,7 +28,7 @@ pub struct Counts {
     pub total: f64,
     pub least: f64,
     pub most: f64,
-    /// Of the squares of what each is off the mean.
+    /// The sum of squared deviations from the mean time.
     squares: f64,
 }
 
@@ -53,7 +53,7 @@ impl Counts {
 }
 
 impl Tally {
-    /// It ran once more.
+    /// Records one execution.
     pub fn add(&self, time: Duration, rows: u64) {
         self.counts.lock().add(time.as_secs_f64() * 1e3, rows);
     }
@@ -63,12 +63,12 @@ impl Tally {
     }
 }
 
-/// See the module.
+/// The statement statistics of one database, by query ID.
 #[derive(Debug, Default)]
 pub struct Statements(Mutex<HashMap<i64, Arc<Tally>>>);
 
 impl Statements {
-    /// The tally of a statement's text.
+    /// Returns the entry for a statement's text, creating it if necessary.
     pub fn of(&self, text: &str) -> Arc<Tally> {
         let mut text = without_constants(text);
         let mut hasher = DefaultHasher::new();
@@ -91,12 +91,12 @@ impl Statements {
         tally
     }
 
-    /// All that have run.
+    /// Returns the entries of all statements that have run at least once.
     pub fn all(&self) -> Vec<Arc<Tally>> {
         self.0.lock().values().filter(|tally| tally.counts().calls > 0).cloned().collect()
     }
 
-    /// Forgets all. Plans that were made before count on where nobody looks.
+    /// Resets all counters. The entries stay, because existing plans hold references to them.
     pub fn reset(&self) {
         let all = std::mem::take(&mut *self.0.lock());
         let mut again = self.0.lock();
@@ -107,7 +107,7 @@ impl Statements {
     }
 }
 
-/// A statement with `$n` in the place of strings and numbers, counted on behind its parameters.
+/// Replaces string and number literals with `$n`, numbered after the statement's own parameters.
 fn without_constants(text: &str) -> String {
     let bytes = text.as_bytes();
     let is_word = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_' || byte >= 0x80;
@@ -146,7 +146,7 @@ fn without_constants(text: &str) -> String {
     out
 }
 
-/// The highest number of a parameter.
+/// Returns the highest parameter number in the text.
 fn parameters(bytes: &[u8]) -> usize {
     let after = bytes.split(|byte| *byte == b'$').skip(1);
     let number = |part: &[u8]| {
@@ -156,7 +156,7 @@ fn parameters(bytes: &[u8]) -> usize {
     after.map(number).max().unwrap_or_default()
 }
 
-/// How long what begins with a quote is, that included.
+/// Returns the length of the quoted token at the start of `rest`, including its quotes.
 fn string(rest: &[u8], escapes: bool) -> usize {
     let quote = rest[0];
     let mut at = 1;
@@ -171,7 +171,7 @@ fn string(rest: &[u8], escapes: bool) -> usize {
     rest.len()
 }
 
-/// The same of `$tag$...$tag$`; 0 for a parameter.
+/// Returns the length of the dollar-quoted string at the start of `rest`, or 0 if it is a parameter.
 fn dollars(rest: &[u8]) -> usize {
     let tag = 1 + rest[1..].iter().take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_').count();
     if rest.get(1).is_some_and(u8::is_ascii_digit) || rest.get(tag) != Some(&b'$') {

@@ -1,4 +1,4 @@
-//! COPY: its options with their defaults, and the query whose rows COPY TO writes.
+//! Validates the options of COPY, fills in their defaults, and builds the query for COPY TO.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::bind::position;
 use crate::encoding::CopyEncoding;
 use crate::statement::{CopyFilter, CopyFormat, CopySpec, StatementKind};
 
-/// Options as they were given; what is missing depends on the format.
+/// The COPY options as written. The defaults of missing ones depend on the format.
 #[derive(Default)]
 struct Options {
     format: Option<CopyFormat>,
@@ -42,7 +42,7 @@ enum Forced {
     Columns(Vec<String>),
 }
 
-/// The kind of a COPY of `source`, and the query of COPY TO.
+/// Classifies a COPY statement. For COPY TO, also returns the statement that produces the rows.
 pub(super) fn told(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option<Statement>)> {
     if copy.program || copy.file.is_some() {
         return Err(SqlError::unsupported("COPY with a file or a program"));
@@ -74,14 +74,14 @@ pub(super) fn told(source: &str, copy: Copy) -> SqlResult<(StatementKind, Option
         CopySource::Statement(tree, _) => {
             match &tree {
                 Statement::Query(_) | Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_) => {}
-                _ => return Err(SqlError::unsupported("COPY of such a statement")),
+                _ => return Err(SqlError::unsupported("COPY of this kind of statement")),
             }
             Ok((StatementKind::CopyTo(spec), Some(tree)))
         }
     }
 }
 
-/// `SELECT columns FROM name`.
+/// Builds `SELECT columns FROM ONLY name`, with `*` if `columns` is empty.
 pub fn all_rows(name: ObjectName, columns: Vec<String>) -> Statement {
     let at = name.at;
     let target = |kind| Target { value: Expr { kind, at }, alias: None };
@@ -114,7 +114,7 @@ fn set(options: &mut Options, option: &DefinitionOption, from: bool) -> SqlResul
                 other => return Err(invalid(format!("COPY format \"{other}\" not recognized"))),
             });
         }
-        // The rows' versions are made like all others here; there is nothing to freeze.
+        // FREEZE is accepted and ignored, because row versions never need freezing here.
         "freeze" => {
             let truth = boolean(value.as_ref());
             truth.ok_or_else(|| SqlError::syntax(format!("{name} requires a Boolean value")))?;
@@ -173,7 +173,7 @@ fn refused(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
 }
 
-/// Checks the options against each other in PostgreSQL's order, and fills in what is missing.
+/// Checks the options against each other in PostgreSQL's order, and fills in the defaults.
 fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
     let format = options.format.unwrap_or(CopyFormat::Text);
     let (is_csv, is_binary) = (format == CopyFormat::Csv, format == CopyFormat::Binary);

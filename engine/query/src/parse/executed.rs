@@ -1,5 +1,5 @@
-//! EXECUTE within another statement: CREATE TABLE AS EXECUTE and EXPLAIN EXECUTE. Only the session knows what was prepared, so it puts that
-//! in its place.
+//! EXECUTE nested in another statement: CREATE TABLE AS EXECUTE and EXPLAIN EXECUTE. Only the session knows the prepared
+//! statement, so it substitutes that statement before planning.
 
 use std::sync::Arc;
 
@@ -10,11 +10,11 @@ use super::explain::ExplainOptions;
 use super::statement;
 use crate::statement::{Column, ParsedStatement};
 
-/// The statement around an EXECUTE.
+/// An EXPLAIN or CREATE TABLE AS statement that contains an EXECUTE.
 #[derive(Debug, Clone)]
 pub struct ExecutedWithin(Arc<Statement>);
 
-/// The EXECUTE that a statement is, or has in it.
+/// Returns the EXECUTE that a statement is or contains.
 pub(super) fn named(tree: &Statement) -> Option<Execute> {
     match tree {
         Statement::Execute(execute) => Some(Execute::clone(execute)),
@@ -35,10 +35,10 @@ impl ExecutedWithin {
         (!matches!(tree, Statement::Execute(_))).then(|| ExecutedWithin(Arc::new(tree)))
     }
 
-    /// The statement with the prepared one in its place.
+    /// Returns the enclosing statement with the EXECUTE replaced by `prepared`.
     ///
     /// # Errors
-    /// 42809 for a table of what is no query, and those of the statement.
+    /// 42809 if CREATE TABLE AS is given a statement that is not a query, and any error of the resulting statement.
     pub fn with(&self, prepared: &ParsedStatement) -> SqlResult<ParsedStatement> {
         let inner =
             prepared.tree.as_deref().ok_or_else(|| SqlError::unsupported("EXECUTE of this statement"))?;
@@ -56,7 +56,7 @@ impl ExecutedWithin {
         statement(&prepared.source, prepared.text.clone(), tree)
     }
 
-    /// What it returns.
+    /// Returns the result column for EXPLAIN, or `None` for CREATE TABLE AS.
     #[must_use]
     pub fn columns(&self) -> Option<Vec<Column>> {
         let Statement::Explain(explain) = &*self.0 else { return None };

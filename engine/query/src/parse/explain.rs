@@ -7,19 +7,19 @@ use super::boolean;
 use crate::Column;
 use crate::plan::Format;
 
-/// What was asked for.
+/// The parsed options of an EXPLAIN statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ExplainOptions {
     pub analyze: bool,
     pub timing: bool,
     pub summary: bool,
     pub costs: bool,
-    /// Another one than text.
+    /// The output format, or `None` for text.
     pub format: Option<Format>,
 }
 
 impl ExplainOptions {
-    /// Of an EXPLAIN.
+    /// Parses and validates the option list of EXPLAIN.
     pub fn of(options: &[DefinitionOption]) -> SqlResult<ExplainOptions> {
         let (mut analyze, mut timing, mut summary, mut format) = (false, None, None, None);
         let mut costs = true;
@@ -33,7 +33,8 @@ impl ExplainOptions {
                 "timing" => timing = Some(truth()?),
                 "summary" => summary = Some(truth()?),
                 "costs" => costs = truth()?,
-                // There is nothing more to say: nobody counts pages or log for a statement. Tools ask for all of these at once.
+                // These options are accepted and ignored, because client tools send them. Buffer and WAL usage are not tracked per
+                // statement.
                 "verbose" | "buffers" | "wal" | "settings" => _ = truth()?,
                 "format" => format = format_of(value.as_ref())?,
                 _ => return Err(SqlError::syntax(format!("unrecognized EXPLAIN option \"{name}\""))),
@@ -47,7 +48,7 @@ impl ExplainOptions {
         Ok(ExplainOptions { analyze, timing, summary, costs, format })
     }
 
-    /// The column of the answer.
+    /// Returns the description of the result column.
     pub fn column(&self) -> Column {
         let ty = if self.format == Some(Format::Json) { SqlType::JSON } else { SqlType::TEXT };
         Column::new("QUERY PLAN", ty)

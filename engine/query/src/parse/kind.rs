@@ -1,4 +1,4 @@
-//! What a statement is, for the session that runs it.
+//! Classifies parsed statements, so that the session knows how to run each one.
 
 use std::sync::Arc;
 
@@ -18,10 +18,10 @@ use crate::statement::{
     VacuumSpec,
 };
 
-/// The kind, and the tree if the planner or DDL needs it.
+/// A statement's kind, and its syntax tree if the planner or DDL needs it.
 type Told = (Kind, Option<Statement>);
 
-/// What a statement of `source` is; 0A000 if it is not implemented.
+/// Classifies a statement parsed from `source`. Fails with 0A000 if the statement is not implemented.
 pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<Told> {
     let tree = explaining(selecting_into(tree));
     if let Some(ast::Execute { name, args }) = executed::named(&tree) {
@@ -39,7 +39,7 @@ pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<Told> {
         Statement::DeclareCursor(declare) => {
             refuse_cursor(&declare)?;
             let ast::DeclareCursor { name, binary, hold, scroll, query, text, .. } = *declare;
-            // Who locks rows reads each once.
+            // A cursor that locks rows reads each row only once, so it cannot scroll.
             let scroll = if query.locking.is_empty() { scroll } else { Some(false) };
             let options = CursorOptions { hold, binary, scroll };
             let query = inner(source, text, Statement::Query(query))?;
@@ -52,7 +52,7 @@ pub(super) fn of(source: &Arc<str>, tree: Statement) -> SqlResult<Told> {
     Ok((kind, None))
 }
 
-/// Rows that are locked are read once, and as long as the transaction lasts.
+/// Rejects WITH HOLD, SCROLL and INSENSITIVE for a cursor that locks rows.
 fn refuse_cursor(declare: &ast::DeclareCursor) -> SqlResult<()> {
     let Some(clause) = declare.query.locking.first() else { return Ok(()) };
     let lock = spelled_lock(clause.strength);
@@ -74,7 +74,7 @@ fn refuse_cursor(declare: &ast::DeclareCursor) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(detail))
 }
 
-/// Of a cursor, and of a table that is not filled, EXPLAIN shows the query.
+/// Reduces EXPLAIN of DECLARE CURSOR, or of CREATE TABLE AS without ANALYZE, to EXPLAIN of the query.
 fn explaining(mut tree: Statement) -> Statement {
     if let Statement::Explain(explain) = &mut tree {
         let query = match &explain.statement {
@@ -92,7 +92,7 @@ fn explaining(mut tree: Statement) -> Statement {
     tree
 }
 
-/// SELECT INTO is another way to write CREATE TABLE AS.
+/// Rewrites SELECT INTO as the equivalent CREATE TABLE AS.
 fn selecting_into(tree: Statement) -> Statement {
     fn into(query: &mut Query) -> Option<ast::IntoTable> {
         match &mut query.body {
@@ -121,7 +121,7 @@ fn selecting_into(tree: Statement) -> Statement {
     }))
 }
 
-/// The kind of what is planned or changes the catalog; `None` for others.
+/// Returns the kind of a statement that is planned or changes the catalog, or `None` for any other statement.
 fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
     Ok(Some(match tree {
         Statement::Query(_) => Kind::Query,
@@ -203,7 +203,7 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
     }))
 }
 
-/// Whether there are objects of a kind.
+/// Whether objects of this kind are supported.
 fn is_known(kind: ObjectKind) -> bool {
     use ObjectKind as K;
     let of_relations = matches!(kind, K::Table | K::Index | K::View | K::MaterializedView | K::Sequence);
@@ -214,7 +214,7 @@ fn is_known(kind: ObjectKind) -> bool {
     of_relations || of_logic || matches!(kind, K::Schema | K::Type | K::Domain | K::Collation)
 }
 
-/// The kind of a statement that steers the session or looks after the database.
+/// Returns the kind of a transaction control, session control or maintenance statement.
 fn steering(tree: &Statement) -> SqlResult<Kind> {
     let constraints = |set: &ast::SetConstraints| ConstraintSettings {
         names: set.names.iter().map(qualified).collect(),
@@ -274,12 +274,12 @@ fn steering(tree: &Statement) -> SqlResult<Kind> {
     })
 }
 
-/// A statement inside of another one.
+/// Classifies a statement that is nested in another one, as in PREPARE or DECLARE.
 fn inner(source: &Arc<str>, text: ast::SourceText, tree: Statement) -> SqlResult<Arc<ParsedStatement>> {
     statement(source, text.0.into(), tree).map(Arc::new)
 }
 
-/// A SELECT that computes the parameters of EXECUTE.
+/// Builds a SELECT that evaluates the arguments of EXECUTE.
 fn parameters(source: &Arc<str>, args: Vec<ast::Expr>) -> SqlResult<Option<Arc<ParsedStatement>>> {
     let Some(first) = args.first() else { return Ok(None) };
     let at = first.at;
@@ -288,7 +288,7 @@ fn parameters(source: &Arc<str>, args: Vec<ast::Expr>) -> SqlResult<Option<Arc<P
     inner(source, ast::SourceText::default(), Statement::Query(query)).map(Some)
 }
 
-/// A query without any clauses.
+/// Wraps a SELECT in a query that has no other clauses.
 pub(super) fn selecting(select: Select, at: ast::At) -> Box<Query> {
     Box::new(Query {
         with: None,
@@ -311,13 +311,13 @@ fn modes(given: &ast::TransactionModes) -> TransactionModes {
     TransactionModes { isolation, read_only: given.read_only, deferrable: given.deferrable }
 }
 
-/// Settings that are lists; in those of names each is quoted where it has to be.
+/// Settings that take a list of values. The values of `LISTS_OF_NAMES` are identifiers, and are quoted where necessary.
 const LISTS: [&str; 4] =
     ["datestyle", "log_destination", "synchronous_standby_names", "wal_consistency_checking"];
 const LISTS_OF_NAMES: [&str; 4] =
     ["search_path", "temp_tablespaces", "session_preload_libraries", "local_preload_libraries"];
 
-/// A setting's value; `None` for its default.
+/// Converts the value of a SET statement to text. Returns `None` for DEFAULT.
 pub fn setting_value(name: &str, value: &SetValue) -> SqlResult<Option<String>> {
     match value {
         SetValue::Default => Ok(None),
@@ -334,7 +334,7 @@ pub fn setting_value(name: &str, value: &SetValue) -> SqlResult<Option<String>> 
     }
 }
 
-/// The zone that an interval such as '+02:00' is east of UTC, as PostgreSQL spells it: `<+02>-02`.
+/// Converts an interval east of UTC, such as '+02:00', to a time zone name as PostgreSQL spells it: `<+02>-02`.
 fn zone_of_interval(interval: &ast::Expr) -> SqlResult<String> {
     let unsupported = || SqlError::unsupported("SET TIME ZONE with this INTERVAL");
     let ast::ExprKind::Cast { arg, .. } = &interval.kind else { return Err(unsupported()) };
@@ -351,7 +351,7 @@ fn zone_of_interval(interval: &ast::Expr) -> SqlResult<String> {
     Ok(format!("<{east}{offset}>{posix}{offset}"))
 }
 
-/// The options change how much is reclaimed or said, not what is right.
+/// Parses VACUUM or ANALYZE. Options other than ANALYZE are ignored, because they do not affect correctness.
 fn vacuumed(given: &ast::Vacuum, vacuum: bool) -> SqlResult<VacuumSpec> {
     const OF_ANALYZE: [&str; 2] = ["verbose", "skip_locked"];
     const OF_VACUUM: [&str; 8] = [
@@ -400,7 +400,7 @@ fn reindexed(given: &ast::Reindex) -> SqlResult<ReindexSpec> {
     Ok(ReindexSpec { of, concurrently, name: given.name.as_ref().map_or_else(Default::default, qualified) })
 }
 
-/// An option's value as a truth: true without one.
+/// Parses an option's value as a boolean. An option without a value is true.
 pub fn boolean(value: Option<&OptionValue>) -> Option<bool> {
     let Some(value) = value else { return Some(true) };
     match value.text()?.to_ascii_lowercase().as_str() {

@@ -1,11 +1,12 @@
-//! Text to statements: [`sextant_parser`] reads trees, and what the session must know of them is told from them.
+//! Parses SQL text into statements. [`sextant_parser`] builds the syntax trees, and this module extracts what the session needs to
+//! know about them.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `kind` | what a statement is |
-//! | `copy` | COPY's options |
-//! | `executed` | EXECUTE within another statement |
-//! | `tag` | what PostgreSQL calls a statement |
+//! | `kind` | classifies statements |
+//! | `copy` | the options of COPY |
+//! | `executed` | EXECUTE nested in another statement |
+//! | `tag` | command tags |
 
 mod copy;
 mod executed;
@@ -24,13 +25,13 @@ use sextant_values::{SqlError, SqlResult};
 use crate::bind::position;
 use crate::statement::ParsedStatement;
 
-/// Parses a query string: its statements in order, none when it is empty. An error in any of them refuses all, as
-/// PostgreSQL does.
+/// Parses a query string into its statements, in order. An empty string has none. As in PostgreSQL, an error in any statement
+/// rejects the whole string.
 pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
     told(sql, sextant_parser::parse(sql))
 }
 
-/// The same where plain strings have escapes: `standard_conforming_strings` is off.
+/// Like [`parse`], but treats backslashes in ordinary strings as escapes, for `standard_conforming_strings = off`.
 ///
 /// # Errors
 /// As [`parse`].
@@ -52,7 +53,7 @@ fn told(
     parsed.into_iter().map(one).collect()
 }
 
-/// A statement whose places refer to `source`.
+/// Builds a parsed statement from a tree whose positions refer to `source`.
 fn statement(source: &Arc<str>, text: Arc<str>, statement: ast::Statement) -> SqlResult<ParsedStatement> {
     let (kind, tree) = kind::of(source, statement)?;
     let tree = tree.map(Arc::new);

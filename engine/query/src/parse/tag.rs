@@ -1,8 +1,9 @@
-//! What PostgreSQL calls a statement.
+//! Command tags: PostgreSQL's names for statements.
 
 use sextant_parser::ast::Statement;
 
-/// Of one that changes the catalog, before it has run: `CREATE TABLE`. `None` for a few that are neither watched nor common.
+/// Returns the command tag of a DDL statement, such as `CREATE TABLE`. Returns `None` for a few uncommon statements that fire no
+/// event triggers.
 pub fn of_definition(statement: &Statement) -> Option<String> {
     use Statement as S;
     let words = match statement {
@@ -54,7 +55,7 @@ pub fn of_definition(statement: &Statement) -> Option<String> {
     Some(words.to_owned())
 }
 
-/// The words that name any statement where it is refused as not implemented.
+/// Returns the name of a statement for a "not supported" error.
 pub(super) fn of(statement: &Statement) -> String {
     use Statement as S;
     let words = match statement {

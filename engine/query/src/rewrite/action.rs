@@ -1,4 +1,4 @@
-//! An action of a rule as a statement of its own.
+//! Turns the action of a rule into a standalone statement.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use super::rows::{Change, ROWS, Side, called, named_by, named_in, side};
 use super::tree::{column, expr, item, select, target};
 use crate::bind::figured_name;
 
-/// Puts the columns of [`ROWS`] in the place of those of `old` and `new`.
+/// Replaces a reference to `old` or `new` with the corresponding columns of [`ROWS`].
 fn substitute(rule: &RuleInfo, view: &CatalogView, node: Node<'_>) {
     let Node::Expr(expr) = node else { return };
     let (ExprKind::Column(names) | ExprKind::Star(names)) = &expr.kind else { return };
@@ -30,11 +30,11 @@ fn substitute(rule: &RuleInfo, view: &CatalogView, node: Node<'_>) {
     }
 }
 
-/// Parameters from here on stand for what an action returns.
+/// Parameter numbers from this one up are temporary placeholders for the action's RETURNING values.
 const FIRST_OWN: u32 = 1 << 30;
 
 impl Change<'_> {
-    /// What an action does for this change; and whether its RETURNING answers that of the change.
+    /// Builds the statement for one rule action. Also returns whether it provides the original statement's RETURNING list.
     pub(super) fn action(
         &self,
         rule: &RuleInfo,
@@ -71,7 +71,7 @@ impl Change<'_> {
         Ok((action, answers))
     }
 
-    /// The rows that meet a rule's condition.
+    /// Builds the query for the affected rows that satisfy a rule's condition.
     fn rows_for(
         &self,
         rule: &RuleInfo,
@@ -87,7 +87,8 @@ impl Change<'_> {
         Ok(Some(select(vec![all], from.into_iter().collect(), Some(condition))))
     }
 
-    /// RETURNING of the change, over what the action returns: a value for each column of the relation.
+    /// Rewrites the original RETURNING list over the action's RETURNING list `own`, which has one value per column of the
+    /// relation.
     fn answered(&self, own: &[Target], returning: &[Target]) -> SqlResult<Vec<Target>> {
         let live: Vec<&str> = self.columns.iter().filter(|c| !c.dropped).map(|c| c.name.as_str()).collect();
         let place = |name: &str| live.iter().position(|one| *one == name).filter(|n| *n < own.len());
@@ -114,7 +115,8 @@ impl Change<'_> {
                     part.kind = ExprKind::Parameter(FIRST_OWN + n as u32);
                 }
             });
-            // Only now: what is put there has names of the action, which mean something else.
+            // Substitute in a second pass, because the inserted expressions use the action's names, which must not be replaced
+            // again.
             walk_expression(&mut wanted, &mut |node| {
                 if let Node::Expr(part) = node
                     && let ExprKind::Parameter(number) = part.kind
@@ -129,7 +131,7 @@ impl Change<'_> {
     }
 }
 
-/// Lets a statement read the rows that the change is about.
+/// Adds the query for the affected rows to an action's FROM clause.
 fn read_rows(action: &mut Statement, rows: FromItem) -> SqlResult<()> {
     match action {
         Statement::Query(query) => **query = beside(&rows, query),
@@ -141,7 +143,7 @@ fn read_rows(action: &mut Statement, rows: FromItem) -> SqlResult<()> {
     Ok(())
 }
 
-/// A query for each of the rows.
+/// Joins `query` with the affected rows, so that it runs for each of them.
 fn beside(rows: &FromItem, query: &Query) -> Query {
     if let QueryBody::Select(select) = &query.body {
         let is_star =
@@ -166,7 +168,7 @@ fn beside(rows: &FromItem, query: &Query) -> Query {
 
 fn insert_rows(insert: &mut Insert, rows: FromItem) -> SqlResult<()> {
     let Some(source) = &mut insert.source else {
-        // Defaults for each row.
+        // DEFAULT VALUES inserts one row of defaults per affected row.
         insert.source = Some(Box::new(select(Vec::new(), vec![rows], None)));
         return Ok(());
     };
@@ -192,7 +194,7 @@ fn insert_rows(insert: &mut Insert, rows: FromItem) -> SqlResult<()> {
         (1, Some(row)) => {
             select(row.into_iter().map(|value| target(value, None)).collect(), vec![rows], None)
         }
-        // All of them for one row, then all for the next.
+        // Insert all VALUES rows for one affected row before those for the next.
         (_, first) => {
             let all = first.into_iter().chain(kept).collect();
             beside(&rows, &super::tree::query(QueryBody::Values(all)))

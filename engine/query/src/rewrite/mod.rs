@@ -1,15 +1,16 @@
-//! Changes of relations that have rules (CREATE RULE). Such a statement becomes several, which run one after the other.
+//! The rule rewriter (CREATE RULE). It turns an INSERT, UPDATE or DELETE on a relation with rules into a sequence of statements.
 //!
-//! An action of a rule is a statement over `old` and `new`. It gets one item of FROM more: a query that gives these of all rows that the
-//! change is about. Each statement finds the rows anew, so an INSERT goes before what its rules do, and an UPDATE or DELETE behind it.
+//! A rule action is a statement over `old` and `new`. It gets an extra FROM item: a query that returns `old` and `new` for all
+//! affected rows. Each statement evaluates that query again, so an original INSERT runs before its rule actions, and an UPDATE or
+//! DELETE runs after them.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `rows` | the query that gives `old` and `new` |
-//! | `action` | an action as a statement of its own |
-//! | `own` | what is left of the change itself |
-//! | `spell` | `*` in an action that is kept |
-//! | `tree` | parts of trees |
+//! | `rows` | the query that returns `old` and `new` |
+//! | `action` | turns an action into a standalone statement |
+//! | `own` | restricts the original statement |
+//! | `spell` | expands `*` in an action before it is stored |
+//! | `tree` | syntax tree constructors |
 
 mod action;
 mod own;
@@ -28,54 +29,54 @@ pub use spell::spelled_out;
 
 use crate::bind::Binder;
 
-/// A change of a relation that has become several statements.
+/// The rule expansion that produced a statement, used to detect recursion and to choose whose privileges apply.
 #[derive(Debug)]
 pub struct Fired {
     relation: u32,
     event: Events,
-    /// The statement is the change itself, which is not put to the rules again.
+    /// Whether the statement is the original one, to which the same rules are not applied again.
     is_own: bool,
-    /// What that came from.
+    /// The enclosing rule expansion, if the rewritten statement itself came from a rule.
     before: Option<Arc<Fired>>,
 }
 
-/// What a change becomes.
+/// The statements that rule rewriting produces from one statement.
 #[derive(Debug, Default)]
 pub struct Rewritten {
-    /// In the order in which they run.
+    /// The statements in execution order.
     pub steps: Vec<(Statement, Arc<Fired>)>,
-    /// The one whose rows are counted.
+    /// The index of the statement whose row count is reported.
     pub counted: Option<usize>,
-    /// The one whose RETURNING answers that of the change.
+    /// The index of the statement that provides the RETURNING rows.
     pub returned: Option<usize>,
-    /// All that the change gives, for the types of parameters.
+    /// A query over all values that the original statement assigns, used to infer parameter types.
     pub whole: Option<Query>,
-    /// Why it cannot stand in WITH or COPY, if it cannot.
+    /// The kind of rule that prevents use in WITH or COPY, if any, for the error message.
     pub(crate) is_not_one: Option<&'static str>,
 }
 
 impl Rewritten {
-    /// The one statement that it is; 0A000 where it is several, or none.
+    /// Returns the single rewritten statement. Fails with 0A000 if the rules produce several or none.
     pub fn alone(self, place: &str) -> SqlResult<Statement> {
         if let Some(what) = self.is_not_one {
-            // As PostgreSQL words it.
+            // Match PostgreSQL's wording.
             let the = if (what, place) == ("DO ALSO rules", "COPY") { "the " } else { "" };
             let message = format!("{what} are not supported for {the}{place}");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let first = self.steps.into_iter().next().map(|(statement, _)| statement);
-        first.ok_or_else(|| SqlError::internal("a change without a statement"))
+        first.ok_or_else(|| SqlError::internal("rule rewriting produced no statement"))
     }
 }
 
 impl Fired {
-    /// The relation whose owner's rights count for an action.
+    /// For a rule action, returns the relation whose owner's privileges apply. Returns `None` for the original statement.
     pub fn owned_by(&self) -> Option<u32> {
         (!self.is_own).then_some(self.relation)
     }
 }
 
-/// The relation that a statement changes, and how.
+/// Returns the target relation, the event and the RETURNING list of a data-modifying statement.
 fn change_of(statement: &Statement) -> Option<(&ObjectName, Events, &[Target])> {
     match statement {
         Statement::Insert(insert) => Some((&insert.table, Events::INSERT, &insert.returning)),
@@ -85,7 +86,7 @@ fn change_of(statement: &Statement) -> Option<(&ObjectName, Events, &[Target])> 
     }
 }
 
-/// What a change becomes by the rules of its relation; `None` where none apply.
+/// Applies the rules of a statement's target relation. Returns `None` if no rule applies.
 pub fn rewrite(
     binder: &Binder<'_>,
     statement: &Statement,

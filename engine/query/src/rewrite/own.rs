@@ -1,4 +1,4 @@
-//! What is left of a change beside its rules: rows that meet the condition of an INSTEAD rule are not changed.
+//! Restricts the original statement to the rows that no conditional INSTEAD rule takes over.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +56,7 @@ impl Change<'_> {
         Ok(own)
     }
 
-    /// A column of `old` or `new` over what the change itself reads.
+    /// Replaces a column of `old` or `new` with an expression that is valid in the original statement.
     fn over_own(&self, rule: &RuleInfo, node: Node<'_>, is_insert: bool) -> SqlResult<()> {
         let Node::Expr(part) = node else { return Ok(()) };
         let ExprKind::Column(names) = &part.kind else { return Ok(()) };

@@ -1,6 +1,8 @@
-//! The rows that a change is about, as a query: `old.n` is column n before, `new.n` the same behind.
+//! Builds the query that returns the rows affected by a statement. Its column `old.n` is column n before the change, and `new.n`
+//! is column n after it.
 //!
-//! Only what a rule names is in it. So a sequence gives no value that nobody asks for, though it gives another one than the change gets.
+//! The query includes only the columns that a rule references. A sequence default is therefore evaluated only if a rule uses it,
+//! and the rule then sees a different value than the original statement.
 
 use std::collections::BTreeSet;
 
@@ -14,25 +16,25 @@ use sextant_values::{SqlError, SqlResult};
 use super::tree::{column, expr, item, null, select, target, typed};
 use crate::bind::Binder;
 
-/// The name of the query in the statements that rules make.
+/// The alias of the affected-rows query in rewritten statements.
 pub(crate) const ROWS: &str = "*RULE*";
 const SOURCE: &str = "*SOURCE*";
 
-/// A change of a relation's rows.
+/// A data-modifying statement to which rules are being applied.
 pub(super) struct Change<'a> {
     pub(super) view: &'a CatalogView,
     pub(super) statement: &'a Statement,
     pub(super) columns: &'a [ColumnInfo],
-    /// What the statement calls the relation.
+    /// The statement's alias for the target relation.
     pub(super) alias: String,
-    /// The columns that get values, by number, with these; of an INSERT they are columns of its source.
+    /// The assigned columns by index, with their values. For an INSERT, the values refer to the columns of its source.
     pub(super) set: Vec<(usize, Expr)>,
 }
 
-/// A column of the old row, or of the new one (true).
+/// A column index of the new row (`true`) or of the old row (`false`).
 pub(super) type Side = (bool, usize);
 
-/// Which columns of the rows something names.
+/// Returns the columns of `old` and `new` that a syntax tree references. `visit` walks the tree.
 pub(super) fn named(
     rule: &RuleInfo,
     view: &CatalogView,
@@ -52,7 +54,7 @@ pub(super) fn named(
     found
 }
 
-/// Whether names begin with `old` (false) or `new`.
+/// Returns `Some(true)` if a name is qualified by `new`, and `Some(false)` if by `old`.
 pub(super) fn side(names: &[String]) -> Option<bool> {
     match names.first().map(String::as_str) {
         Some("old") => Some(false),
@@ -85,7 +87,7 @@ impl<'a> Change<'a> {
             Statement::Delete(delete) => {
                 (&delete.table.name, delete.alias.as_ref().map(|alias| alias.name.as_str()))
             }
-            _ => return Err(SqlError::internal("a rule for what changes no rows")),
+            _ => return Err(SqlError::internal("rule applied to a statement that does not modify rows")),
         };
         let alias = alias.unwrap_or(name.name()).to_owned();
         let mut change = Change { view, statement, columns, alias, set: Vec::new() };
@@ -105,7 +107,7 @@ impl<'a> Change<'a> {
         })
     }
 
-    /// The columns of an INSERT, each with what its source calls it.
+    /// Returns the target columns of an INSERT, each with a reference to its source column.
     fn inserted(&self, insert: &Insert, binder: &Binder<'_>) -> SqlResult<Vec<(usize, Expr)>> {
         let Some(source) = &insert.source else { return Ok(Vec::new()) };
         if insert.columns.iter().any(|column| !column.path.is_empty()) {
@@ -153,7 +155,7 @@ impl<'a> Change<'a> {
         Ok(set)
     }
 
-    /// What a column gets where nothing is given.
+    /// Returns the default expression of column `n`.
     pub(super) fn default_of(&self, n: usize) -> SqlResult<Expr> {
         let column = &self.columns[n];
         let own = column.default.as_deref().filter(|_| !column.generated);
@@ -164,12 +166,12 @@ impl<'a> Change<'a> {
         own.or_else(of_domain).map_or_else(|| Ok(null()), stored_expr::expression)
     }
 
-    /// A column of the old or new row, over what the change itself reads.
+    /// Returns the expression for a column of `old` or `new`, over the relations that the original statement reads.
     pub(super) fn value(&self, (is_new, n): Side) -> SqlResult<Expr> {
         let given = self.set.iter().find(|(place, _)| is_new && *place == n);
         let own = || match self.statement {
             Statement::Insert(_) if is_new => Ok(typed(self.default_of(n)?, &self.columns[n])),
-            // There is none before.
+            // An INSERT has no old row.
             Statement::Insert(_) => Ok(null()),
             Statement::Delete(_) if is_new => Ok(null()),
             _ => Ok(column(&self.alias, &self.columns[n].name)),
@@ -180,7 +182,7 @@ impl<'a> Change<'a> {
         }
     }
 
-    /// What the change reads: FROM, WHERE and WITH.
+    /// Returns the FROM, WHERE and WITH clauses that select the statement's rows.
     fn read(&self) -> SqlResult<(Vec<FromItem>, Option<Expr>, Option<With>)> {
         let own = |relation: &sextant_parser::ast::RelationName,
                    alias: &Option<sextant_parser::ast::Alias>| {
@@ -204,7 +206,7 @@ impl<'a> Change<'a> {
         })
     }
 
-    /// The source of an INSERT, with defaults where DEFAULT stands.
+    /// Returns the source of an INSERT with each DEFAULT replaced by the column's default expression.
     fn source(&self, source: &Query) -> SqlResult<Query> {
         let mut source = source.clone();
         if let QueryBody::Values(rows) = &mut source.body {
@@ -219,12 +221,13 @@ impl<'a> Change<'a> {
         Ok(source)
     }
 
-    /// The rows with all columns that are given.
+    /// Builds the affected-rows query with all assigned columns.
     pub(super) fn whole(&self) -> SqlResult<Option<Query>> {
         self.rows(&self.set.iter().map(|(n, _)| (true, *n)).collect())
     }
 
-    /// The rows with these columns; `None` where a rule that names none of them applies once, to the whole statement.
+    /// Builds the affected-rows query with the columns `sides`. Returns `None` if none are needed and the rule applies once to the
+    /// whole statement.
     pub(super) fn rows(&self, sides: &BTreeSet<Side>) -> SqlResult<Option<Query>> {
         let (from, filter, with) = self.read()?;
         let is_insert = matches!(self.statement, Statement::Insert(_));
@@ -245,19 +248,19 @@ impl<'a> Change<'a> {
             .flat_map(|with| &with.queries)
             .any(|one| !matches!(*one.statement, Statement::Query(_)))
         {
-            return Err(SqlError::unsupported("a change of rows in WITH of a relation with rules"));
+            return Err(SqlError::unsupported("a data-modifying WITH query in a statement on a relation with rules"));
         }
         rows.with = with;
         Ok(Some(rows))
     }
 }
 
-/// The columns that a condition names.
+/// Returns the columns of `old` and `new` that a rule's condition references.
 pub(super) fn named_in(rule: &RuleInfo, view: &CatalogView, condition: &Expr) -> BTreeSet<Side> {
     named(rule, view, |visit| walk_expression(&mut condition.clone(), visit))
 }
 
-/// Those that a statement names.
+/// Returns the columns of `old` and `new` that a rule's action references.
 pub(super) fn named_by(rule: &RuleInfo, view: &CatalogView, action: &Statement) -> BTreeSet<Side> {
     named(rule, view, |visit| walk_statement(&mut action.clone(), visit))
 }

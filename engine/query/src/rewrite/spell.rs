@@ -1,4 +1,4 @@
-//! `new.*` in an action becomes the columns that the relation has when the rule is made.
+//! Expands `new.*` and `old.*` in a rule action to the columns that the relation has when the rule is created.
 
 use sextant_parser::ast::{Expr, ExprKind, QueryBody, Statement, Target};
 use sextant_parser::{Node, walk_statement};
@@ -26,7 +26,7 @@ fn in_targets(targets: &mut Vec<Target>, known: &[String]) {
     *targets = spelled.flat_map(one).collect();
 }
 
-/// See the module. `known` are the names of the relation's columns.
+/// Returns `action` with `new.*` and `old.*` expanded. `known` holds the relation's column names.
 pub fn spelled_out(action: &Statement, known: &[String]) -> Statement {
     let mut action = action.clone();
     let in_query = |body: &mut QueryBody| match body {

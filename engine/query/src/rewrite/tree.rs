@@ -1,4 +1,4 @@
-//! Parts of trees.
+//! Constructors for the syntax tree nodes that the rewriter builds.
 
 use sextant_catalog::ColumnInfo;
 use sextant_parser::ast::{
@@ -52,7 +52,7 @@ pub(super) fn both(a: Option<Expr>, b: Option<Expr>) -> Option<Expr> {
     }
 }
 
-/// A value as one of a column's type, so that what looks at it sees that type.
+/// Casts a value to a column's type, so that expressions that use it see that type.
 pub(super) fn typed(value: Expr, column: &ColumnInfo) -> Expr {
     match type_of(column) {
         Some(ty) => expr(ExprKind::Cast { arg: Box::new(value), ty: Box::new(ty) }),
@@ -64,7 +64,7 @@ fn type_of(column: &ColumnInfo) -> Option<TypeName> {
     let text = match &column.declared {
         Some(info) if info.is_element_of(column.ty) => format!("pg_type.\"{}\"[]", info.oid),
         Some(info) => format!("pg_type.\"{}\"", info.oid),
-        // By the names that say no length: `character` alone is one character.
+        // Use the type names that imply no length: plain `character` would mean `character(1)`.
         None => match (column.ty.element().unwrap_or(column.ty).oid, column.ty.is_array()) {
             (oids::BPCHAR, false) => "bpchar".to_owned(),
             (oids::BPCHAR, true) => "bpchar[]".to_owned(),

@@ -1,5 +1,5 @@
-//! Blocks of PL/pgSQL that only choose a value, as the expression that they come to. So they can be computed where no statement can run:
-//! in an index.
+//! Converts a PL/pgSQL block that consists only of IF and RETURN into a CASE expression. Such a function can then be evaluated
+//! where no statement can run, as in an index expression.
 
 use std::fmt::Write;
 
@@ -8,9 +8,10 @@ use sextant_values::SqlType;
 
 use crate::bind::is_polymorphic;
 
-/// The text of a query that gives what the block returns as a `result`; `None` where it takes more than IF and RETURN.
+/// Returns the text of a query that computes the block's return value as type `result`, or `None` if the block uses more than IF
+/// and RETURN.
 pub(super) fn as_query(block: &Block, result: SqlType) -> Option<String> {
-    // Each value by itself, not by way of a type that all of them have in common.
+    // Cast each branch separately, so that the values do not pass through a common type.
     let cast = match SqlType::from_oid(result.oid).filter(|ty| !is_polymorphic(*ty)) {
         Some(ty) => format!("::pg_catalog.\"{}\"", ty.catalog_name()),
         None => String::new(),
@@ -19,10 +20,10 @@ pub(super) fn as_query(block: &Block, result: SqlType) -> Option<String> {
     Some(format!("SELECT {}", returned(&block.body, &cast).filter(|_| is_plain)?))
 }
 
-/// What statements return, if each way through them ends with a RETURN.
+/// Returns an expression for the value that the statements return, if every path ends in a RETURN.
 fn returned(mut statements: &[Statement], cast: &str) -> Option<String> {
     let mut whens = String::new();
-    // A piece may end with a comment.
+    // An expression's text may end in a comment, so a newline precedes each closing parenthesis.
     let last = loop {
         let (first, rest) = statements.split_first()?;
         match &first.kind {

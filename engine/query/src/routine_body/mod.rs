@@ -1,4 +1,4 @@
-//! Bodies of routines: read once for each definition, and kept with it.
+//! Parses routine bodies, once per definition, and caches the result with the definition.
 
 mod choice;
 
@@ -14,12 +14,12 @@ use sextant_values::{SqlError, SqlResult};
 use crate::ParsedStatement;
 use crate::parse::parse;
 
-/// What it says.
+/// The parsed body of a routine.
 pub struct Code {
-    /// By which plans of its statements are known.
+    /// A unique ID, under which the plans of the body's statements are cached.
     pub number: u64,
     pub kind: Kind,
-    /// It may end transactions, as far as its text shows.
+    /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
     pub may_end: bool,
 }
 
@@ -36,12 +36,12 @@ impl Code {
     }
 }
 
-/// Returns the parsed body of a routine. It is parsed once for each definition.
+/// Returns the parsed body of a routine, parsing it on first use.
 pub fn code_of(routine: &RoutineInfo) -> SqlResult<Arc<Code>> {
     routine.program.get_or_init(|| read(routine)).clone()
 }
 
-/// The query that a function is, if it is nothing else: one of SQL, or an immutable one that only chooses a value.
+/// Returns a function's body as a single query, if it is one SQL query or an immutable PL/pgSQL block of only IF and RETURN.
 pub(crate) fn only_query(routine: &RoutineInfo) -> Option<Query> {
     match &code_of(routine).ok()?.kind {
         Kind::Sql(_) if routine.language != Language::Sql => None,
@@ -54,7 +54,7 @@ pub(crate) fn only_query(routine: &RoutineInfo) -> Option<Query> {
         },
         Kind::Block(_) if routine.volatility != Volatility::Immutable => None,
         Kind::Block(function) => {
-            // One that calls itself would be written out again and again.
+            // A recursive function would be expanded repeatedly.
             let own_call = format!("{}(", routine.name);
             let text = choice::as_query(&function.block, routine.result.ty)
                 .filter(|text| !text.contains(&own_call))?;
@@ -87,7 +87,7 @@ pub fn read(routine: &RoutineInfo) -> SqlResult<Arc<Code>> {
 }
 
 pub fn read_block(text: &str) -> SqlResult<Arc<Code>> {
-    // Its place is one in the body, which is not what the client counts by.
+    // Omit the error position, because it refers to the body and not to the client's statement.
     let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
     let lower = text.to_ascii_lowercase();
     let may_end = ["commit", "rollback", "call"].iter().any(|word| lower.contains(word));

@@ -1,7 +1,7 @@
-//! What an auditor hears of statements that change the catalog: whoever runs them, a client, a function or a DO block.
+//! Reports statements that change the catalog to the audit log, whether a client, a function or a DO block runs them.
 //!
-//! What must hold: a change is told with what came of it, so only once its transaction has ended, or its savepoint was rolled back;
-//! passwords are told to nobody; statements that change no catalog cost nothing.
+//! Invariants: a change is reported with its outcome, and therefore only after its transaction has ended or its savepoint was
+//! rolled back. Passwords are never reported. Statements that do not change the catalog incur no cost.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -13,48 +13,47 @@ use sextant_values::{SqlError, SqlResult};
 
 use crate::{OpenDatabase, SessionContext};
 
-/// Statements of a transaction whose end is awaited; what comes behind them is told at once.
+/// The maximum number of statements that wait for their transaction's outcome. Further statements are reported immediately.
 const PENDING_MAX: usize = 1000;
-/// Stands for a password.
+/// The text that replaces a password.
 const MASK: &str = "***";
 
-/// What a statement changes.
+/// The audit category of a statement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeClass {
-    /// Roles, memberships, rights, ownership, policies, and settings of roles and databases.
+    /// Roles, memberships, privileges, ownership, policies, and settings of roles and databases.
     Role,
-    /// Anything else in the catalog.
+    /// Any other catalog change.
     Ddl,
 }
 
-/// A statement that changed the catalog, or was to.
+/// An audit record of a statement that changed the catalog or attempted to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditedChange {
-    /// What it changes.
     pub class: ChangeClass,
-    /// Its first words: `ALTER ROLE`.
+    /// The command name, such as `ALTER ROLE`.
     pub command: String,
-    /// All of it, without passwords.
+    /// The full statement text, with passwords masked.
     pub text: String,
-    /// The role whose rights counted, unless it is the one that logged in.
+    /// The effective role, if it differs from the login role.
     pub role: Option<String>,
-    /// What came of it.
+    /// The outcome: committed, rolled back, still in progress, or the error.
     pub outcome: String,
 }
 
-/// Who hears of them.
+/// A destination for audit records.
 pub trait AuditTrail: Debug + Send + Sync {
-    /// Whether it wants to.
+    /// Whether statements of this class are audited.
     fn wants(&self, class: ChangeClass) -> bool;
 
-    /// Tells it.
+    /// Writes one audit record.
     fn note(&self, change: AuditedChange);
 }
 
-/// What a transaction has changed so far.
+/// The audit records of a transaction that are waiting for its outcome.
 struct Changes {
     trail: Arc<dyn AuditTrail>,
-    /// With their numbers.
+    /// The pending records, each with its sequence number.
     pending: Vec<(u64, AuditedChange)>,
     begun: u64,
 }
@@ -90,7 +89,7 @@ impl Drop for Changes {
     }
 }
 
-/// A statement begins; its number, if somebody wants to hear of it.
+/// Starts auditing a statement. Returns the number to pass to `end`, or `None` if no record is pending.
 pub fn begin(
     db: &OpenDatabase,
     ctx: &SessionContext,
@@ -117,7 +116,7 @@ pub fn begin(
     Some(changes.begun)
 }
 
-/// It has ended.
+/// Records the error of an audited statement, if it failed.
 pub fn end<T>(txn: &mut Transaction, number: u64, done: &SqlResult<T>) {
     if let Err(error) = done
         && let Some(changes) = txn.attached_mut::<Changes>()
@@ -127,7 +126,7 @@ pub fn end<T>(txn: &mut Transaction, number: u64, done: &SqlResult<T>) {
     }
 }
 
-/// How an error is told.
+/// Formats an error as an audit outcome.
 #[must_use]
 pub fn failed(error: &SqlError) -> String {
     format!("{}: {}", error.sqlstate, error.message)
@@ -153,7 +152,7 @@ fn class(statement: &Statement) -> Option<ChangeClass> {
     Some(if is_of_roles { ChangeClass::Role } else { ChangeClass::Ddl })
 }
 
-/// A statement's text without the passwords in it.
+/// Returns a statement's text with passwords masked.
 fn masked(statement: &Statement) -> String {
     let hide = |options: &mut Vec<RoleOption>| {
         for option in options {
@@ -173,13 +172,13 @@ fn masked(statement: &Statement) -> String {
             hide(&mut alter.options);
             alter.to_string()
         }
-        // What a routine will do may name one, too.
+        // A routine's body may also contain a password.
         Statement::CreateFunction(create) => without_passwords(&create.to_string()),
         other => other.to_string(),
     }
 }
 
-/// A text in which no string stands behind the word PASSWORD.
+/// Masks every string literal that follows the word PASSWORD.
 fn without_passwords(text: &str) -> String {
     const WORD: &str = "password";
     let lower = text.to_ascii_lowercase();
@@ -189,7 +188,7 @@ fn without_passwords(text: &str) -> String {
         let gap = lower[behind..].len() - lower[behind..].trim_start_matches([' ', '\t', '\n', 'e']).len();
         out.push_str(&text[told..behind + gap]);
         told = behind + gap;
-        // Within a string its quotes are doubled, once for each string around it.
+        // Quotes are doubled once for each enclosing string literal.
         let quotes = run_of_quotes(&text[told..]);
         if quotes > 0 {
             let quote = "'".repeat(quotes);
@@ -205,7 +204,8 @@ fn run_of_quotes(text: &str) -> usize {
     text.len() - text.trim_start_matches('\'').len()
 }
 
-/// Behind the string that goes on at `at` and ends with so many quotes. Twice as many are one in it.
+/// Returns the offset after the string that continues at `at` and is closed by `quotes` quote characters. Twice that many are an
+/// escaped quote.
 fn end_of_string(text: &str, mut at: usize, quotes: usize) -> usize {
     while let Some(found) = text[at..].find('\'') {
         let run = run_of_quotes(&text[at + found..]);
@@ -217,7 +217,7 @@ fn end_of_string(text: &str, mut at: usize, quotes: usize) -> usize {
     text.len()
 }
 
-/// `ALTER ROLE` of `ALTER ROLE ann ...`, `GRANT` of `GRANT SELECT ...`.
+/// Returns the command name of a statement: `ALTER ROLE` for `ALTER ROLE ann ...`, `GRANT` for `GRANT SELECT ...`.
 fn first_words(text: &str) -> String {
     const WITH_OBJECT: [&str; 7] = ["CREATE", "ALTER", "DROP", "REASSIGN", "REFRESH", "TRUNCATE", "COMMENT"];
     const BETWEEN: [&str; 8] =

@@ -1,7 +1,7 @@
-//! Settings within routines: their own (`CREATE FUNCTION ... SET`), and those that their statements change.
+//! Handles settings inside routines: those of `CREATE FUNCTION ... SET`, and those that a routine's statements change.
 //!
-//! The session tells statements by which path and styles to run, but only between its own. So within one, each change is noted, and
-//! every routine that is running takes over what was changed since it last looked, before its next statement.
+//! The session passes its search path and formatting styles to statements only between top-level statements. Changes made within a
+//! statement are therefore logged here, and every running routine applies the new ones before its next statement.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,26 +16,26 @@ use crate::session::transaction_modes::READ_ONLY;
 const PATH: &str = "search_path";
 const ROLE: &str = "role";
 
-/// The settings that statements are run by.
+/// Returns the names of the settings whose changes running routines must apply.
 pub fn followed() -> impl Iterator<Item = &'static str> {
     Styles::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY])
 }
 
-/// What a session's statements have changed of the settings that they are run by.
+/// The log of a session's changes to the settings that running routines must apply.
 #[derive(Debug, Default)]
 pub struct ChangedSettings {
     count: AtomicU64,
-    /// By name: which change it was, and the value.
+    /// For each setting, the sequence number and the value of its latest change.
     last: Mutex<BTreeMap<&'static str, (u64, String)>>,
 }
 
 impl ChangedSettings {
-    /// How many changes there have been.
+    /// Returns the number of changes so far.
     pub fn count(&self) -> u64 {
         self.count.load(Ordering::Relaxed)
     }
 
-    /// A setting has a new value; most are of no concern here.
+    /// Logs a new value, if the setting is one that running routines must apply.
     pub fn note(&self, name: &str, value: &str) {
         if let Some(name) = followed().find(|known| known.eq_ignore_ascii_case(name)) {
             let n = self.count.fetch_add(1, Ordering::Relaxed) + 1;
@@ -48,7 +48,7 @@ impl ChangedSettings {
     }
 }
 
-/// Takes over what was changed since the routine last looked.
+/// Applies to `ctx` the setting changes made since the last call.
 pub fn follow(ctx: &mut SessionContext, view: &CatalogView) -> SqlResult<()> {
     let now = ctx.changed_settings().count();
     let seen = std::mem::replace(&mut ctx.changes_seen, now);
@@ -67,13 +67,13 @@ pub fn follow(ctx: &mut SessionContext, view: &CatalogView) -> SqlResult<()> {
     Ok(())
 }
 
-/// What a block with EXCEPTION has to take back: by name what each setting was before the block changed it, and whether all changes
-/// were local.
+/// The setting changes that a block with EXCEPTION must undo on failure: for each setting, its value before the block and whether
+/// all changes were local.
 #[derive(Debug, Default)]
 pub struct UndoneSettings(Mutex<BTreeMap<String, (Old, bool)>>);
 
 impl UndoneSettings {
-    /// A setting is about to be changed.
+    /// Saves a setting's current value before it is changed.
     pub fn note(&self, ctx: &SessionContext, name: &str, local: bool) {
         let mut all = self.0.lock();
         all.entry(name.to_ascii_lowercase()).or_insert_with(|| (Old::of(ctx, name), true)).1 &= local;
@@ -91,55 +91,55 @@ impl UndoneSettings {
     }
 }
 
-/// What a setting was: the session's value, and the routine's where that is another.
+/// A setting's saved value: the session's, and the routine's own if it has one.
 #[derive(Debug)]
 struct Old(String, Option<String>);
 
 impl Old {
     fn of(ctx: &SessionContext, name: &str) -> Old {
-        // One of the application's that nobody has set is empty afterwards.
+        // A custom setting that was never set is restored as an empty string.
         Old(ctx.setting(name).unwrap_or_default(), own_path(ctx, name).map(str::to_owned))
     }
 
     fn restore(self, ctx: &SessionContext, name: &str, local: bool) {
         if let Some(settings) = ctx.settings() {
-            // It had this value a moment ago.
+            // The setting had this value before, so it is valid.
             let _ = settings.set(name, Some(&self.0), local);
         }
         ctx.changed_settings().note(name, self.1.as_ref().unwrap_or(&self.0));
     }
 }
 
-/// Gives a routine another search path than its session's.
+/// Overrides the search path for a routine without changing the session's setting.
 fn set_path(ctx: &mut SessionContext, value: &str) {
     let path = sextant_catalog::search_path(value, &ctx.session().user);
     ctx.change(|session| session.search_path = path);
     ctx.own_path = Some((ctx.changes_seen, value.into()));
 }
 
-/// The path by which a routine finds its names, for one that is checked and does not run.
+/// Applies a routine's own search path, for validating the routine without running it.
 pub fn take_path(ctx: &mut SessionContext, routine: &RoutineInfo) {
     routine.own_settings().filter(|(name, _)| *name == PATH).for_each(|(_, value)| set_path(ctx, value));
 }
 
-/// `search_path` as the routine that runs has it, where that may be another than the session's.
+/// Returns the running routine's own `search_path`, if `setting` names it and the override is still in effect.
 pub(crate) fn own_path<'c>(ctx: &'c SessionContext, setting: &str) -> Option<&'c str> {
     let (since, path) = ctx.own_path.as_ref().filter(|_| setting.eq_ignore_ascii_case(PATH))?;
     (!ctx.changed_settings().has_changed(PATH, *since)).then_some(path)
 }
 
-/// What the settings were that a routine has of its own, and how many changes there had been.
+/// The values that a routine's SET clauses replaced, and the change count at that time.
 #[derive(Default)]
 #[must_use]
 pub struct Before(Vec<(String, Old)>, u64);
 
-/// Gives a routine its own. They are set as by SET LOCAL, so that what the transaction had set so still ends with it.
+/// Applies a routine's SET clauses. They act like SET LOCAL, so that the transaction's own local settings still end with it.
 pub fn configure(ctx: &mut SessionContext, routine: &RoutineInfo, view: &CatalogView) -> SqlResult<Before> {
     let mut before = Before(Vec::new(), ctx.changed_settings().count());
     for (name, value) in routine.own_settings() {
         let old = Old::of(ctx, name);
         if name == PATH {
-            // Most routines with settings have this one alone: the session need not know.
+            // Most routines set only the search path, which needs no change to the session's settings.
             set_path(ctx, value);
         } else if let Err(error) = ctx.set(view, name, Some(value), true) {
             before.restore(ctx);
@@ -151,7 +151,7 @@ pub fn configure(ctx: &mut SessionContext, routine: &RoutineInfo, view: &Catalog
 }
 
 impl Before {
-    /// The routine has ended.
+    /// Restores the saved settings when the routine ends.
     pub fn restore(self, ctx: &SessionContext) {
         for (name, old) in self.0 {
             if name != PATH || ctx.changed_settings().has_changed(PATH, self.1) {

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-/// The name of the setting that a prepared plan depends on.
+/// The name of the setting that disables planner rewrites. Prepared plans depend on it.
 pub const REWRITES: &str = "sextant.debug_rewrites";
 
-/// Whether the executor takes a path.
+/// Whether the executor uses an optional execution path.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Switch {
     /// The executor decides by the size of the data.
@@ -27,7 +27,8 @@ pub enum Rewrites {
     Off,
 }
 
-/// The paths that a session's statements take. They are parsed when a setting changes, so a statement only reads a field.
+/// The execution paths that a session's settings select. They are parsed when a setting changes, so a statement only reads a
+/// field.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Paths {
     pub vectorized: Switch,

@@ -1,4 +1,4 @@
-//! What a statement may know about its session.
+//! The session state that statements can read and change.
 
 pub mod audit;
 pub mod changed_settings;
@@ -32,205 +32,197 @@ use crate::statement::CursorOptions;
 use crate::system::HostRule;
 use crate::{Identity, Notice};
 
-/// PostgreSQL's default, for sessions that say nothing.
+/// PostgreSQL's default for `maintenance_work_mem`, in bytes.
 const MAINTENANCE_WORK_MEM: usize = 64 << 20;
 
 /// The settings of a session, for functions and relations that read or change them.
 pub trait SessionSettings: std::fmt::Debug + Send + Sync {
-    /// `current_setting`: a setting as SHOW spells it.
+    /// Returns a setting's value as SHOW displays it, for `current_setting`.
     ///
     /// # Errors
-    /// 42704 for a name that is none.
+    /// 42704 for an unknown setting.
     fn show(&self, name: &str) -> SqlResult<String>;
 
-    /// `set_config`: changes a setting, for the transaction only if `local`; the new value. `None` is the default.
+    /// Changes a setting and returns its new value, for `set_config`. With `local`, the change lasts until the transaction ends. A
+    /// `value` of `None` means the default.
     ///
     /// # Errors
-    /// Those of SET.
+    /// The same as for SET.
     fn set(&self, name: &str, value: Option<&str>, local: bool) -> SqlResult<String>;
 
-    /// A setting's name as it is spelled, if it may get this value.
+    /// Validates a value without applying it, and returns the setting's canonical name.
     ///
     /// # Errors
-    /// Those of SET.
+    /// The same as for SET.
     fn check(&self, name: &str, value: Option<&str>) -> SqlResult<String>;
 
-    /// Who the session is when `role` or `session_authorization` are set to this name from now on.
+    /// Registers the identity that the session takes when `role` or `session_authorization` is later set to `name`.
     fn know_role(&self, name: &str, identity: Identity);
 
-    /// A procedure ends its transaction: what SET gave stays if that has committed, and the rest is taken back.
+    /// Handles COMMIT or ROLLBACK in a procedure. Changes made by SET persist if the transaction committed, and all others are
+    /// undone.
     fn end_transaction(&self, committed: bool);
 
-    /// `pg_settings`: those that SHOW ALL lists, by name.
+    /// Returns the settings that SHOW ALL and `pg_settings` list, sorted by name.
     fn all(&self) -> Vec<SettingInfo>;
 }
 
 /// A setting, with the columns of `pg_settings`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SettingInfo {
-    /// `name`.
     pub name: &'static str,
-    /// As SHOW spells it: `4MB`.
+    /// The value as SHOW displays it, such as `4MB`.
     pub shown: String,
-    /// `setting`, in the base unit: `4096`.
+    /// The `setting` column: the value in its base unit, such as `4096`.
     pub value: String,
-    /// `reset_val`.
+    /// The value that RESET restores (`reset_val`).
     pub reset_value: String,
-    /// `boot_val`.
+    /// The built-in default (`boot_val`).
     pub default: String,
-    /// `vartype`: bool, integer, real, enum, string.
+    /// The `vartype` column: bool, integer, real, enum or string.
     pub kind: &'static str,
-    /// `unit`.
     pub unit: Option<&'static str>,
-    /// `min_val`.
+    /// The smallest allowed value (`min_val`).
     pub min: Option<String>,
-    /// `max_val`.
+    /// The largest allowed value (`max_val`).
     pub max: Option<String>,
-    /// `enumvals`.
+    /// The allowed values of an enum setting (`enumvals`).
     pub words: Vec<&'static str>,
-    /// `context`.
+    /// The `context` column, which says when the setting can be changed.
     pub context: &'static str,
-    /// `category`.
     pub category: &'static str,
-    /// `short_desc`.
+    /// A short description (`short_desc`).
     pub about: &'static str,
 }
 
-/// The engine's sessions, for `pg_stat_activity`, `pg_hba_file_rules` and the functions that stop one.
+/// Access to all sessions of the engine, for `pg_stat_activity`, `pg_hba_file_rules` and the functions that cancel or terminate a
+/// session.
 pub trait Sessions: std::fmt::Debug + Send + Sync {
-    /// What each does now.
+    /// Returns the current state of every session.
     fn all(&self) -> Vec<SessionState>;
 
-    /// Cancels the statement of a session; false when there is none of that number.
+    /// Cancels a session's running statement. Returns false if no session has this process ID.
     fn cancel(&self, pid: i32) -> bool;
 
-    /// Ends a session; false when there is none of that number.
+    /// Terminates a session. Returns false if no session has this process ID.
     fn terminate(&self, pid: i32) -> bool;
 
-    /// Who may begin one: the lines of the file that says so.
+    /// Returns the host-based authentication rules.
     fn host_rules(&self) -> Vec<HostRule>;
 }
 
-/// A session with the columns of `pg_stat_activity`; times are seconds ago.
+/// A session's row in `pg_stat_activity`. Times are in seconds before now.
 #[derive(Debug, Clone)]
 pub struct SessionState {
-    /// `pid`.
     pub pid: i32,
-    /// `usename`.
+    /// The `usename` column.
     pub user: String,
-    /// `datname`.
+    /// The `datname` column.
     pub database: String,
-    /// `application_name`.
+    /// The `application_name` column.
     pub application: String,
-    /// `client_addr` and `client_port`.
+    /// The `client_addr` and `client_port` columns.
     pub client: Option<SocketAddr>,
-    /// How the connection is encrypted, if it is.
+    /// The TLS parameters, if the connection is encrypted.
     pub encryption: Option<Arc<Encryption>>,
-    /// `backend_start`.
+    /// Seconds since the session connected (`backend_start`).
     pub connected_s: f64,
-    /// `xact_start`.
+    /// Seconds since the current transaction started (`xact_start`).
     pub transaction_s: Option<f64>,
-    /// `state`.
     pub state: &'static str,
-    /// `state_change`.
+    /// Seconds since the state last changed (`state_change`).
     pub state_s: f64,
-    /// `query`.
     pub query: Option<String>,
-    /// What it is in the lock table.
+    /// The session's identity in the lock table.
     pub owner: Option<Owner>,
 }
 
-/// TLS of a connection, with the columns of `pg_stat_ssl`.
+/// The TLS parameters of a connection, as shown in `pg_stat_ssl`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Encryption {
-    /// `version`: `TLSv1.3`.
+    /// The protocol version, such as `TLSv1.3`.
     pub version: String,
-    /// `cipher`, as IANA names it.
+    /// The IANA name of the cipher suite.
     pub cipher: String,
-    /// `bits` of its key.
+    /// The cipher's key length in bits.
     pub bits: i32,
-    /// `client_dn` and `issuer_dn` of the client's certificate.
+    /// The subject (`client_dn`) and issuer (`issuer_dn`) of the client's certificate.
     pub names: Option<[String; 2]>,
 }
 
-/// The channels of LISTEN and NOTIFY.
+/// A session's interface to LISTEN and NOTIFY.
 pub trait Channels: std::fmt::Debug + Send + Sync {
-    /// Those that the session listens to.
+    /// Returns the channels that the session listens on.
     fn listening(&self) -> Vec<String>;
 
-    /// How much of the room for notifications is taken, from 0 to 1.
+    /// Returns the fraction of the notification queue that is in use, from 0 to 1.
     fn usage(&self) -> f64;
 
-    /// Notifies who listens, when the transaction commits.
+    /// Queues a notification, which is sent when the transaction commits.
     ///
     /// # Errors
     /// 22023 for a channel or payload that is too long.
     fn notify(&self, channel: &str, payload: &str) -> SqlResult<()>;
 
-    /// LISTEN, from the commit on.
+    /// Starts listening on a channel when the transaction commits.
     fn listen(&self, channel: &str);
 
-    /// UNLISTEN; `None` for all.
+    /// Stops listening on a channel, or on all channels for `None`.
     fn unlisten(&self, channel: Option<&str>);
 
-    /// What the transaction wishes so far, for a savepoint.
+    /// Returns a savepoint mark for the transaction's pending LISTEN, UNLISTEN and NOTIFY actions.
     fn mark(&self) -> usize;
 
-    /// Takes back what was wished since; all with 0.
+    /// Discards the actions queued since `mark`. A mark of 0 discards all of them.
     fn rollback_to(&self, mark: usize);
 
-    /// Waits for a procedure's commit, and does what was wished once that has succeeded.
+    /// Awaits a procedure's commit, and applies the pending actions if it succeeds.
     fn with_commit<'a>(&'a self, commit: BoxFuture<'a, SqlResult<Lsn>>) -> BoxFuture<'a, SqlResult<Lsn>>;
 }
 
-/// A cursor with the columns of `pg_cursors`, and the row that it is on.
+/// A cursor's row in `pg_cursors`, and its current position.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CursorInfo {
-    /// `name`.
     pub name: String,
-    /// `statement`.
     pub statement: Arc<str>,
-    /// `is_holdable`, `is_binary`, `is_scrollable`.
+    /// The `is_holdable`, `is_binary` and `is_scrollable` columns.
     pub options: CursorOptions,
-    /// The tables whose rows it can tell.
+    /// The tables in which the cursor can locate its current row, for WHERE CURRENT OF.
     pub tables: Vec<u32>,
-    /// `creation_time`, microseconds since 2000-01-01 UTC.
+    /// The `creation_time` column, in microseconds since 2000-01-01 UTC.
     pub created: i64,
-    /// Where its row is in the tables that it comes from; `None` between rows.
+    /// The location of the current row in each source table, or `None` if the cursor is not on a row.
     pub at: Option<Vec<RowPlace>>,
-    /// A routine has opened it, and may have gone on with it in this very statement.
+    /// Whether a routine opened the cursor, and so may have moved it during the current statement.
     pub of_routine: bool,
 }
 
-/// A prepared statement with the columns of `pg_prepared_statements`.
+/// A prepared statement's row in `pg_prepared_statements`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PreparedInfo {
-    /// `statement`.
     pub statement: Arc<str>,
-    /// `prepare_time`, microseconds since 2000-01-01 UTC.
+    /// The `prepare_time` column, in microseconds since 2000-01-01 UTC.
     pub created: i64,
-    /// `parameter_types`, by OID.
+    /// The OIDs of the parameter types.
     pub types: Vec<u32>,
-    /// `from_sql`: by PREPARE, not by the protocol.
+    /// True if created by PREPARE, false if by the wire protocol.
     pub from_sql: bool,
 }
 
-/// The prepared statements of a session that have names, for `pg_prepared_statements`.
+/// The named prepared statements of a session, for `pg_prepared_statements`.
 #[derive(Debug, Default)]
 pub struct PreparedStatements(Mutex<BTreeMap<Box<str>, PreparedInfo>>);
 
 impl PreparedStatements {
-    /// One is there now.
+    /// Adds or replaces a statement.
     pub fn put(&self, name: &str, info: PreparedInfo) {
         self.0.lock().insert(name.into(), info);
     }
 
-    /// One is gone.
     pub fn remove(&self, name: &str) {
         self.0.lock().remove(name);
     }
 
-    /// All are gone.
     pub fn clear(&self) {
         self.0.lock().clear();
     }
@@ -240,83 +232,83 @@ impl PreparedStatements {
     }
 }
 
-/// Where a part of a row comes from.
+/// The table row that a cursor's current row is built from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RowPlace {
-    /// The table.
+    /// The table's OID.
     pub table: u32,
-    /// The row's id there; `None` where an outer join found none.
+    /// The row ID, or `None` if an outer join found no row.
     pub row: Option<i64>,
 }
 
-/// Sessions that there have been.
+/// The number of sessions created so far, used to name temporary schemas.
 static SESSIONS: AtomicU32 = AtomicU32::new(0);
 
-/// What a session knows of its temporary tables.
+/// A session's state for temporary tables.
 #[derive(Debug)]
 struct Temporary {
-    /// The name of their schema, which may not be there.
+    /// The name of the session's temporary schema, which may not exist yet.
     schema: String,
-    /// What becomes of some when a transaction commits.
+    /// The ON COMMIT actions, by table OID.
     on_commit: Mutex<Vec<(u32, OnCommit)>>,
 }
 
-/// The session as SQL sees it. Cheap to clone.
+/// The session state that a statement runs with. It is cheap to clone.
 #[derive(Debug, Clone)]
 pub struct SessionContext {
     session: Arc<SessionInfo>,
     own: Arc<Own>,
-    /// The catalog as the running statement sees it.
+    /// The catalog snapshot of the running statement.
     view: Option<Arc<CatalogView>>,
-    /// Parsed from the session's settings.
+    /// The execution paths, parsed from the session's settings.
     paths: Paths,
-    /// Its cursors.
     cursors: Arc<[CursorInfo]>,
-    /// The statement that runs may end its transaction, and go on in another one.
+    /// Whether the running statement may end its transaction and continue in a new one.
     may_end: bool,
-    /// How many routines are around, and how many of them are triggers.
+    /// The nesting depth of routine calls. `triggers` counts those that are triggers.
     calls: u32,
     triggers: u32,
-    /// What the event trigger is called for that runs.
+    /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,
-    /// How many changes of settings the routine that runs has taken over; and its own `search_path`, with that number as it was then.
+    /// The number of setting changes that the running routine has applied. `own_path` holds the routine's own `search_path`, with
+    /// that number at the time it was set.
     pub changes_seen: u64,
     pub(crate) own_path: Option<(u64, Arc<str>)>,
-    /// Of the innermost block with EXCEPTION.
+    /// The settings undo log of the innermost block with EXCEPTION.
     pub undone_settings: Option<Arc<UndoneSettings>>,
-    /// `now()`: when the transaction started, microseconds since 2000-01-01 UTC.
+    /// The transaction's start time for `now()`, in microseconds since 2000-01-01 UTC.
     pub transaction_start: i64,
-    /// `statement_timestamp()`: when the statement came.
+    /// The time at which the statement arrived, for `statement_timestamp()`.
     pub statement_start: i64,
 }
 
-/// What a session has from its beginning to its end. What it is given, it is given once.
+/// The state that lasts for the whole session and is shared by all clones of its context. Each `OnceLock` is set once.
 #[derive(Debug)]
 struct Own {
-    /// The values that `nextval` gave this session, by sequence; and the sequence it was last called for.
+    /// The values that `currval` and `lastval` return.
     sequences: Mutex<LastValues>,
     temporary: Temporary,
-    /// Its settings; none outside of a session.
+    /// The session's settings. Unset outside a client session.
     settings: OnceLock<Arc<dyn SessionSettings>>,
-    /// All sessions; none outside of one.
+    /// Access to all sessions. Unset outside a client session.
     sessions: OnceLock<Arc<dyn Sessions>>,
-    /// Where `random()` is.
+    /// The generator state of `random()`.
     chance: Mutex<Chance>,
-    /// Its channels; none outside of a session.
+    /// The LISTEN and NOTIFY interface. Unset outside a client session.
     channels: OnceLock<Arc<dyn Channels>>,
-    /// Who hears of what it changes in the catalog.
+    /// The destination of audit records for catalog changes.
     audit: OnceLock<Arc<dyn AuditTrail>>,
-    /// The LSN of its last commit.
+    /// The LSN of the session's last commit.
     last_commit: AtomicU64,
-    /// Its advisory locks; none outside of a session.
+    /// The session's advisory locks. Unset outside a client session.
     locks: OnceLock<Arc<SessionLocks>>,
-    /// What routines want to be told to the client.
+    /// The notices waiting to be sent to the client.
     told: Mutex<Vec<Notice>>,
-    /// Plans of the statements in routines.
+    /// The cached plans of statements in routines.
     plans: CacheSlot,
     changed_settings: ChangedSettings,
     prepared: Arc<PreparedStatements>,
-    /// How many cursors got a name that nobody chose.
+    /// The number of cursors that were given a generated name.
     unnamed_cursors: AtomicU32,
 }
 
@@ -324,45 +316,44 @@ struct Own {
 struct LastValues {
     by_sequence: BTreeMap<u32, i64>,
     last: Option<u32>,
-    /// Where the newest of the blocks was logged that they came from.
+    /// The highest LSN at which a block of these sequence values was logged.
     logged: Lsn,
 }
 
-/// What seldom changes in a session.
+/// The session attributes that rarely change.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SessionInfo {
-    /// The name that the client came with.
+    /// The user name that the client connected with.
     pub user: String,
-    /// That name is no role's: the session is the first superuser's, by another name.
+    /// Whether `user` is not the name of a role. The session then runs as the bootstrap superuser under that name.
     pub is_unlisted: bool,
-    /// The role that the client came as, by OID.
+    /// The OID of the role that the client logged in as.
     pub login_role: u32,
-    /// Whose session it is: the same, or the one of SET SESSION AUTHORIZATION.
+    /// The session user: the login role, or the role of SET SESSION AUTHORIZATION.
     pub session_role: u32,
-    /// Whose rights count: the same, or the one of SET ROLE, or the owner of what is running.
+    /// The current user, whose privileges apply: the session user, the role of SET ROLE, or the owner of the running code.
     pub role: u32,
-    /// A SECURITY DEFINER routine runs, which may not become somebody else.
+    /// Whether a SECURITY DEFINER routine is running, which may not change the role.
     pub lends_rights: bool,
-    /// The database's name.
     pub database: String,
-    /// `search_path` without pg_catalog, `"$user"` resolved.
+    /// The `search_path` setting without pg_catalog, and with `"$user"` resolved.
     pub search_path: Vec<String>,
-    /// How values are written and read.
+    /// The settings that control the text format of values.
     pub styles: Styles,
-    /// Settings that statements are run by, by lower-case name; [`SessionContext::settings`] has all.
+    /// The settings that affect statement execution, by lower-case name. [`SessionContext::settings`] has all settings.
     pub settings: BTreeMap<String, String>,
-    /// For `pg_backend_pid()`.
+    /// The value of `pg_backend_pid()`.
     pub backend_pid: i32,
-    /// Where the client came to, for `inet_server_addr()`.
+    /// The server address that the client connected to, for `inet_server_addr()`.
     pub server: Option<SocketAddr>,
-    /// This engine is a replica.
+    /// Whether this engine is a replica.
     pub in_recovery: bool,
-    /// `default_transaction_read_only` or READ ONLY: writes are refused (25006).
+    /// Whether writes are rejected (25006), because of `default_transaction_read_only` or READ ONLY.
     pub read_only: bool,
 }
 
 impl SessionInfo {
-    /// A setting that is an amount of memory, in kilobytes.
+    /// Returns a memory setting in kilobytes.
     pub fn memory(&self, name: &str) -> Option<usize> {
         let value = self.settings.get(name)?;
         let digits = value.find(|c: char| !c.is_ascii_digit()).unwrap_or(value.len());
@@ -375,14 +366,14 @@ impl SessionInfo {
         value[..digits].parse::<usize>().ok()?.checked_mul(factor)
     }
 
-    /// A setting that is a number.
+    /// Returns a numeric setting.
     pub fn number(&self, name: &str) -> Option<f64> {
         self.settings.get(name)?.parse().ok()
     }
 }
 
 impl SessionContext {
-    /// A session with default settings.
+    /// Creates a session with default settings.
     #[must_use]
     pub fn new(user: &str, database: &str) -> SessionContext {
         let now = now_micros();
@@ -435,12 +426,12 @@ impl SessionContext {
         }
     }
 
-    /// Says how the catalog looks to the statement that runs now.
+    /// Sets the catalog snapshot of the running statement.
     pub fn set_view(&mut self, view: Arc<CatalogView>) {
         self.view = Some(view);
     }
 
-    /// The same with this state of the catalog.
+    /// Returns a copy of this context that uses the given catalog snapshot.
     pub fn seeing(&self, view: Arc<CatalogView>) -> SessionContext {
         SessionContext { view: Some(view), ..self.clone() }
     }
@@ -449,13 +440,13 @@ impl SessionContext {
         self.view.as_ref()
     }
 
-    /// How its values are written and read.
+    /// Returns a resolver for catalog object names that uses the session's search path.
     #[must_use]
     pub fn names(&self) -> Names<'_> {
         Names::new(self.view.as_deref(), &self.session.search_path)
     }
 
-    /// Refuses in a read-only transaction what others would see, too.
+    /// Fails with 25006 in a read-only transaction. `what` names the rejected operation.
     pub fn refuse_if_read_only(&self, what: &str) -> SqlResult<()> {
         if !self.session.read_only {
             return Ok(());
@@ -464,109 +455,109 @@ impl SessionContext {
         Err(SqlError::new(sqlstate::READ_ONLY_TRANSACTION, message))
     }
 
-    /// How its values are written and read, with these names.
+    /// Returns the context for converting values to and from text, with `catalog` for resolving types and names.
     pub fn formatting<'a>(&'a self, catalog: &'a dyn TypeCatalog) -> Formatting<'a> {
         Formatting { styles: &self.session.styles, catalog, began: Some(self.transaction_start) }
     }
 
-    /// Gives the session its settings.
+    /// Attaches the session's settings.
     pub fn set_settings(&mut self, settings: Arc<dyn SessionSettings>) {
         let _ = self.own.settings.set(settings);
     }
 
-    /// Its settings, for `current_setting`, `set_config` and `pg_settings`.
+    /// Returns the session's settings, for `current_setting`, `set_config` and `pg_settings`.
     #[must_use]
     pub fn settings(&self) -> Option<&dyn SessionSettings> {
         self.own.settings.get().map(|settings| &**settings)
     }
 
-    /// Gives it those that are beside it.
+    /// Attaches the interface to all sessions of the engine.
     pub fn set_sessions(&mut self, sessions: Arc<dyn Sessions>) {
         let _ = self.own.sessions.set(sessions);
     }
 
-    /// All sessions, itself too.
+    /// Returns the interface to all sessions of the engine, including this one.
     pub fn sessions(&self) -> Option<&dyn Sessions> {
         self.own.sessions.get().map(|sessions| &**sessions)
     }
 
-    /// `setseed`.
+    /// Seeds the session's random number generator, for `setseed()`.
     pub(crate) fn set_seed(&self, seed: f64) {
         *self.own.chance.lock() = Chance::of_seed(seed);
     }
 
-    /// `random`.
+    /// Returns the next value of `random()`.
     pub fn random(&self) -> f64 {
         self.own.chance.lock().next()
     }
 
-    /// Gives the session its channels.
+    /// Attaches the session's LISTEN and NOTIFY interface.
     pub fn set_channels(&mut self, channels: Arc<dyn Channels>) {
         let _ = self.own.channels.set(channels);
     }
 
-    /// Says who hears of what the session changes in the catalog.
+    /// Sets the destination of audit records for the session's catalog changes.
     pub fn set_audit(&mut self, trail: Arc<dyn AuditTrail>) {
         let _ = self.own.audit.set(trail);
     }
 
-    /// Who does.
+    /// Returns the destination of audit records, if one is set.
     #[must_use]
     pub fn audit(&self) -> Option<&Arc<dyn AuditTrail>> {
         self.own.audit.get()
     }
 
-    /// Its channels.
+    /// Returns the session's LISTEN and NOTIFY interface.
     pub fn channels(&self) -> Option<&dyn Channels> {
         self.own.channels.get().map(|channels| &**channels)
     }
 
-    /// It has committed at `lsn`; zero if it has written nothing.
+    /// Records a commit at `lsn`, which is zero if the transaction wrote nothing.
     pub fn committed(&self, lsn: Lsn) {
         self.own.last_commit.fetch_max(lsn.0, Ordering::Relaxed);
     }
 
-    /// The LSN of its last commit; zero before the first.
+    /// Returns the LSN of the session's last commit, or zero before the first.
     #[must_use]
     pub fn last_commit(&self) -> Lsn {
         Lsn(self.own.last_commit.load(Ordering::Relaxed))
     }
 
-    /// Says which cursors there are, and where.
+    /// Sets the list of open cursors and their positions.
     pub fn set_cursors(&mut self, cursors: Vec<CursorInfo>) {
         if !(cursors.is_empty() && self.cursors.is_empty()) {
             self.cursors = cursors.into();
         }
     }
 
-    /// Its cursors.
+    /// Returns the session's open cursors.
     pub fn cursors(&self) -> &[CursorInfo] {
         &self.cursors
     }
 
-    /// The one of this name that DECLARE has opened.
+    /// Returns the cursor with this name, if DECLARE opened it.
     pub fn declared_cursor(&self, name: &str) -> Option<&CursorInfo> {
         self.cursors.iter().find(|known| !known.of_routine && known.name == name)
     }
 
-    /// The name of a cursor that is given none.
+    /// Generates a name for an unnamed cursor.
     pub fn cursor_name(&self) -> String {
         let before = self.own.unnamed_cursors.fetch_add(1, Ordering::Relaxed);
         format!("<unnamed portal {}>", before + 1)
     }
 
-    /// Its prepared statements, to tell which there are.
+    /// Returns the session's list of named prepared statements.
     #[must_use]
     pub fn prepared(&self) -> &Arc<PreparedStatements> {
         &self.own.prepared
     }
 
-    /// Gives the session its advisory locks.
+    /// Attaches the session's advisory locks.
     pub fn set_locks(&mut self, locks: Arc<SessionLocks>) {
         let _ = self.own.locks.set(locks);
     }
 
-    /// Its advisory locks, to begin its transactions with.
+    /// Returns the session's advisory locks, to pass to a new transaction.
     #[must_use]
     pub fn shared_locks(&self) -> Option<&Arc<SessionLocks>> {
         self.own.locks.get()
@@ -576,29 +567,29 @@ impl SessionContext {
         self.own.locks.get().map(|locks| &**locks)
     }
 
-    /// The same within one more routine: 54001 when there are too many.
+    /// Returns the context for a nested routine call. Fails with 54001 if calls are nested too deeply.
     pub fn deeper(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
         limits::check(calls as usize, CALL_DEPTH_MAX as usize, "too many functions within functions")?;
         Ok(SessionContext { calls, changes_seen: self.own.changed_settings.count(), ..self.clone() })
     }
 
-    /// The same within one more trigger.
+    /// Returns the context for a nested trigger call.
     pub fn in_trigger(&self) -> SqlResult<SessionContext> {
         Ok(SessionContext { triggers: self.triggers + 1, may_end: false, ..self.deeper()? })
     }
 
-    /// The same within an event trigger.
+    /// Returns the context for an event trigger call.
     pub fn in_event(&self, event: Arc<CatalogEvent>) -> SqlResult<SessionContext> {
         Ok(SessionContext { event: Some(event), ..self.in_trigger()? })
     }
 
-    /// What the event trigger is called for that runs.
+    /// Returns the event that fired the running event trigger.
     pub fn event(&self) -> Option<&CatalogEvent> {
         self.event.as_deref()
     }
 
-    /// Says whether procedures may COMMIT: the statement stands alone, outside of a transaction block.
+    /// Sets whether procedures may COMMIT, which requires a lone statement outside a transaction block.
     pub fn let_end(&mut self, may_end: bool) {
         self.may_end = may_end;
     }
@@ -607,17 +598,17 @@ impl SessionContext {
         self.may_end
     }
 
-    /// How many triggers are around.
+    /// Returns the nesting depth of trigger calls.
     pub(crate) fn trigger_depth(&self) -> u32 {
         self.triggers
     }
 
-    /// Tells the client something, once the statement gives way to it.
+    /// Queues a notice, which is sent to the client when the statement next yields.
     pub fn tell(&self, notice: Notice) {
         self.own.told.lock().push(notice);
     }
 
-    /// What was told since the last call.
+    /// Removes and returns the queued notices.
     #[must_use]
     pub fn take_told(&self) -> Vec<Notice> {
         std::mem::take(&mut *self.own.told.lock())
@@ -627,7 +618,7 @@ impl SessionContext {
         &self.own.changed_settings
     }
 
-    /// The slot in which the routine interpreter caches its plans.
+    /// Returns the slot in which the routine interpreter caches its plans.
     pub fn plans(&self) -> &CacheSlot {
         &self.own.plans
     }
@@ -636,36 +627,35 @@ impl SessionContext {
         &self.session
     }
 
-    /// A row was evaluated to its end.
+    /// Notifies the advisory locks that the evaluation of the current row has finished.
     pub fn row_done(&self) {
         if let Some(locks) = self.locks() {
             locks.row_done();
         }
     }
 
-    /// The session.
     #[must_use]
     pub fn session(&self) -> &SessionInfo {
         &self.session
     }
 
-    /// The paths that the planner and the executor take for this session.
+    /// Returns the execution paths that the session's settings select.
     pub fn paths(&self) -> Paths {
         self.paths
     }
 
-    /// What building an index may hold in memory, in bytes: `maintenance_work_mem`.
+    /// Returns `maintenance_work_mem` in bytes, the memory limit for building an index.
     pub fn maintenance_memory(&self) -> usize {
         let kilobytes = self.session.memory("maintenance_work_mem");
         kilobytes.map_or(MAINTENANCE_WORK_MEM, |kb| kb.saturating_mul(1024))
     }
 
-    /// Changes the session's part.
+    /// Modifies the session attributes, and updates the values derived from them.
     pub fn change(&mut self, change: impl FnOnce(&mut SessionInfo)) {
         let session = Arc::make_mut(&mut self.session);
         change(session);
         self.paths = Paths::of(&session.settings);
-        // Temporary tables come first, unless the path says where.
+        // The temporary schema is searched first, unless the path lists it explicitly.
         let own = &self.own.temporary.schema;
         session
             .search_path
@@ -677,37 +667,37 @@ impl SessionContext {
         }
     }
 
-    /// The schema of the session's temporary tables, which may not be there.
+    /// Returns the name of the session's temporary schema, which may not exist yet.
     pub fn temporary_schema(&self) -> &str {
         &self.own.temporary.schema
     }
 
-    /// A schema's own name: `pg_temp` is the session's.
+    /// Resolves `pg_temp` to the session's temporary schema. Other schema names are returned unchanged.
     pub fn schema<'a>(&'a self, name: &'a str) -> &'a str {
         if name == "pg_temp" { &self.own.temporary.schema } else { name }
     }
 
-    /// Where things are made that are not temporary.
+    /// Returns the search path without the temporary schema, for creating permanent objects.
     pub(crate) fn lasting_path(&self) -> impl Iterator<Item = &String> {
         self.session.search_path.iter().filter(move |name| **name != self.own.temporary.schema)
     }
 
-    /// Says what becomes of a temporary table when a transaction commits.
+    /// Registers the ON COMMIT action of a temporary table.
     pub fn note_on_commit(&self, table: u32, action: OnCommit) {
         self.own.temporary.on_commit.lock().push((table, action));
     }
 
-    /// What was said so.
+    /// Returns the registered ON COMMIT actions.
     pub fn on_commit(&self) -> Vec<(u32, OnCommit)> {
         self.own.temporary.on_commit.lock().clone()
     }
 
-    /// Forgets it of tables that are gone.
+    /// Removes the ON COMMIT actions of dropped tables.
     pub fn forget_on_commit(&self, is_gone: impl Fn(u32) -> bool) {
         self.own.temporary.on_commit.lock().retain(|(table, _)| !is_gone(*table));
     }
 
-    /// `nextval` gave this value, of a block that was logged there.
+    /// Records a value returned by `nextval`. `logged` is the LSN at which its block of values was logged.
     pub(crate) fn remember_value(&self, sequence: u32, value: i64, logged: Lsn) {
         let mut values = self.own.sequences.lock();
         values.by_sequence.insert(sequence, value);
@@ -715,41 +705,41 @@ impl SessionContext {
         values.logged = values.logged.max(logged);
     }
 
-    /// DISCARD SEQUENCES: `currval` and `lastval` know nothing any more.
+    /// Clears the values of `currval` and `lastval`, for DISCARD SEQUENCES.
     pub fn forget_values(&self) {
         let mut values = self.own.sequences.lock();
         *values = LastValues { logged: values.logged, ..LastValues::default() };
     }
 
-    /// A sequence was changed by what is logged there.
+    /// Records the LSN of a sequence change, which must be durable before the client relies on it.
     pub fn gave(&self, logged: Lsn) {
         let mut values = self.own.sequences.lock();
         values.logged = values.logged.max(logged);
     }
 
-    /// `setval` gave the sequence this value.
+    /// Records the value that `setval` assigned, for `currval`.
     pub fn set_value(&self, sequence: u32, value: i64) {
         self.own.sequences.lock().by_sequence.insert(sequence, value);
     }
 
-    /// What must be durable before the client can rely on the values that it was given.
+    /// Returns the LSN that must be durable before the client can rely on the sequence values that it received.
     pub fn values_logged(&self) -> Lsn {
         self.own.sequences.lock().logged
     }
 
-    /// `currval`, or `lastval` for `None`.
+    /// Returns `currval` of a sequence, or `lastval` if `sequence` is `None`.
     pub(crate) fn last_value(&self, sequence: Option<u32>) -> Option<i64> {
         let values = self.own.sequences.lock();
         values.by_sequence.get(&sequence.or(values.last)?).copied()
     }
 
-    /// A transaction starts now, and with it a statement.
+    /// Sets the transaction and statement start times to now.
     pub fn start_transaction(&mut self) {
         self.statement_start = now_micros();
         self.transaction_start = self.statement_start;
     }
 
-    /// A statement starts now.
+    /// Sets the statement start time to now.
     pub fn start_statement(&mut self) {
         self.statement_start = now_micros();
     }

@@ -1,14 +1,14 @@
-//! The schemas that a session may look into, and make things in.
+//! Checks a session's privileges on schemas and databases.
 
 use sextant_catalog::{CHECKPOINT, CatalogView, Commented, PG_CATALOG, Rights};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::{OpenDatabase, SessionContext};
 
-/// Whether a role may have sessions on the database: CONNECT, which everybody has unless it was taken.
+/// Checks that a role has the CONNECT privilege on the database. PUBLIC has it unless it was revoked.
 ///
 /// # Errors
-/// 42501.
+/// 42501 if the privilege is missing.
 pub fn may_connect(db: &OpenDatabase, role: u32) -> SqlResult<()> {
     let view = db.catalog.view(None);
     if view.rights(role, view.this_database()).has(Rights::CONNECT) {
@@ -20,10 +20,10 @@ pub fn may_connect(db: &OpenDatabase, role: u32) -> SqlResult<()> {
         .detail("User does not have CONNECT privilege."))
 }
 
-/// CHECKPOINT, which has nothing to do: what was acknowledged is on storage, and no log is replayed at a start.
+/// Runs CHECKPOINT, which only checks privileges: acknowledged commits are already in storage, and no log is replayed at startup.
 ///
 /// # Errors
-/// 42501.
+/// 42501 if the role lacks the privileges of `pg_checkpoint`.
 pub fn checkpoint(db: &OpenDatabase, context: &SessionContext) -> SqlResult<()> {
     match db.catalog.view(None).has_privs_of(context.role(), CHECKPOINT) {
         true => Ok(()),
@@ -35,7 +35,8 @@ pub fn checkpoint(db: &OpenDatabase, context: &SessionContext) -> SqlResult<()> 
 }
 
 impl SessionContext {
-    /// The rights that the session's role has on a schema. On the one of its temporary tables it has all, if it may have such tables.
+    /// Returns the current role's privileges on a schema. On its own temporary schema, it has CREATE only with the database's
+    /// TEMPORARY privilege.
     pub(crate) fn rights_on_schema(&self, view: &CatalogView, schema: u32) -> Rights {
         if schema == PG_CATALOG {
             return Rights::USAGE;
@@ -50,7 +51,7 @@ impl SessionContext {
         }
     }
 
-    /// A schema that a statement names, if there is one; 42501 where it may not look into it.
+    /// Looks up a schema by name. Fails with 42501 if the current role lacks USAGE on it.
     pub fn schema_named(&self, view: &CatalogView, name: &str) -> SqlResult<Option<u32>> {
         let Some(schema) = view.namespace(self.schema(name)) else { return Ok(None) };
         if view.is_superuser(self.role()) || self.rights_on_schema(view, schema).has(Rights::USAGE) {
@@ -59,14 +60,14 @@ impl SessionContext {
         Err(view.denied(Commented::Schema(schema)))
     }
 
-    /// The schemas along the search path that there are and that it may look into.
+    /// Returns the schemas in the search path that exist and on which the current role has USAGE.
     pub fn path<'a>(&'a self, view: &'a CatalogView) -> impl Iterator<Item = u32> + 'a {
         let is_free = view.is_superuser(self.role());
         let path = self.session().search_path.iter().filter_map(|schema| view.namespace(schema));
         path.filter(move |schema| is_free || self.rights_on_schema(view, *schema).has(Rights::USAGE))
     }
 
-    /// 42501 where its role may not make anything in a schema.
+    /// Fails with 42501 if the current role lacks CREATE on a schema.
     pub fn may_create_in(&self, view: &CatalogView, schema: u32) -> SqlResult<()> {
         if view.is_superuser(self.role()) || self.rights_on_schema(view, schema).has(Rights::CREATE) {
             return Ok(());
@@ -74,7 +75,7 @@ impl SessionContext {
         Err(view.denied(Commented::Schema(schema)))
     }
 
-    /// The OID of a database by the name that it has in this session.
+    /// Returns the OID of a database, given its name as this session sees it.
     pub fn database_named(&self, view: &CatalogView, name: &str) -> Option<u32> {
         match view.has_several_databases() {
             true => view.database_named(name).map(|database| database.oid),
@@ -82,12 +83,12 @@ impl SessionContext {
         }
     }
 
-    /// A database's name as this session sees it.
+    /// Returns a database's name as this session sees it.
     pub fn database_name<'a>(&'a self, view: &'a CatalogView, oid: u32) -> &'a str {
         view.database(oid).map_or(&self.session().database, |database| &database.name)
     }
 
-    /// `permission denied for database d`
+    /// Returns the error `permission denied for database d`.
     pub fn denied_on_database(&self, view: &CatalogView, oid: u32) -> SqlError {
         let message = format!("permission denied for database {}", self.database_name(view, oid));
         SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)

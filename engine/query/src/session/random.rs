@@ -1,8 +1,9 @@
-//! `random()`: the numbers that PostgreSQL gives after the same `setseed` (xoroshiro128**, seeded by splitmix64).
+//! The generator for `random()`. It returns the same numbers as PostgreSQL after the same `setseed` (xoroshiro128**, seeded by
+//! splitmix64).
 
 use std::hash::{BuildHasher, RandomState};
 
-/// Where a session is in its sequence of numbers.
+/// The state of a session's random number generator.
 #[derive(Debug)]
 pub struct Chance([u64; 2]);
 
@@ -17,12 +18,12 @@ impl Chance {
         Chance([splitmix(&mut seed), splitmix(&mut seed)])
     }
 
-    /// `setseed`, with a number from -1 to 1.
+    /// Creates a generator from a `setseed` argument between -1 and 1.
     pub(crate) fn of_seed(seed: f64) -> Chance {
         Chance::seeded((((1_u64 << 52) - 1) as f64 * seed) as i64 as u64)
     }
 
-    /// The next number, from 0 to below 1.
+    /// Returns the next number, at least 0 and less than 1.
     pub fn next(&mut self) -> f64 {
         let [first, second] = self.0;
         let mixed = second ^ first;

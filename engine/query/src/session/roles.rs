@@ -1,4 +1,4 @@
-//! Who a session is: logging in, and the roles whose rights count.
+//! Session identity: login, SET ROLE and SET SESSION AUTHORIZATION.
 
 use std::borrow::Cow;
 
@@ -12,33 +12,34 @@ use crate::{OpenDatabase, SessionContext};
 /// The setting that turns triggers, rules and foreign keys off.
 const REPLICATION_ROLE: &str = "session_replication_role";
 
-/// What is known of a client by the name that it gives.
+/// The role attributes that authentication needs for a client's user name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Login {
-    /// The role's OID; the first superuser's for a name that is no role.
+    /// The role's OID, or that of the bootstrap superuser if no role has this name.
     pub role: u32,
-    /// The name that was given.
+    /// The user name that the client sent.
     pub name: String,
-    /// False for a name that is no role. Where no rules say who may come, such a client is a superuser of that name.
+    /// False if no role has this name. If no authentication rules are configured, such a client becomes a superuser under that
+    /// name.
     pub is_role: bool,
-    /// It has every right.
     pub superuser: bool,
-    /// LOGIN.
+    /// Whether the role has the LOGIN attribute.
     pub can_login: bool,
-    /// CONNECTION LIMIT; `None` for no limit.
+    /// The role's CONNECTION LIMIT, or `None` for no limit.
     pub connection_limit: Option<u32>,
-    /// What a password is compared with: a SCRAM verifier as PostgreSQL writes it, or an `md5` hash.
+    /// The stored password: a SCRAM verifier in PostgreSQL's format, or an `md5` hash.
     pub password: Option<String>,
-    /// Until when the password is good, microseconds since 2000-01-01 UTC.
+    /// The password's expiry time, in microseconds since 2000-01-01 UTC.
     pub valid_until: Option<i64>,
-    /// Settings that the session begins with, in the order in which they are made.
+    /// The session's initial settings, in the order in which they are applied.
     pub settings: Vec<(String, String)>,
 }
 
-/// Looks up who a client says it is that wants a database. Whether it really is, is for the caller to find out; [`Login::admit`] comes after that.
+/// Looks up the role and initial settings for a connection request. The caller must authenticate the client, and then call
+/// [`Login::admit`].
 ///
 /// # Errors
-/// None today; a catalog that cannot be read would be one.
+/// None at present. The result type allows for a catalog that cannot be read.
 pub fn login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<Login> {
     let view = db.catalog.view(None);
     let database = view.database_named(database).map_or(view.own_database(), |database| database.oid);
@@ -60,25 +61,25 @@ pub fn login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<Login> 
     })
 }
 
-/// Where a session's first settings come from. Later ones win: those for everybody, for the database, for the role, for the role in
+/// Returns the scopes of a session's initial settings, in increasing precedence: global, per database, per role, and per role in
 /// the database.
 fn settings_places(database: u32, role: u32) -> [SettingsPlace; 4] {
     [(0, 0), (database, 0), (0, role), (database, role)]
 }
 
-/// A role that a session may go on as.
+/// A role that a session can switch to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Identity {
-    /// Its OID.
+    /// The role's OID.
     pub role: u32,
-    /// It has every right.
     pub superuser: bool,
 }
 
-/// Who a session becomes when the setting `role` or `session_authorization` gets a value; `None` for other settings, and for `none`.
+/// Checks and returns the identity that results from setting `role` or `session_authorization`. Returns `None` for other settings
+/// and for the value `none`.
 ///
 /// # Errors
-/// 22023 for a name that is no role, 42501 for a role that the session may not be, or a setting that is for superusers.
+/// 22023 if the role does not exist. 42501 if the session may not switch to it, or if the setting is restricted to superusers.
 pub fn identity(
     db: &OpenDatabase,
     ctx: &SessionContext,
@@ -101,16 +102,16 @@ fn is_for_superusers(setting: &str) -> bool {
 }
 
 impl Login {
-    /// Who its session is.
+    /// Returns the initial identity of the session.
     #[must_use]
     pub fn identity(&self) -> Identity {
         Identity { role: self.role, superuser: self.superuser }
     }
 
-    /// Whether the role may have sessions at all.
+    /// Checks that the role is allowed to log in.
     ///
     /// # Errors
-    /// 28000.
+    /// 28000 if the role lacks the LOGIN attribute.
     pub fn admit(&self) -> SqlResult<()> {
         if self.can_login {
             return Ok(());
@@ -121,7 +122,7 @@ impl Login {
 }
 
 impl SessionContext {
-    /// Makes it the session of who logged in.
+    /// Sets the session's user and roles from a successful login.
     pub fn belong_to(&mut self, login: &Login) {
         self.change(|session| {
             session.user.clone_from(&login.name);
@@ -132,7 +133,7 @@ impl SessionContext {
         });
     }
 
-    /// See [`identity`].
+    /// Implements [`identity`] for a given catalog snapshot.
     fn identity(&self, view: &CatalogView, setting: &str, name: &str) -> SqlResult<Option<Identity>> {
         if !self.begins_with(view, setting, name) {
             self.may_set(view, setting)?;
@@ -160,7 +161,8 @@ impl SessionContext {
         }
     }
 
-    /// 42501 for a setting that only superusers may change, of those that change what statements do here.
+    /// Fails with 42501 if a non-superuser changes a superuser-only setting. Only settings that affect statements in this engine
+    /// are checked.
     pub fn may_set(&self, view: &CatalogView, setting: &str) -> SqlResult<()> {
         if !is_for_superusers(setting) || view.is_superuser(self.role()) {
             return Ok(());
@@ -169,7 +171,7 @@ impl SessionContext {
         Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
     }
 
-    /// Whether ALTER ROLE or ALTER DATABASE gave the session this value.
+    /// Whether this is the session's initial value from ALTER ROLE or ALTER DATABASE.
     fn begins_with(&self, view: &CatalogView, setting: &str, value: &str) -> bool {
         let places = settings_places(view.own_database(), self.session().login_role);
         let all = places.into_iter().flat_map(|place| view.role_settings(place));
@@ -178,7 +180,7 @@ impl SessionContext {
         own.is_some_and(|(_, given)| given == value)
     }
 
-    /// A setting as it is now: a routine may have changed it within the statement.
+    /// Returns a setting's current value, including changes that a routine made within this statement.
     pub fn setting(&self, name: &str) -> Option<String> {
         match self.settings() {
             Some(settings) => settings.show(name).ok(),
@@ -191,7 +193,7 @@ impl SessionContext {
         self.setting(REPLICATION_ROLE).is_some_and(|role| role == "replica")
     }
 
-    /// The setting `role` has got a value within the statement.
+    /// Applies a change of the `role` setting that was made within the current statement.
     pub(crate) fn take_role(&mut self, view: &CatalogView, name: &str) -> SqlResult<()> {
         if self.session().lends_rights {
             return Ok(());
@@ -201,7 +203,8 @@ impl SessionContext {
         Ok(())
     }
 
-    /// SET within a statement: the new value. Who the session is changes at once. `None` is the setting's default.
+    /// Runs SET within a statement and returns the new value. A role change takes effect immediately. A `value` of `None` means
+    /// the default.
     pub fn set(
         &mut self,
         view: &CatalogView,
@@ -223,7 +226,7 @@ impl SessionContext {
         Ok(new)
     }
 
-    /// The same of what counts from the next statement on.
+    /// Like `set`, but a role change takes effect only with the next statement.
     pub(crate) fn set_for_later(
         &self,
         view: &CatalogView,
@@ -234,7 +237,7 @@ impl SessionContext {
         self.set_known(view, name, value, local).map(|(new, _)| new)
     }
 
-    /// The new value, and whom it names if it says who the session is.
+    /// Changes a setting. Returns the new value and, for `role` or `session_authorization`, the new identity.
     fn set_known(
         &self,
         view: &CatalogView,
@@ -269,18 +272,19 @@ impl SessionContext {
         Ok((new, identity))
     }
 
-    /// `row_security`: policies may choose the rows of tables; else a statement of which they would is an error.
+    /// Whether `row_security` is on. If it is off, a statement that policies would filter fails instead.
     pub fn is_secured(&self) -> bool {
         self.session().settings.get("row_security").is_none_or(|on| on != "off")
     }
 
-    /// The role whose rights count, by OID.
+    /// Returns the OID of the current role, whose privileges apply.
     #[must_use]
     pub fn role(&self) -> u32 {
         self.session().role
     }
 
-    /// A role's name as this session sees it: the first superuser is called as who came by a name that is no role.
+    /// Returns a role's name as this session sees it. If the client's user name is not a role, the bootstrap superuser appears
+    /// under that name.
     pub(crate) fn role_name<'a>(&'a self, view: &'a CatalogView, oid: u32) -> Option<&'a str> {
         let session = self.session();
         if oid == SUPERUSER && session.is_unlisted && view.role_named(&session.user).is_none() {
@@ -289,13 +293,13 @@ impl SessionContext {
         view.role(oid).map(|role| role.name.as_str())
     }
 
-    /// The same for messages and `pg_get_userbyid`, which say something of those that are gone, too.
+    /// Returns a role's name for messages and `pg_get_userbyid`, or `unknown (OID=n)` if the role does not exist.
     pub fn role_shown<'a>(&'a self, view: &'a CatalogView, oid: u32) -> Cow<'a, str> {
         let name = self.role_name(view, oid).map(Cow::Borrowed);
         name.unwrap_or_else(|| format!("unknown (OID={oid})").into())
     }
 
-    /// The OID of a role by the name that it has in this session.
+    /// Returns the OID of a role, given its name as this session sees it.
     pub fn role_named(&self, view: &CatalogView, name: &str) -> SqlResult<u32> {
         let session = self.session();
         match view.role_named(name) {
@@ -308,7 +312,7 @@ impl SessionContext {
         }
     }
 
-    /// The OID of a role as statements name it; PUBLIC is none.
+    /// Resolves a role specification such as CURRENT_USER to an OID. PUBLIC is an error.
     pub fn role_meant(&self, view: &CatalogView, role: &RoleName) -> SqlResult<u32> {
         match role {
             RoleName::Name(name, _) => self.role_named(view, name),

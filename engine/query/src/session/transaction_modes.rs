@@ -1,38 +1,37 @@
-//! The modes of a transaction, and the settings that show them.
+//! Transaction modes (isolation level, read-only, deferrable), and the settings that expose them.
 
 use sextant_tables::txn::{Isolation, Transaction};
 
-/// The setting that shows the level; with `default_` before it, that of transactions to come. So are the next two.
+/// The names of the settings for the current transaction's modes. With the prefix `default_`, each applies to future transactions.
 pub(crate) const ISOLATION: &str = "transaction_isolation";
 pub(crate) const READ_ONLY: &str = "transaction_read_only";
 pub(crate) const DEFERRABLE: &str = "transaction_deferrable";
 
-/// Transaction modes that were named; `None` where not.
+/// The transaction modes that a statement specifies. Unspecified modes are `None`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct TransactionModes {
-    /// ISOLATION LEVEL.
     pub isolation: Option<IsolationLevel>,
-    /// READ ONLY (true) or READ WRITE.
+    /// `Some(true)` for READ ONLY, `Some(false)` for READ WRITE.
     pub read_only: Option<bool>,
-    /// DEFERRABLE (true) or NOT DEFERRABLE.
+    /// `Some(true)` for DEFERRABLE, `Some(false)` for NOT DEFERRABLE.
     pub deferrable: Option<bool>,
 }
 
-/// The isolation levels of SQL, as asked for.
+/// A SQL isolation level, as the client requested it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IsolationLevel {
     /// Runs as READ COMMITTED, as in PostgreSQL.
     ReadUncommitted,
-    /// The default.
+    /// One snapshot per statement. This is the default.
     ReadCommitted,
-    /// One snapshot for the transaction.
+    /// One snapshot for the whole transaction.
     RepeatableRead,
-    /// Serializable snapshots.
+    /// Serializable snapshot isolation.
     Serializable,
 }
 
 impl TransactionModes {
-    /// As settings have them; `value` gives one by its name, `transaction_isolation`.
+    /// Reads the modes from settings. `value` looks up a setting by name, such as `transaction_isolation`.
     pub fn of_settings<T: AsRef<str>>(value: impl Fn(&str) -> Option<T>) -> TransactionModes {
         let is_on = |name| value(name).map(|value| value.as_ref() == "on");
         TransactionModes {
@@ -42,7 +41,7 @@ impl TransactionModes {
         }
     }
 
-    /// Those that were named, as settings with their values.
+    /// Returns the specified modes as pairs of setting name and value.
     pub fn settings(self) -> impl Iterator<Item = (&'static str, &'static str)> {
         let word = |is_on| if is_on { "on" } else { "off" };
         let values = [
@@ -53,7 +52,7 @@ impl TransactionModes {
         values.into_iter().filter_map(|(name, value)| Some((name, value?)))
     }
 
-    /// These, and of others what these leave open.
+    /// Fills the unspecified modes from `others`.
     pub fn or(self, others: TransactionModes) -> TransactionModes {
         TransactionModes {
             isolation: self.isolation.or(others.isolation),
@@ -62,7 +61,7 @@ impl TransactionModes {
         }
     }
 
-    /// A transaction with them, which `begin` begins at a level.
+    /// Starts a transaction with these modes. `begin` creates the transaction at a given isolation level.
     pub fn begin(self, begin: impl FnOnce(Isolation) -> Transaction) -> Transaction {
         let mut txn = begin(match self.isolation {
             Some(IsolationLevel::Serializable) => Isolation::Serializable,
@@ -80,7 +79,7 @@ impl TransactionModes {
 }
 
 impl IsolationLevel {
-    /// As SHOW spells it.
+    /// Returns the level's name as SHOW displays it.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -91,7 +90,7 @@ impl IsolationLevel {
         }
     }
 
-    /// The level that a setting's value spells.
+    /// Parses the value of an isolation level setting.
     #[must_use]
     pub fn named(name: &str) -> Option<IsolationLevel> {
         use IsolationLevel as L;
@@ -100,7 +99,7 @@ impl IsolationLevel {
     }
 }
 
-/// Why a setting that shows a mode cannot get another value once its transaction has run a statement, if it is one and cannot.
+/// Returns the error message if this change of a transaction mode is not allowed after the transaction's first query.
 pub(crate) fn too_late(setting: &str, before: &str, new: &str) -> Option<&'static str> {
     let is = |name: &str| setting.eq_ignore_ascii_case(name);
     match () {
