@@ -14,12 +14,12 @@ const NUMERIC_NEGATIVE: u16 = 0x4000;
 const NUMERIC_NAN: u16 = 0xC000;
 const NUMERIC_INFINITY: u16 = 0xD000;
 const NUMERIC_MINUS_INFINITY: u16 = 0xF000;
-/// The families of addresses, as PostgreSQL numbers them.
+/// The address family codes that PostgreSQL uses for IPv4 and IPv6.
 const FAMILIES: [u8; 2] = [2, 3];
-/// In front of the text that jsonb and jsonpath are sent as.
+/// The version byte that precedes the text in the binary format of jsonb and jsonpath.
 const JSON_VERSION: u8 = 1;
 
-/// Appends the binary form of a value; NULL appends nothing: the protocol says NULL by a length.
+/// Appends the binary form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
 pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
     match datum {
         Datum::Null | Datum::Large(_) => {}
@@ -104,7 +104,7 @@ fn bad(ty: SqlType) -> SqlError {
     SqlError::new(sqlstate::INVALID_BINARY, format!("incorrect binary data format for type {}", ty.name()))
 }
 
-/// The parts of a value that is made of others.
+/// A cursor over the binary form of a value that contains other values, such as an array or a record.
 pub(crate) struct Reader<'b> {
     rest: &'b [u8],
     ty: SqlType,
@@ -129,12 +129,12 @@ impl<'b> Reader<'b> {
         Ok(i32::from_be_bytes(*head))
     }
 
-    /// A number of things.
+    /// Reads a 32-bit count and rejects negative values.
     pub(crate) fn count(&mut self) -> SqlResult<usize> {
         usize::try_from(self.int()?).map_err(|_| self.bad())
     }
 
-    /// A value behind its length; `None` for NULL.
+    /// Reads a length-prefixed value. Returns `None` for NULL.
     pub(crate) fn field(&mut self) -> SqlResult<Option<&'b [u8]>> {
         let len = self.int()?;
         if len == -1 {
@@ -319,7 +319,7 @@ mod tests {
     fn numeric_is_sent_as_postgresql_sends_it() {
         let mut out = BytesMut::new();
         encode_binary(&Datum::numeric(Numeric::parse("12345.678").unwrap()), SqlType::NUMERIC, &mut out);
-        // 1 2345 . 6780 at weight 1, scale 3
+        // 12345.678 is the base-10000 digits 1, 2345 and 6780, with weight 1 and scale 3.
         assert_eq!(&out[..], &[0, 3, 0, 1, 0, 0, 0, 3, 0, 1, 0x09, 0x29, 0x1a, 0x7c]);
     }
 

@@ -4,16 +4,15 @@ use std::fmt;
 
 use crate::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-/// A string of bits, the first in the highest bit of the first byte. Bits behind the last are zero.
+/// A bit string. The first bit is the most significant bit of the first byte, and the padding bits after the last are zero.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Bits {
-    // In this order, so that the derived order is that of SQL.
+    // The fields are in this order so that the derived `Ord` matches the SQL ordering.
     bytes: Vec<u8>,
     len: u32,
 }
 
 impl Datum {
-    /// A string of bits.
     #[must_use]
     pub fn bits(bits: Bits) -> Datum {
         Datum::Bits(std::sync::Arc::new(bits))
@@ -21,7 +20,7 @@ impl Datum {
 }
 
 impl Bits {
-    /// So many bits of these bytes; `None` if there are not as many bytes as that takes.
+    /// Creates a string of `len` bits from packed bytes. Returns `None` if the number of bytes does not match `len`.
     #[must_use]
     pub fn new(len: u32, mut bytes: Vec<u8>) -> Option<Bits> {
         if bytes.len() != (len as usize).div_ceil(8) || i32::try_from(len).is_err() {
@@ -33,7 +32,7 @@ impl Bits {
         Some(Bits { bytes, len })
     }
 
-    /// These bits.
+    /// Collects booleans into a bit string.
     pub(crate) fn of(bits: impl IntoIterator<Item = bool>) -> Bits {
         let (mut bytes, mut len) = (Vec::new(), 0u32);
         for bit in bits {
@@ -48,7 +47,7 @@ impl Bits {
         Bits { bytes, len }
     }
 
-    /// Reads `101`, `b101` or `x1F`.
+    /// Parses a bit string in binary (`101`, `b101`) or hexadecimal (`x1F`) notation.
     pub fn parse(text: &str) -> SqlResult<Bits> {
         match text.as_bytes().first() {
             Some(b'x' | b'X') => Bits::from_hex(&text[1..]),
@@ -57,7 +56,7 @@ impl Bits {
         }
     }
 
-    /// Reads `101`.
+    /// Parses binary digits, such as `101`.
     pub fn from_digits(text: &str) -> SqlResult<Bits> {
         let wrong = text.chars().find(|c| !matches!(c, '0' | '1'));
         match wrong {
@@ -66,7 +65,7 @@ impl Bits {
         }
     }
 
-    /// Reads `1F`.
+    /// Parses hexadecimal digits, such as `1F`.
     pub fn from_hex(text: &str) -> SqlResult<Bits> {
         let mut bits = Vec::with_capacity(4 * text.len());
         for c in text.chars() {
@@ -83,24 +82,24 @@ impl Bits {
         self.len
     }
 
-    /// The bits in bytes.
+    /// Returns the bits packed into bytes.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// Bit `n`, from 0; false behind the last.
+    /// Returns bit `n`, counted from 0, or false if `n` is past the end.
     pub(crate) fn get(&self, n: u32) -> bool {
         n < self.len && self.bytes[n as usize / 8] & (0x80 >> (n % 8)) != 0
     }
 
-    /// One after the other.
+    /// Iterates over the bits from left to right.
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = bool> + '_ {
         (0..self.len).map(|n| self.get(n))
     }
 
-    /// The value for a type with a length, where it is another: `bit(n)` takes n bits and `varbit(n)` at most n, unless the cast is
-    /// explicit, which cuts or adds zeros.
+    /// Coerces the value to the declared length of `ty`, and returns `None` if no change is needed. `bit(n)` requires exactly n
+    /// bits and `varbit(n)` at most n. An explicit cast truncates or pads with zeros instead of failing.
     pub(crate) fn fit(&self, ty: SqlType, explicit: bool) -> SqlResult<Option<Bits>> {
         let Some(wanted) = ty.bits() else { return Ok(None) };
         let exact = ty.oid == oids::BIT;
@@ -122,12 +121,12 @@ impl Bits {
         })
     }
 
-    /// An integer's lowest bits.
+    /// Returns the lowest `len` bits of an integer.
     pub(crate) fn of_integer(n: i64, len: u32) -> Bits {
         Bits::of((0..len).rev().map(|bit| n >> bit.min(63) & 1 != 0))
     }
 
-    /// The integer of so many bits that these are; `None` if there are more.
+    /// Converts the bits to an integer. Returns `None` if there are more than `width` bits.
     pub(crate) fn to_integer(&self, width: u32) -> Option<i64> {
         let value = self.iter().fold(0i64, |n, bit| n << 1 | i64::from(bit));
         (self.len <= width).then_some(value)

@@ -1,4 +1,4 @@
-//! Conversions between types: which there are, when they happen by themselves, and how (pg_cast).
+//! Built-in casts (`pg_cast`): which casts exist, in which context each applies, and how values are converted.
 
 use crate::datetime::convert;
 use crate::json::Json;
@@ -9,18 +9,18 @@ use crate::{
     coerce_length, decode_text, hstore, network, oids, sqlstate, text_of, trim_blanks, xid,
 };
 
-/// When a conversion may happen.
+/// The context in which a cast may be applied, like `pg_cast.castcontext`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Context {
-    /// In any expression.
+    /// The cast is applied automatically in any expression.
     Implicit,
-    /// When a value is stored in a column.
+    /// The cast is applied automatically when a value is stored in a column.
     Assignment,
-    /// Only by CAST.
+    /// The cast is applied only by an explicit CAST.
     Explicit,
 }
 
-/// Rank of the numeric types: a smaller one becomes a larger one by itself.
+/// Returns the rank of a numeric type. A type is implicitly castable to any type of higher rank.
 pub fn number_rank(oid: u32) -> Option<u8> {
     Some(match oid {
         oids::INT2 => 1,
@@ -33,7 +33,7 @@ pub fn number_rank(oid: u32) -> Option<u8> {
     })
 }
 
-/// Casts that follow from no rule below.
+/// The casts that the general rules in `context` do not cover.
 const CASTS: &[(u32, u32, Context)] = {
     use Context::{Assignment as A, Explicit as E, Implicit as I};
     &[
@@ -80,7 +80,7 @@ const CASTS: &[(u32, u32, Context)] = {
     ]
 };
 
-/// The weakest context in which `from` becomes `to`; `None` when there is no such conversion.
+/// Returns the most permissive context of the cast from `from` to `to`, or `None` if there is no such cast.
 pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     use Context as C;
     let (f, t) = (from.oid, to.oid);
@@ -112,18 +112,18 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
         (_, TypeClass::Pseudo) => None,
         (TypeClass::Composite, TypeClass::Composite) => None,
         (TypeClass::String, TypeClass::String) => {
-            // To name and "char" from text only by assignment, as there they are cut, and to citext.
+            // Casts to name and "char" can truncate, so they are assignment casts. So is the cast to citext.
             let narrow = matches!(t, oids::CHAR | oids::CITEXT) || (t == oids::NAME && f != oids::CHAR);
             Some(if narrow { C::Assignment } else { C::Implicit })
         }
-        // Everything has a text form.
+        // Every type can be cast to and from a string through its text form.
         (_, TypeClass::String) => Some(C::Assignment),
         (TypeClass::String, _) => Some(C::Explicit),
         _ => None,
     }
 }
 
-/// Converts a value that is not NULL. `explicit` cuts strings that are too long, as CAST does.
+/// Casts a non-NULL value. With `explicit`, strings that are too long are truncated, as CAST does.
 pub fn cast(
     value: &Datum,
     from: SqlType,
@@ -139,7 +139,7 @@ pub fn cast(
         (Datum::Text(s), oids::INT4) if from.oid == oids::CHAR => {
             return Ok(Datum::Int4(i32::from(char_byte(s) as i8)));
         }
-        // Its lower half.
+        // An xid is the lower 32 bits of an xid8.
         (Datum::Int8(n), oids::XID) if from.oid == oids::XID8 => Datum::Oid(xid::number(*n) as u32),
         (Datum::Array(array), oids::HSTORE) => return hstore::of_array(array),
         (Datum::Text(s), oids::JSON | oids::JSONB) if from.oid == oids::HSTORE => {
@@ -160,7 +160,7 @@ pub fn cast(
         }
         (Datum::Money(cents), oids::NUMERIC) => numeric(Numeric::from_parts((*cents).into(), 2), to)?,
         (Datum::Inet(inet), oids::CIDR) => Datum::Inet(inet.network()),
-        // As text() shows it, with all of its bits.
+        // Like text(inet), the cast always includes the netmask length.
         (Datum::Inet(_), _) if to.is_string() => Datum::text(text_of(value, SqlType::CIDR, f)),
         (Datum::MacAddr(address), oids::MACADDR8) => Datum::MacAddr8(network::to_eight(*address)),
         (Datum::MacAddr8(address), oids::MACADDR) => Datum::MacAddr(network::from_eight(*address)?),
@@ -194,7 +194,7 @@ pub fn cast(
     }
 }
 
-/// An array with each of its elements converted.
+/// Casts each element of an array.
 fn elements(
     array: &Array,
     from: SqlType,
@@ -236,7 +236,7 @@ fn from_integer(n: i64, to: SqlType) -> SqlResult<Datum> {
         oids::BIT => Datum::bits(Bits::of_integer(n, to.bits().unwrap_or(1))),
         _ if to.is_oid() => match (u32::try_from(n), i32::try_from(n)) {
             (Ok(oid), _) => Datum::Oid(oid),
-            // An int4 below zero is taken by its bits, as in PostgreSQL.
+            // A negative int4 is reinterpreted as unsigned, as in PostgreSQL.
             (_, Ok(n)) => Datum::Oid(n as u32),
             _ => return Err(SqlError::out_of_range("OID")),
         },
@@ -276,7 +276,7 @@ fn from_float(value: &Datum, to: SqlType) -> SqlResult<Datum> {
         },
         oids::NUMERIC => match value {
             Datum::Float4(f) if !f.is_finite() => numeric(Numeric::from_f64(f64::from(*f))?, to)?,
-            // Six digits are what a real is good for.
+            // A real has six significant decimal digits.
             Datum::Float4(f) => numeric(Numeric::parse(&format!("{:.5e}", f)).map(Numeric::trimmed)?, to)?,
             _ => numeric(Numeric::from_f64(f)?, to)?,
         },
@@ -295,7 +295,7 @@ fn from_numeric(n: &Numeric, to: SqlType) -> SqlResult<Datum> {
     };
     Ok(match to.oid {
         oids::INT2 | oids::INT4 | oids::INT8 => from_integer(whole()?, to)?,
-        // Its digits are read as those of a float, which tells what is out of range.
+        // Convert through text, because the float input function reports out-of-range values.
         oids::FLOAT4 | oids::FLOAT8 => decode_text(&n.to_string(), to, &Formatting::default())?,
         oids::NUMERIC => numeric(n.clone(), to)?,
         oids::MONEY => {
@@ -306,7 +306,7 @@ fn from_numeric(n: &Numeric, to: SqlType) -> SqlResult<Datum> {
     })
 }
 
-/// A boolean or a number out of jsonb.
+/// Casts a jsonb scalar to boolean or to a numeric type.
 fn from_json(json: Json<'_>, to: SqlType) -> SqlResult<Datum> {
     match json {
         Json::Bool(b) if to.oid == oids::BOOL => Ok(Datum::Bool(b)),
@@ -326,13 +326,14 @@ fn cannot(to: SqlType) -> SqlError {
     SqlError::new(sqlstate::CANNOT_COERCE, format!("cannot cast to type {}", to.name()))
 }
 
-/// The common type of several expressions (CASE, COALESCE, VALUES, UNION ...; P15 10.5), `None` when there is none.
+/// Returns the common type of the branches of CASE, COALESCE, VALUES, UNION and similar constructs (PostgreSQL 15 manual, section
+/// 10.5), or `None` if there is none.
 #[must_use]
 pub fn common_type(types: &[SqlType]) -> Option<SqlType> {
     let known: Vec<SqlType> = types.iter().copied().filter(|ty| ty.oid != oids::UNKNOWN).collect();
     let Some(first) = known.first() else { return Some(SqlType::TEXT) };
     if known.iter().all(|ty| ty.oid == first.oid) {
-        // A literal has no modifier.
+        // An untyped literal has no type modifier, so its presence drops the modifier of the result.
         let same = types.iter().all(|ty| ty.typmod == first.typmod);
         return Some(SqlType { typmod: if same { first.typmod } else { -1 }, ..*first });
     }

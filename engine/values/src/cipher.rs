@@ -1,4 +1,4 @@
-//! AES with a key of any length, as pgcrypto takes it.
+//! AES for pgcrypto, which accepts keys of any length.
 
 use aes::cipher::{BlockCipherDecrypt, BlockCipherEncrypt, KeyInit};
 use aes::{Aes128, Aes192, Aes256};
@@ -8,22 +8,22 @@ use crate::SqlError;
 pub(crate) const BLOCK_BYTES: usize = 16;
 pub(crate) type Block = [u8; BLOCK_BYTES];
 
-/// What pgcrypto says when it fails.
+/// Returns an error with the SQLSTATE that pgcrypto uses for failures.
 pub(crate) fn failed(message: impl Into<String>) -> SqlError {
     SqlError::new("39000", message)
 }
 
-/// So many bytes: cut, or filled with zeros.
+/// Truncates or zero-pads `given` to `N` bytes.
 pub(crate) fn fitted<const N: usize>(given: &[u8]) -> [u8; N] {
     std::array::from_fn(|n| given.get(n).copied().unwrap_or(0))
 }
 
-/// Exclusive or.
+/// XORs `bytes` with a block, in place.
 pub(crate) fn mix(bytes: &mut [u8], with: &Block) {
     bytes.iter_mut().zip(with).for_each(|(byte, other)| *byte ^= other);
 }
 
-/// By the bits of its key.
+/// An AES cipher with a 128-, 192- or 256-bit key.
 pub(crate) enum Aes {
     Of128(Box<Aes128>),
     Of192(Box<Aes192>),
@@ -31,7 +31,7 @@ pub(crate) enum Aes {
 }
 
 impl Aes {
-    /// The smallest that holds the key.
+    /// Creates a cipher with the smallest key size that fits `key`. The key is zero-padded, or truncated to 256 bits.
     pub(crate) fn new(key: &[u8]) -> Aes {
         match key.len() {
             ..=16 => Aes::Of128(Aes128::new(&fitted::<16>(key).into()).into()),
@@ -56,7 +56,7 @@ impl Aes {
         }
     }
 
-    /// Encrypts or decrypts in place, with cipher feedback from a block of zeros on.
+    /// Encrypts or decrypts in place in cipher feedback (CFB) mode, with an all-zero initialization vector.
     pub(crate) fn feed_back(&self, data: &mut [u8], encrypts: bool) {
         let mut stream = Block::default();
         for chunk in data.chunks_mut(BLOCK_BYTES) {

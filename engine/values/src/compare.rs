@@ -1,11 +1,11 @@
-//! The order of values.
+//! Comparison of SQL values.
 
 use std::cmp::Ordering;
 
 use super::{Datum, SqlType, json, oids};
 
-/// The order of two values of the same type (or two integers), `None` when one of them is NULL. Text is compared by the type's collation,
-/// char(n) without its trailing blanks, citext in small letters, NaN is greatest.
+/// Compares two values of the same type, or two integers of any width. Returns `None` if either is NULL. Text is compared by the
+/// type's collation, char(n) ignores trailing spaces, citext is lowercased first, and NaN sorts last.
 #[inline]
 #[must_use]
 pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
@@ -45,12 +45,12 @@ pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
         (Datum::Multirange(a), Datum::Multirange(b)) => a.compare(b),
         (Datum::Array(a), Datum::Array(b)) => a.compare(b, ty.collation),
         (Datum::Record(a), Datum::Record(b)) => a.compare(b),
-        // Integers of different sizes are compared as they are, so that an index on either side stays usable.
+        // Integers of different widths are compared without a cast, so that an index on either side stays usable.
         (a, b) => a.as_i64()?.cmp(&b.as_i64()?),
     })
 }
 
-/// Floats with NaN greatest and equal to itself, and -0 equal to 0.
+/// Compares floats as PostgreSQL does: NaN equals NaN and sorts last, and -0 equals 0.
 pub(crate) fn compare_floats(a: f64, b: f64) -> Ordering {
     match (a.is_nan(), b.is_nan()) {
         (true, true) => Ordering::Equal,
@@ -60,14 +60,14 @@ pub(crate) fn compare_floats(a: f64, b: f64) -> Ordering {
     }
 }
 
-/// A char(n) value without the blanks that pad it.
+/// Strips the trailing space padding of a char(n) value.
 #[inline]
 #[must_use]
 pub fn trim_blanks(s: &str) -> &str {
     s.trim_end_matches(' ')
 }
 
-/// A comparison.
+/// A comparison operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Comparison {
     /// `=`
@@ -85,7 +85,7 @@ pub enum Comparison {
 }
 
 impl Comparison {
-    /// Whether it is true of two values in this order.
+    /// Whether the operator is true for two values that compare as `order`.
     #[inline]
     #[must_use]
     pub fn holds(self, order: Ordering) -> bool {
@@ -99,7 +99,7 @@ impl Comparison {
         }
     }
 
-    /// The comparison with its sides exchanged.
+    /// Returns the commutator: the operator that yields the same result when the operands are swapped.
     #[must_use]
     pub fn mirrored(self) -> Comparison {
         match self {
@@ -111,14 +111,14 @@ impl Comparison {
         }
     }
 
-    /// The comparison that an operator is.
+    /// Looks up a comparison by its SQL operator symbol.
     #[must_use]
     pub fn of_symbol(symbol: &str) -> Option<Comparison> {
         use Comparison::{Eq, Ge, Gt, Le, Lt, Ne};
         [Eq, Ne, Lt, Le, Gt, Ge].into_iter().find(|comparison| comparison.symbol() == symbol)
     }
 
-    /// As it is written.
+    /// Returns the SQL operator symbol.
     #[must_use]
     pub fn symbol(self) -> &'static str {
         match self {

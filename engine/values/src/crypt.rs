@@ -1,4 +1,4 @@
-//! Passwords as `crypt` of pgcrypto hashes them: Blowfish (`$2a$`) and MD5 (`$1$`).
+//! Password hashing for pgcrypto's `crypt`: Blowfish (`$2a$`) and MD5 (`$1$`).
 
 use base64::Engine;
 use base64::alphabet::BCRYPT;
@@ -7,7 +7,7 @@ use md5::{Digest, Md5};
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Digits of both kinds of hashes and salts.
+/// The base-64 alphabet of crypt hashes and salts.
 const DIGITS: &[u8; 64] = b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 const OF_BLOWFISH: GeneralPurpose = GeneralPurpose::new(
@@ -18,24 +18,24 @@ const OF_BLOWFISH: GeneralPurpose = GeneralPurpose::new(
         .with_decode_allow_trailing_bits(true),
 );
 
-/// Rounds are two to this power. More would take half a minute.
+/// The maximum bcrypt cost, which is the base-2 logarithm of the number of rounds. A higher cost would take half a minute.
 const COST_MAX: u32 = 17;
 
 fn invalid(message: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
 }
 
-/// Hashes a password with a salt, or with a hash that has it in front. It may take seconds.
+/// Hashes a password. `salt` is a salt or an existing hash, which starts with its salt. The call can take seconds.
 ///
 /// # Errors
-/// 22023 for a salt that is none, 0A000 for one of another kind.
+/// 22023 for an invalid salt, 0A000 for a salt of an unsupported algorithm.
 pub fn crypt(password: &str, salt: &str) -> SqlResult<String> {
     if let Some(rest) = salt.strip_prefix("$1$") {
         let salt = rest.split('$').next().unwrap_or_default();
         return Ok(of_md5(password.as_bytes(), &salt.as_bytes()[..salt.len().min(8)]));
     }
     let Some(rest) = salt.strip_prefix("$2a$").or_else(|| salt.strip_prefix("$2x$")) else {
-        return Err(SqlError::unsupported("crypt with a salt that is neither of bf nor of md5"));
+        return Err(SqlError::unsupported("crypt with a salt type other than bf or md5"));
     };
     let read = || {
         let (cost, rest) = rest.split_once('$')?;
@@ -56,10 +56,10 @@ fn check_cost(cost: u32) -> SqlResult<()> {
     }
 }
 
-/// A salt of random bytes, for `crypt`.
+/// Builds a salt for `crypt` from random bytes, like `gen_salt`.
 ///
 /// # Errors
-/// 22023 for an unknown kind or number of rounds.
+/// 22023 for an unknown algorithm or an invalid number of rounds.
 pub fn salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult<String> {
     match kind {
         "bf" => {
@@ -73,12 +73,12 @@ pub fn salt(kind: &str, rounds: Option<i64>, random: &[u8; 16]) -> SqlResult<Str
             Ok(format!("$1${}", digits.collect::<String>()))
         }
         "md5" => Err(invalid("gen_salt: Incorrect number of rounds")),
-        "des" | "xdes" => Err(SqlError::unsupported(format!("a salt of {kind}")).hint("Use bf.")),
+        "des" | "xdes" => Err(SqlError::unsupported(format!("salt type {kind}")).hint("Use bf.")),
         _ => Err(invalid("gen_salt: Unknown salt algorithm")),
     }
 }
 
-/// Poul-Henning Kamp's MD5 crypt: a thousand rounds over password, salt and what came before.
+/// Computes Poul-Henning Kamp's MD5 crypt: 1,000 rounds over the password, the salt and the previous hash.
 fn of_md5(password: &[u8], salt: &[u8]) -> String {
     let mut inner = Md5::new();
     [password, salt, password].into_iter().for_each(|part| inner.update(part));
@@ -119,7 +119,7 @@ fn of_md5(password: &[u8], salt: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    /// As pgcrypto 1.3 answers.
+    /// The expected values come from pgcrypto 1.3.
     #[test]
     fn hashes_are_those_of_pgcrypto() {
         assert_eq!(crypt("x", "$1$abcdefgh$").unwrap(), "$1$abcdefgh$znAnv9M.XU2pRYfmSs46h/");

@@ -1,4 +1,4 @@
-//! One SQL value.
+//! The in-memory representation of a SQL value.
 
 use std::sync::Arc;
 
@@ -8,109 +8,93 @@ use super::{
     TimeTz, TsQuery, TsVector,
 };
 
-/// A value without its type: the plan knows the type. Strings of every kind (text, varchar, char(n), name, "char") are
-/// [`Datum::Text`]; char(n) is padded with blanks to its length once it is in memory.
+/// A SQL value. It does not carry its SQL type, which the plan supplies. All string types (text, varchar, char(n), name, "char")
+/// use [`Datum::Text`]. In memory, char(n) is padded with spaces to its declared length.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub enum Datum {
     /// NULL of any type.
     #[default]
     Null,
-    /// boolean.
+    /// A `boolean`.
     Bool(bool),
-    /// smallint.
+    /// A `smallint`.
     Int2(i16),
-    /// integer.
+    /// An `integer`.
     Int4(i32),
-    /// bigint.
+    /// A `bigint`.
     Int8(i64),
-    /// real.
+    /// A `real`.
     Float4(f32),
-    /// double precision.
+    /// A `double precision` value.
     Float8(f64),
-    /// oid and the reg* types.
+    /// An `oid` or a value of a `reg*` type.
     Oid(u32),
-    /// Any string; json, which is kept as it was written.
+    /// A value of any string type, or a `json` value, which keeps its original text.
     Text(Arc<str>),
     /// A label of an enum type.
     Enum(Arc<EnumLabel>),
-    /// bytea.
     Bytea(Arc<[u8]>),
-    /// Days since 2000-01-01.
+    /// A `date`, in days since 2000-01-01.
     Date(i32),
-    /// Microseconds since 2000-01-01 00:00, no zone.
+    /// A `timestamp` without time zone, in microseconds since 2000-01-01 00:00.
     Timestamp(i64),
-    /// Microseconds since 2000-01-01 00:00 UTC.
+    /// A `timestamptz`, in microseconds since 2000-01-01 00:00 UTC.
     TimestampTz(i64),
-    /// Microseconds since midnight.
+    /// A `time`, in microseconds since midnight.
     Time(i64),
-    /// time with time zone.
+    /// A `time with time zone`.
     TimeTz(TimeTz),
-    /// interval.
     Interval(Interval),
-    /// bit and varbit.
+    /// A `bit` or `varbit` value.
     Bits(Arc<Bits>),
-    /// money, in cents.
+    /// A `money` value, in cents.
     Money(i64),
-    /// numeric.
     Numeric(Arc<Numeric>),
-    /// uuid.
     Uuid([u8; 16]),
-    /// jsonb.
     Jsonb(Jsonb),
-    /// jsonpath.
     JsonPath(Arc<JsonPath>),
-    /// point, line, lseg, box, path, polygon, circle.
+    /// A geometric value: point, line, lseg, box, path, polygon or circle.
     Shape(Arc<Shape>),
-    /// tsvector.
     TsVector(Arc<TsVector>),
-    /// tsquery.
     TsQuery(Arc<TsQuery>),
-    /// inet and cidr.
+    /// An `inet` or `cidr` value.
     Inet(Inet),
-    /// macaddr.
     MacAddr([u8; 6]),
-    /// macaddr8.
     MacAddr8([u8; 8]),
-    /// A range.
     Range(Arc<Range>),
-    /// A multirange.
     Multirange(Arc<Multirange>),
-    /// An array.
     Array(Arc<Array>),
-    /// A row as a value.
+    /// A value of a composite type or of `record`.
     Record(Arc<Record>),
-    /// A value that lies outside its row and was not fetched. Only what changes a row and leaves this column alone
-    /// meets it; expressions do not.
+    /// A reference to an out-of-line value (like a TOAST pointer) that has not been fetched. It occurs only when a row is updated
+    /// without changing this column; expressions never see it.
     Large(LargeRef),
 }
 
 impl Datum {
-    /// A string.
     pub fn text(s: impl Into<Arc<str>>) -> Datum {
         Datum::Text(s.into())
     }
 
-    /// A numeric.
     #[must_use]
     pub fn numeric(n: Numeric) -> Datum {
         Datum::Numeric(Arc::new(n))
     }
 
-    /// True for NULL.
     #[inline]
     #[must_use]
     pub fn is_null(&self) -> bool {
         matches!(self, Datum::Null)
     }
 
-    /// True only for TRUE; NULL is not.
+    /// Whether the value is boolean TRUE. NULL counts as false.
     #[inline]
     #[must_use]
     pub fn is_true(&self) -> bool {
         matches!(self, Datum::Bool(true))
     }
 
-    /// Bytes that it keeps outside of itself, those of strings: what may be much.
+    /// Estimates the heap memory of a variable-length value, in bytes, excluding the `Datum` itself.
     #[must_use]
     pub fn string_bytes(&self) -> usize {
         match self {
@@ -131,7 +115,7 @@ impl Datum {
         }
     }
 
-    /// The string, if it is one.
+    /// Returns the string, or `None` if the datum is not text.
     #[inline]
     #[must_use]
     pub fn as_str(&self) -> Option<&str> {
@@ -141,7 +125,7 @@ impl Datum {
         }
     }
 
-    /// The number, if it is an integer or an oid.
+    /// Returns an integer or an oid as `i64`, or `None` for any other value.
     #[inline]
     #[must_use]
     pub fn as_i64(&self) -> Option<i64> {
@@ -155,13 +139,13 @@ impl Datum {
     }
 }
 
-/// Bytes of a range's bounds.
+/// Returns the heap bytes used by the bounds of a range.
 fn in_range(range: &Range) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]).flatten();
     bounds.map(Datum::string_bytes).sum()
 }
 
-/// Bytes of values within another.
+/// Returns the bytes used by the elements of an array or the fields of a record.
 fn inside(values: &[Datum]) -> usize {
     values.iter().map(|value| size_of::<Datum>() + value.string_bytes()).sum()
 }

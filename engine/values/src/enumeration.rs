@@ -1,7 +1,7 @@
 //! Values of enum types.
 //!
-//! A row keeps a label's OID, an index its [`order_key`](super::order_key): neither changes while the label is there, whatever
-//! labels are put around it and whatever it is called. A value in memory is the label itself, with its name.
+//! A row stores a label's OID, and an index stores its [`order_key`](super::order_key). Neither changes when the label is renamed
+//! or other labels are added. In memory, a value is the label itself, including its name.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,17 +13,16 @@ use super::{Datum, SqlError, SqlResult, sqlstate};
 /// A label of an enum type.
 #[derive(Clone)]
 pub struct EnumLabel {
-    /// Its OID.
+    /// The OID of the label in `pg_enum`.
     pub oid: u32,
-    /// Its place among the labels of its type.
+    /// The sort key, which orders the label among the labels of its type.
     pub key: Box<[u8]>,
-    /// That place as pg_enum shows it.
+    /// The value of `pg_enum.enumsortorder`.
     pub sort_order: f32,
-    /// Its name.
     pub name: Arc<str>,
-    /// Its type as messages spell it.
+    /// The name of the enum type, as error messages spell it.
     pub of: Arc<str>,
-    /// Added by a transaction that has not committed: it cannot be used yet.
+    /// Whether the label was added by an uncommitted transaction, in which case it cannot be used yet.
     pub fresh: bool,
 }
 
@@ -39,29 +38,29 @@ impl std::fmt::Debug for EnumLabel {
     }
 }
 
-/// Labels by OID, of all states that a type was in since the start: a plan that is older than a label meets it in rows that
-/// are read in their newest version.
+/// The labels, by OID, of every version of a type since startup. A plan that predates a label can still encounter it when it reads
+/// the newest version of a row.
 type Known = RwLock<BTreeMap<u32, Arc<EnumLabel>>>;
 
-/// An enum type in one state.
+/// One version of the definition of an enum type.
 #[derive(Debug, Clone)]
 pub struct EnumType {
     oid: u32,
     name: Arc<str>,
-    /// In order.
+    /// The labels in sort order.
     labels: Vec<Arc<EnumLabel>>,
     known: Arc<Known>,
 }
 
 impl EnumType {
-    /// A type with these labels. `name` is how messages spell it.
+    /// Creates an enum type with the given labels. `name` is the spelling used in error messages.
     #[must_use]
     pub fn new(oid: u32, name: &str, labels: Vec<EnumLabel>) -> EnumType {
         let empty = EnumType { oid, name: name.into(), labels: Vec::new(), known: Arc::default() };
         empty.with(name, labels)
     }
 
-    /// The same type with other labels, or under another name.
+    /// Returns a new version of this type with the given name and labels.
     #[must_use]
     pub fn with(&self, name: &str, mut labels: Vec<EnumLabel>) -> EnumType {
         let name: Arc<str> = name.into();
@@ -76,45 +75,44 @@ impl EnumType {
         EnumType { oid: self.oid, name, labels, known: self.known.clone() }
     }
 
-    /// The same type once its newest labels are committed.
+    /// Returns a new version of this type with all labels marked as committed.
     #[must_use]
     pub fn settled(&self) -> EnumType {
         let settled = |label: &Arc<EnumLabel>| EnumLabel { fresh: false, ..(**label).clone() };
         self.with(&self.name, self.labels.iter().map(settled).collect())
     }
 
-    /// Its OID.
     #[must_use]
     pub fn oid(&self) -> u32 {
         self.oid
     }
 
-    /// Its name as messages spell it.
+    /// Returns the type name as error messages spell it.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its labels in order.
+    /// Returns the labels in sort order.
     #[must_use]
     pub fn labels(&self) -> &[Arc<EnumLabel>] {
         &self.labels
     }
 
-    /// A label by its name.
+    /// Looks up a label by name.
     #[must_use]
     pub fn find(&self, name: &str) -> Option<&Arc<EnumLabel>> {
         self.labels.iter().find(|label| &*label.name == name)
     }
 
-    /// A label by the OID that a row has.
+    /// Looks up a label by the OID stored in a row, including labels from other versions of the type.
     #[must_use]
     pub fn label(&self, oid: u32) -> Option<Arc<EnumLabel>> {
         let own = self.labels.iter().find(|label| label.oid == oid).cloned();
         own.or_else(|| self.known.read().get(&oid).cloned())
     }
 
-    /// The value that a text stands for.
+    /// Parses a label name into a value, like `enum_in`.
     pub fn read(&self, text: &str) -> SqlResult<Datum> {
         let label = self.find(text).ok_or_else(|| {
             let message = format!("invalid input value for enum {}: \"{text}\"", self.name);
@@ -123,7 +121,7 @@ impl EnumType {
         self.usable(label)
     }
 
-    /// A label as a value; 55P04 while its addition is not committed.
+    /// Converts a label to a value. Fails with 55P04 if the transaction that added the label has not committed.
     pub fn usable(&self, label: &Arc<EnumLabel>) -> SqlResult<Datum> {
         if label.fresh {
             let message = format!("unsafe use of new value \"{}\" of enum type {}", label.name, self.name);
@@ -151,7 +149,7 @@ mod tests {
         let mut bytes = Vec::new();
         let order = KeyOrder { descending, nulls_first: false };
         key::encode(&Datum::Enum(label.clone()), SqlType::of(20_000), order, &mut bytes);
-        // What follows in a key of several columns does not count before this column.
+        // Simulate a following key column, which must not affect the order of this one.
         bytes.push(0x7f);
         bytes
     }

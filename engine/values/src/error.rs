@@ -1,12 +1,12 @@
-//! The error that a client sees: PostgreSQL's code, wording and fields.
+//! The error type reported to clients, with PostgreSQL's SQLSTATEs, wording and fields.
 
 use super::sqlstate;
 
-/// What a SQL function returns.
+/// The result of an operation that can fail with a SQL error.
 pub type SqlResult<T> = Result<T, SqlError>;
 
-/// An error of a statement, with the fields of PostgreSQL's ErrorResponse (P17 section "Error and Notice Message
-/// Fields"). Everything but code and message is optional. Boxed inside, so that a `Result` stays small.
+/// A statement error, with the fields of PostgreSQL's ErrorResponse (PostgreSQL manual, "Error and Notice Message Fields"). Only the
+/// SQLSTATE and the message are required. The fields are boxed to keep `Result` small.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {}", .0.sqlstate, .0.message)]
 pub struct SqlError(Box<Fields>);
@@ -16,27 +16,27 @@ pub struct SqlError(Box<Fields>);
 pub struct Fields {
     /// SQLSTATE, one of [`sqlstate`].
     pub sqlstate: &'static str,
-    /// What happened.
+    /// The primary error message.
     pub message: String,
-    /// More about it.
+    /// The DETAIL text.
     pub detail: Option<String>,
-    /// What to do.
+    /// The HINT text.
     pub hint: Option<String>,
-    /// Where in the statement, in characters from 1.
+    /// The error position in the statement, as a 1-based character offset.
     pub position: Option<usize>,
-    /// The schema it is about.
+    /// The name of the schema associated with the error.
     pub schema: Option<String>,
-    /// The table it is about.
+    /// The name of the table associated with the error.
     pub table: Option<String>,
-    /// The column it is about.
+    /// The name of the column associated with the error.
     pub column: Option<String>,
-    /// The data type it is about.
+    /// The name of the data type associated with the error.
     pub data_type: Option<String>,
     /// The constraint that was violated.
     pub constraint: Option<String>,
-    /// What was being done: `COPY t, line 3`.
+    /// The CONTEXT text, such as `COPY t, line 3`.
     pub context: Option<String>,
-    /// The function of PostgreSQL that reports such an error, where drivers look at it.
+    /// The name of the PostgreSQL source function that reports this error. It is set only where drivers inspect it.
     pub routine: Option<String>,
 }
 
@@ -49,7 +49,7 @@ impl std::ops::Deref for SqlError {
 
 macro_rules! setters {
     ($($name:ident: $what:literal;)*) => {
-        $(#[doc = concat!("The same error with ", $what, ".")]
+        $(#[doc = concat!("Returns the error with ", $what, ".")]
         #[must_use]
         pub fn $name(mut self, value: impl Into<String>) -> SqlError {
             self.0.$name = Some(value.into());
@@ -59,7 +59,6 @@ macro_rules! setters {
 }
 
 impl SqlError {
-    /// An error with a code and a message.
     pub fn new(sqlstate: &'static str, message: impl Into<String>) -> SqlError {
         SqlError(Box::new(Fields { sqlstate, message: message.into(), ..Fields::default() }))
     }
@@ -67,23 +66,23 @@ impl SqlError {
     setters! {
         detail: "a detail";
         hint: "a hint";
-        schema: "the schema it is about";
-        table: "the table it is about";
-        column: "the column it is about";
-        data_type: "the data type it is about";
-        constraint: "the constraint it is about";
-        context: "what was being done";
-        routine: "PostgreSQL's name for where it comes from";
+        schema: "the schema name set";
+        table: "the table name set";
+        column: "the column name set";
+        data_type: "the data type name set";
+        constraint: "the constraint name set";
+        context: "the CONTEXT text set";
+        routine: "the name of the reporting PostgreSQL routine set";
     }
 
-    /// The same error with the place in the statement, in characters from 1.
+    /// Sets the error position in the statement, as a 1-based character offset.
     #[must_use]
     pub fn position(mut self, at: usize) -> SqlError {
         self.0.position = Some(at);
         self
     }
 
-    /// The same error with one more line of what was being done, around those that it has.
+    /// Appends an outer CONTEXT line after the existing ones.
     #[must_use]
     pub fn within(mut self, line: impl AsRef<str>) -> SqlError {
         self.0.context = Some(match self.0.context.take() {
@@ -93,51 +92,51 @@ impl SqlError {
         self
     }
 
-    /// The same error without its place in a text that the client has not sent.
+    /// Clears the error position, for errors in SQL text that the client did not send.
     #[must_use]
     pub fn unplaced(mut self) -> SqlError {
         self.0.position = None;
         self
     }
 
-    /// The same without its detail.
+    /// Clears the DETAIL text.
     #[must_use]
     pub fn without_detail(mut self) -> SqlError {
         self.0.detail = None;
         self
     }
 
-    /// `0A000`.
+    /// Creates a `0A000` error: "`what` is not supported".
     pub fn unsupported(what: impl std::fmt::Display) -> SqlError {
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("{what} is not supported"))
     }
 
-    /// `42601`.
+    /// Creates a `42601` syntax error.
     pub fn syntax(message: impl Into<String>) -> SqlError {
         SqlError::new(sqlstate::SYNTAX_ERROR, message)
     }
 
-    /// `XX001`: bytes on a page that no version of this program writes.
+    /// Creates an `XX001` data corruption error, for stored bytes that no version of Sextant writes.
     pub fn corrupt(what: impl std::fmt::Display) -> SqlError {
         SqlError::new(sqlstate::DATA_CORRUPTED, format!("stored data is damaged: {what}"))
     }
 
-    /// `XX000`.
+    /// Creates an `XX000` internal error.
     pub fn internal(what: impl Into<String>) -> SqlError {
         SqlError::new(sqlstate::INTERNAL, what)
     }
 
-    /// `22003` in PostgreSQL's words for a type: "integer out of range".
+    /// Creates a `22003` error with PostgreSQL's wording, such as "integer out of range".
     pub fn out_of_range(type_name: &str) -> SqlError {
         SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, format!("{type_name} out of range"))
     }
 
-    /// `22012`.
+    /// Creates a `22012` division-by-zero error.
     pub fn division_by_zero() -> SqlError {
         SqlError::new(sqlstate::DIVISION_BY_ZERO, "division by zero")
     }
 
-    /// `22P02`: text that is no value of the type.
+    /// Creates a `22P02` error for text that is not valid input for the type.
     pub fn invalid_text(type_name: &str, text: &str) -> SqlError {
         SqlError::new(
             sqlstate::INVALID_TEXT,
@@ -145,7 +144,7 @@ impl SqlError {
         )
     }
 
-    /// True when the same transaction may succeed if the client runs it again.
+    /// Whether the transaction may succeed if the client retries it.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(

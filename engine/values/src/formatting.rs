@@ -1,11 +1,11 @@
-//! What decides beside its type how a value is written and read: settings of the session, and names in the catalog.
+//! The context for value input and output: session settings and catalog lookups.
 
 use std::sync::{Arc, LazyLock};
 
 use crate::textsearch::Configuration;
 use crate::{EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
 
-/// In which form dates are written (`DateStyle`).
+/// The output format part of `DateStyle`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum DateStyle {
     /// `2024-07-01 10:15:00`.
@@ -19,7 +19,7 @@ pub enum DateStyle {
     German,
 }
 
-/// What comes first where numbers alone are a date (`DateStyle`).
+/// The field order part of `DateStyle`, for all-numeric dates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum DateOrder {
     /// Month, day, year.
@@ -31,7 +31,7 @@ pub enum DateOrder {
     Ymd,
 }
 
-/// In which form intervals are written (`IntervalStyle`).
+/// The interval output format (`IntervalStyle`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum IntervalStyle {
     /// `1 day 02:03:04`.
@@ -45,22 +45,22 @@ pub enum IntervalStyle {
     Iso8601,
 }
 
-/// Settings of a session that say how values are written and read.
+/// The session settings that affect value input and output.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Styles {
-    /// `TimeZone`.
+    /// The `TimeZone` setting.
     pub timezone: TimeZone,
-    /// The first part of `DateStyle`.
+    /// The output format part of `DateStyle`.
     pub date_style: DateStyle,
-    /// The second part of `DateStyle`.
+    /// The field order part of `DateStyle`.
     pub date_order: DateOrder,
-    /// `IntervalStyle`.
+    /// The `IntervalStyle` setting.
     pub interval_style: IntervalStyle,
-    /// `extra_float_digits`: above 0 floats have the fewest digits that read back.
+    /// The `extra_float_digits` setting. Above 0, floats are printed with the fewest digits that round-trip.
     pub float_digits: i32,
-    /// `bytea_output = 'escape'`.
+    /// Whether `bytea_output` is `escape`.
     pub bytea_escape: bool,
-    /// The OID of `default_text_search_config`; 0 for one that is not there.
+    /// The OID of `default_text_search_config`, or 0 if that configuration does not exist.
     pub search_configuration: u32,
 }
 
@@ -79,7 +79,7 @@ impl Default for Styles {
 }
 
 impl Styles {
-    /// The settings that say them, in lower case.
+    /// The lowercase names of the settings that `Styles` tracks.
     pub const SETTINGS: [&str; 6] = [
         "timezone",
         "datestyle",
@@ -89,7 +89,7 @@ impl Styles {
         "default_text_search_config",
     ];
 
-    /// Takes over one of these, by a value that SET has accepted.
+    /// Updates one of the tracked settings from a value that SET has already validated.
     pub fn set(&mut self, name: &str, value: &str) {
         match name {
             "timezone" => self.timezone = TimeZone::parse(value).unwrap_or_default(),
@@ -125,69 +125,69 @@ impl Styles {
     }
 }
 
-/// A relation in a tree of partitions.
+/// A relation in a partition tree, as `pg_partition_tree` reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PartitionMember {
-    /// Its OID.
+    /// The OID of the relation.
     pub oid: u32,
-    /// What it is a part of.
+    /// The OID of the parent relation.
     pub parent: Option<u32>,
-    /// It is not divided.
+    /// Whether the relation is a leaf partition, that is, not itself partitioned.
     pub is_leaf: bool,
-    /// How far below the relation that was asked for.
+    /// The depth below the relation at which the lookup started.
     pub level: i32,
 }
 
-/// A right that somebody was given: an item of an access list has some.
+/// One granted privilege from an ACL item, as `aclexplode` reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RightGiven {
-    /// The OID of the role that gave it.
+    /// The OID of the grantor.
     pub by: u32,
-    /// That of the role that has it; 0 for PUBLIC.
+    /// The OID of the grantee, or 0 for PUBLIC.
     pub to: u32,
-    /// `SELECT`
+    /// The privilege name, such as `SELECT`.
     pub right: &'static str,
-    /// WITH GRANT OPTION.
+    /// Whether the privilege was granted WITH GRANT OPTION.
     pub option: bool,
 }
 
-/// What values need to know of the catalog: types that users made, and names of objects.
+/// The catalog lookups that values need: user-defined types and object names.
 pub trait TypeCatalog: Sync {
-    /// An enum type.
+    /// Looks up an enum type by OID.
     fn enum_type(&self, oid: u32) -> Option<Arc<EnumType>>;
 
-    /// The fields of a composite type.
+    /// Returns the fields of a composite type.
     fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>>;
 
-    /// A partition or partitioned relation and what it is a part of, from it up; nothing for others.
+    /// Returns a partition or partitioned table followed by its ancestors, nearest first. Empty for other relations.
     fn partition_line(&self, _oid: u32) -> Vec<u32> {
         Vec::new()
     }
 
-    /// A partition or partitioned relation with its parts; nothing for others.
+    /// Returns a partition or partitioned table with all its descendants. Empty for other relations.
     fn partition_tree(&self, _oid: u32) -> Vec<PartitionMember> {
         Vec::new()
     }
 
-    /// What an item of an access list says: `anna=r/postgres`.
+    /// Expands an ACL item such as `anna=r/postgres` into its privileges.
     fn rights_given(&self, item: &str) -> SqlResult<Vec<RightGiven>> {
-        let message = format!("an access list means nothing here: \"{item}\"");
+        let message = format!("ACL items cannot be resolved in this context: \"{item}\"");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
     }
 
-    /// How a value of regclass or its kin is written; `None` for an OID that nothing has.
+    /// Returns the output text of a regclass or other reg* value, or `None` if no object has the OID.
     fn object_name(&self, _ty: SqlType, _oid: u32) -> Option<String> {
         None
     }
 
-    /// The OID of an object by its name, as regclass and its kin read it.
+    /// Resolves an object name to its OID, as the input function of regclass or another reg* type does.
     fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
-        let message = format!("a name as type {} is not known here: \"{name}\"", ty.name());
+        let message = format!("names of type {} cannot be resolved in this context: \"{name}\"", ty.name());
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
     }
 }
 
-/// A catalog without anything in it.
+/// An empty catalog, for contexts that use only built-in types.
 #[derive(Debug, Clone, Copy)]
 pub struct NoCatalog;
 
@@ -201,7 +201,7 @@ impl TypeCatalog for NoCatalog {
     }
 }
 
-/// Some types that users made, to read values of them without the catalog.
+/// A detached set of user-defined types, for decoding their values without the catalog.
 #[derive(Debug, Clone, Default)]
 pub struct UserTypes {
     enums: Vec<Arc<EnumType>>,
@@ -209,13 +209,12 @@ pub struct UserTypes {
 }
 
 impl UserTypes {
-    /// These.
     #[must_use]
     pub fn new(enums: Vec<Arc<EnumType>>, rows: Vec<Arc<RowShape>>) -> UserTypes {
         UserTypes { enums, rows }
     }
 
-    /// Those that values of some types need: themselves, elements of arrays, fields of rows.
+    /// Collects the user-defined types among `types`, recursing into array elements and composite fields.
     pub fn needed(types: impl IntoIterator<Item = SqlType>, catalog: &dyn TypeCatalog) -> UserTypes {
         let (mut found, mut next): (UserTypes, Vec<SqlType>) =
             (UserTypes::default(), types.into_iter().collect());
@@ -246,52 +245,53 @@ impl TypeCatalog for UserTypes {
     }
 }
 
-/// See the module.
+/// The session settings and the catalog that value input and output functions use.
 #[derive(Clone, Copy)]
 pub struct Formatting<'a> {
-    /// Of the session.
+    /// The session's settings.
     pub styles: &'a Styles,
-    /// What it knows.
+    /// The catalog that resolves user-defined types and object names.
     pub catalog: &'a dyn TypeCatalog,
-    /// What 'now' and 'today' mean: when the transaction began, in microseconds since 2000-01-01 UTC. Outside of one it is the clock's time.
+    /// The transaction start time in microseconds since 2000-01-01 UTC, which defines 'now' and 'today'. `None` outside a
+    /// transaction, where the system clock is used.
     pub began: Option<i64>,
 }
 
 static PLAIN: LazyLock<Styles> = LazyLock::new(Styles::default);
 
 impl Default for Formatting<'static> {
-    /// PostgreSQL's default settings, and types of the system alone.
+    /// Uses PostgreSQL's default settings and only built-in types.
     fn default() -> Formatting<'static> {
         Formatting::of(&PLAIN)
     }
 }
 
 impl<'a> Formatting<'a> {
-    /// With types of the system alone.
+    /// Creates a context with the given settings and only built-in types.
     #[must_use]
     pub fn of(styles: &'a Styles) -> Formatting<'a> {
         Formatting { styles, catalog: &NoCatalog, began: None }
     }
 
-    /// The time that 'now' means.
+    /// Returns the timestamp that the literal 'now' denotes.
     #[must_use]
     pub fn now(&self) -> i64 {
         self.began.unwrap_or_else(now_micros)
     }
 
-    /// `TimeZone`.
+    /// Returns the session's time zone.
     #[inline]
     #[must_use]
     pub fn timezone(&self) -> &'a TimeZone {
         &self.styles.timezone
     }
 
-    /// An enum type that values are of.
+    /// Looks up an enum type, and fails if it does not exist.
     pub fn enum_type(&self, ty: SqlType) -> SqlResult<Arc<EnumType>> {
         self.catalog.enum_type(ty.oid).ok_or_else(|| unknown_type(ty))
     }
 
-    /// The fields of a composite type that values are of.
+    /// Looks up the fields of a composite type, and fails if it does not exist.
     pub fn row_shape(&self, ty: SqlType) -> SqlResult<Arc<RowShape>> {
         self.catalog.row_shape(ty.oid).ok_or_else(|| unknown_type(ty))
     }

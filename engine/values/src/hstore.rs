@@ -1,21 +1,22 @@
-//! hstore: texts by their names. A value is its text, as PostgreSQL writes it: each name once, the shortest first.
+//! The hstore type. A value is held in its canonical text form, as PostgreSQL prints it: keys are unique and sorted by length
+//! first.
 
 use bytes::{BufMut, BytesMut};
 
 use crate::json::{check, quote};
 use crate::{Array, Datum, SqlError, SqlResult, sqlstate};
 
-/// The names with their texts, `None` for NULL.
+/// The key-value pairs of an hstore. A value of `None` is NULL.
 pub type Pairs = Vec<(String, Option<String>)>;
 
-/// In order, each name once: the first counts.
+/// Sorts pairs into canonical order and removes duplicate keys, keeping the first of each.
 pub fn of_pairs(mut pairs: Pairs) -> Pairs {
     pairs.sort_by(|(a, _), (b, _)| (a.len(), a).cmp(&(b.len(), b)));
     pairs.dedup_by(|(a, _), (b, _)| a == b);
     pairs
 }
 
-/// As it is shown, and kept.
+/// Returns the canonical text form, which is used for both output and storage.
 #[must_use]
 pub fn text(pairs: &Pairs) -> String {
     let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
@@ -25,7 +26,8 @@ pub fn text(pairs: &Pairs) -> String {
     pairs.iter().map(pair).collect::<Vec<_>>().join(", ")
 }
 
-/// As an object of JSON, whose values are strings. A loose one has numbers and booleans where the texts look like them.
+/// Converts the pairs to a JSON object with string values. With `is_loose`, values that look like numbers or booleans are not
+/// quoted.
 pub(crate) fn json(pairs: &Pairs, is_loose: bool) -> String {
     let is_number = |text: &str| {
         text.starts_with(|c: char| c == '-' || c.is_ascii_digit())
@@ -48,13 +50,13 @@ pub(crate) fn json(pairs: &Pairs, is_loose: bool) -> String {
     out + "}"
 }
 
-/// A pair of two texts; 22004 for a name that is NULL.
+/// Builds a key-value pair from two text datums. A NULL key raises 22004.
 pub(crate) fn paired(name: &Datum, value: &Datum) -> SqlResult<(String, Option<String>)> {
     let null = || SqlError::new(sqlstate::NULL_NOT_ALLOWED, "null value not allowed for hstore key");
     Ok((name.as_str().ok_or_else(null)?.to_owned(), value.as_str().map(str::to_owned)))
 }
 
-/// The value of an array of names and texts in turn, or of one with two columns.
+/// Builds an hstore from an array of alternating keys and values, or from a two-column array.
 pub(crate) fn of_array(array: &Array) -> SqlResult<Datum> {
     let wrong = match &array.dims[..] {
         [one] if one.len % 2 != 0 => "array must have even number of elements",
@@ -68,10 +70,10 @@ pub(crate) fn of_array(array: &Array) -> SqlResult<Datum> {
     Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, wrong))
 }
 
-/// Reads `name => text, "name" => NULL`.
+/// Parses an hstore literal such as `key => value, "key" => NULL`.
 ///
 /// # Errors
-/// 22P02.
+/// 22P02 for invalid input.
 pub fn parse(text: &str) -> SqlResult<Pairs> {
     let bad = || SqlError::invalid_text("hstore", text);
     let (mut rest, mut pairs) = (text.trim_ascii(), Vec::new());
@@ -89,7 +91,7 @@ pub fn parse(text: &str) -> SqlResult<Pairs> {
     Ok(of_pairs(pairs))
 }
 
-/// A word, whether it has quotes, and what is behind it.
+/// Parses one key or value. Returns its text, whether it was quoted, and the remaining input.
 fn word(text: &str) -> Option<(String, bool, &str)> {
     let is_quoted = text.starts_with('"');
     let mut chars = text.char_indices();
@@ -111,7 +113,7 @@ fn word(text: &str) -> Option<(String, bool, &str)> {
     (!is_quoted && !text.is_empty()).then_some((out, false, ""))
 }
 
-/// PostgreSQL's binary form of a value that is kept as text.
+/// Appends PostgreSQL's binary form of an hstore, given its text form.
 pub fn encode(kept: &str, out: &mut BytesMut) {
     let pairs = parse(kept).unwrap_or_default();
     out.put_i32(pairs.len() as i32);
@@ -128,7 +130,7 @@ pub fn encode(kept: &str, out: &mut BytesMut) {
     }
 }
 
-/// The value that a binary form has; `None` when it is none.
+/// Decodes the binary form into the canonical text form. Returns `None` for invalid input.
 #[must_use]
 pub fn decode(mut bytes: &[u8]) -> Option<String> {
     let number = |bytes: &mut &[u8]| {

@@ -1,28 +1,28 @@
-//! Index keys: values encoded so that `memcmp` order of the bytes is the order of SQL, several columns one after the
-//! other, NULLs and DESC included.
+//! Index key encoding, in which the `memcmp` order of the bytes matches SQL order, including multiple columns, NULLs and DESC.
 //!
-//! A column is one marker byte (NULL sorts first or last; a value is 1) and the value. A value's encoding is never a
-//! proper prefix of another's of the same type, so columns can be joined; for DESC the value's bytes are inverted.
-//! Equal values have equal bytes (1.0 and 1.00, `'a'` and `'a  '` as char(n), 0 and -0), which hash aggregation uses too.
+//! Each column is a marker byte (1 for a value; lower or higher for NULL) followed by the value. No value's encoding is a proper
+//! prefix of another's of the same type, so columns can be concatenated. For DESC, the value's bytes are inverted. Equal values
+//! have equal bytes (1.0 and 1.00, 0 and -0, char(n) with different padding), which hash aggregation also relies on.
 
 use super::{Bound, Datum, Numeric, Range, SqlType, json, oids, trim_blanks};
 
-/// How one column of a key is ordered.
+/// The sort direction and NULL placement of one key column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct KeyOrder {
-    /// Greatest first.
+    /// Whether the column is sorted DESC.
     pub descending: bool,
-    /// NULLs before all values. PostgreSQL's default: NULLs are greater than all values, so first only for DESC.
+    /// Whether NULLs sort before all values. By default, PostgreSQL treats NULL as the largest value, so NULLs come first only for
+    /// DESC.
     pub nulls_first: bool,
 }
 
 const VALUE: u8 = 1;
 const NULL_FIRST: u8 = 0;
 const NULL_LAST: u8 = 2;
-/// Behind the last value of several within one.
+/// The terminator after the last element of an array, record or multirange.
 const END: u8 = 0;
 
-/// Appends a value.
+/// Appends one key column: the NULL marker, or the order-preserving encoding of the value.
 #[inline]
 pub fn encode(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
     if datum.is_null() {
@@ -39,7 +39,8 @@ pub fn encode(datum: &Datum, ty: SqlType, order: KeyOrder, out: &mut Vec<u8>) {
     }
 }
 
-/// Appends a value so that whatever is equal has equal bytes, integers of different sizes too. Not an order.
+/// Appends an encoding for equality tests: equal values have equal bytes, even integers of different widths. It does not preserve
+/// order.
 #[inline]
 pub fn encode_equal(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     match datum.as_i64() {
@@ -90,9 +91,9 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             }
             out.push(END);
         }
-        // It has no order; this is for completeness.
+        // jsonpath has no ordering, so this case exists only for completeness.
         Datum::JsonPath(path) => encode_bytes(path.to_string().as_bytes(), out),
-        // It has no order; this is for completeness.
+        // Geometric types have no ordering, so this case exists only for completeness.
         Datum::Shape(shape) => {
             let mut bytes = bytes::BytesMut::new();
             shape.encode(&mut bytes);
@@ -104,7 +105,7 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         Datum::Array(array) => {
             let element = SqlType { collation: ty.collation, ..array.element };
             array.items.iter().for_each(|item| encode(item, element, KeyOrder::default(), out));
-            // Below any element's marker, so that a shorter array comes first.
+            // The terminator sorts below any element marker, so a shorter array comes first.
             out.push(END);
             out.push(array.dims.len() as u8);
             for n in array.dims.iter().flat_map(|dim| [dim.len, dim.lower]) {
@@ -119,8 +120,8 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     }
 }
 
-/// Nothing for the empty range, else both bounds: a lower one without a value comes first, an upper one last, and one that
-/// excludes its value is just beside it.
+/// Encodes a range. The empty range sorts first and has no bounds. An infinite lower bound sorts first, an infinite upper bound
+/// last, and an exclusive bound directly next to its value.
 fn encode_range(range: &Range, out: &mut Vec<u8>) {
     let Some((lower, upper)) = &range.bounds else { return out.push(END) };
     out.push(VALUE);
@@ -136,7 +137,7 @@ fn encode_range(range: &Range, out: &mut Vec<u8>) {
     put(upper, NULL_LAST, 0);
 }
 
-/// A zero byte becomes 0 255, the end is 0 0: shorter sorts before longer.
+/// Appends a byte string with each zero byte escaped as `00 FF` and the terminator `00 00`, so that a prefix sorts first.
 pub(crate) fn encode_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.reserve(bytes.len() + 2);
     let mut rest = bytes;
@@ -169,11 +170,11 @@ pub(crate) fn encode_numeric(n: &Numeric, out: &mut Vec<u8>) {
     out.push(if negative { NEGATIVE } else { POSITIVE });
     let start = out.len();
     if n.is_infinite() {
-        // Greater than the greatest weight with any digit.
+        // Infinity sorts above the largest weight followed by any digit.
         out.extend_from_slice(&[0xff; 4]);
     } else {
         let digits = n.digits();
-        // PostgreSQL's limit keeps the weight within 16 bits.
+        // PostgreSQL's numeric limit keeps the weight within 16 bits.
         out.extend_from_slice(&((digits.weight + 0x8000) as u16).to_be_bytes());
         for group in &digits.groups {
             out.extend_from_slice(&(group + 1).to_be_bytes());
@@ -187,7 +188,7 @@ pub(crate) fn encode_numeric(n: &Numeric, out: &mut Vec<u8>) {
     }
 }
 
-/// The least byte string greater than every string that starts with `prefix`; `None` when there is none.
+/// Returns the smallest byte string that is greater than every string starting with `prefix`, or `None` if there is none.
 #[must_use]
 pub fn after_prefix(prefix: &[u8]) -> Option<Vec<u8>> {
     let last = prefix.iter().rposition(|b| *b != 0xff)?;
@@ -287,7 +288,7 @@ mod tests {
                     };
                     let (mut ka, mut kb) = (key(a, ty, order), key(b, ty, order));
                     prop_assert_eq!(ka.cmp(&kb), wanted, "{:?} {:?}", a, b);
-                    // With more columns behind it, the first still decides.
+                    // The first column must still decide the order when more columns follow.
                     if wanted != Ordering::Equal {
                         ka.push(9);
                         kb.push(3);

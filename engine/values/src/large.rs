@@ -1,39 +1,39 @@
-//! Values that are too large for their row: the row says how long they are and where they lie, or, in memory, has them
-//! behind it once they were fetched.
+//! Out-of-line storage for values too large for their row, like TOAST. The row holds a pointer with each value's length and
+//! location. In memory, fetched values are appended to the row.
 //!
 //! ```text
-//! row     the row, its large columns empty; a flag in its head says that the rest follows (`row`)
-//! values  the bytes of values that were fetched; none on disk
-//! places  18 bytes a large column, by column: u16 column, u32 length, u32 number, u64 writer, LE
-//!         (writer 0: the value is here, `number` is its offset from the row's first byte)
-//! u16 LE  how many places
+//! row       the row, with its large columns empty; a header flag marks that the rest follows (`row`)
+//! values    the bytes of the values that were fetched; none on disk
+//! pointers  18 bytes per large column, in column order: u16 column, u32 length, u32 number, u64 writer, LE
+//!           (writer 0: the value is inline, and `number` is its offset from the row's first byte)
+//! u16 LE    the number of pointers
 //! ```
 
 use std::ops::Range;
 
-/// Bytes that a row pays for a value that lies elsewhere.
+/// The size in bytes of the pointer that a row holds for each out-of-line value.
 pub const PLACE: usize = 18;
 
-/// Longest value of a column, in bytes: PostgreSQL's limit.
+/// The maximum size of a column value in bytes, as in PostgreSQL.
 pub const MAX_VALUE: usize = (1 << 30) - 1;
 
-/// The name of a large value among all that its row ever had, and its length.
+/// A pointer to an out-of-line value. It identifies the value among all versions of its row, and records its length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LargeRef {
-    /// Id of the transaction that wrote it.
+    /// The ID of the transaction that wrote the value.
     pub writer: u64,
-    /// Which of that one's large values it is.
+    /// The sequence number of the value among the large values written by that transaction.
     pub number: u32,
-    /// Bytes.
+    /// The length of the value in bytes.
     pub len: u32,
 }
 
-/// Where a large column's value is.
+/// The location of a large column's value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
-    /// In the table's tree.
+    /// The value is stored out of line, in the table's B+tree.
     Elsewhere(LargeRef),
-    /// Behind the row: a range of its bytes.
+    /// The value was fetched and appended to the row, at this byte range.
     Here(Range<usize>),
 }
 
@@ -41,13 +41,13 @@ fn take<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
     bytes.get(at..)?.first_chunk().copied()
 }
 
-/// Where the places start. `None` when these bytes are not such a row.
+/// Returns the offset of the row's pointer array, or `None` if the bytes are too short to hold one.
 fn places_at(row: &[u8]) -> Option<usize> {
     let count = usize::from(u16::from_le_bytes(*row.last_chunk()?));
     row.len().checked_sub(2 + count * PLACE)
 }
 
-/// The large columns of a row that has some, ascending. `None` when the bytes are damaged.
+/// Returns the large columns of a row that has some, with their locations, in column order. Returns `None` if the row is corrupt.
 #[must_use]
 pub fn places(row: &[u8]) -> Option<Vec<(usize, Place)>> {
     let start = places_at(row)?;
@@ -67,7 +67,7 @@ pub fn places(row: &[u8]) -> Option<Vec<(usize, Place)>> {
         .collect()
 }
 
-/// The values that a row refers to. `None` when the bytes are damaged.
+/// Returns a row's pointers to unfetched out-of-line values, or `None` if the row is corrupt.
 #[must_use]
 pub fn refs(row: &[u8]) -> Option<Vec<LargeRef>> {
     let elsewhere = |(_, place)| match place {
@@ -77,7 +77,7 @@ pub fn refs(row: &[u8]) -> Option<Vec<LargeRef>> {
     Some(places(row)?.into_iter().filter_map(elsewhere).collect())
 }
 
-/// Appends the places of a row's large columns, which ascend.
+/// Appends the pointer array and its count. `places` must be in column order.
 pub(super) fn put_places(places: &[(usize, LargeRef)], out: &mut Vec<u8>) {
     for (column, at) in places {
         put_place(*column, at.writer, at.number, at.len, out);
@@ -92,14 +92,14 @@ fn put_place(column: usize, writer: u64, number: u32, len: u32, out: &mut Vec<u8
     out.extend_from_slice(&writer.to_le_bytes());
 }
 
-/// A row whose large values are being put behind it.
+/// A builder that appends fetched out-of-line values to a row.
 pub struct Filling {
     bytes: Vec<u8>,
     places: Vec<(usize, Place)>,
 }
 
 impl Filling {
-    /// Starts with a row that has large columns. `None` when its bytes are damaged.
+    /// Starts from a row that has large columns. Returns `None` if the row is corrupt.
     #[must_use]
     pub fn new(row: &[u8]) -> Option<Filling> {
         let places = places(row)?;
@@ -107,7 +107,7 @@ impl Filling {
         Some(Filling { bytes, places })
     }
 
-    /// The columns that lie elsewhere.
+    /// Returns the columns whose values have not been fetched yet.
     #[must_use]
     pub fn missing(&self) -> Vec<(usize, LargeRef)> {
         let elsewhere = |(column, place): &(usize, Place)| match place {
@@ -117,19 +117,19 @@ impl Filling {
         self.places.iter().filter_map(elsewhere).collect()
     }
 
-    /// The bytes, to append a value to; [`Filling::filled`] says whose it was.
+    /// Returns the buffer to append a fetched value to. Call [`Filling::filled`] afterward to record its column.
     pub fn bytes(&mut self) -> &mut Vec<u8> {
         &mut self.bytes
     }
 
-    /// What is behind `start` is the column's value.
+    /// Records that the bytes from `start` to the end of the buffer are the value of `column`.
     pub fn filled(&mut self, column: usize, start: usize) {
         if let Some((_, place)) = self.places.iter_mut().find(|(c, _)| *c == column) {
             *place = Place::Here(start..self.bytes.len());
         }
     }
 
-    /// The row with what was put here.
+    /// Returns the row with the fetched values and the updated pointers.
     #[must_use]
     pub fn finish(mut self) -> Vec<u8> {
         for (column, place) in &self.places {

@@ -1,27 +1,27 @@
-//! Values: PostgreSQL's types, their text and binary forms, how they are compared and converted, what operators and functions
-//! make of them, and how rows and index keys are made of them.
+//! SQL values: PostgreSQL's types, their text and binary formats, comparison, casts, operators and functions, and the encoding of
+//! rows and index keys.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | `datum`, [`types`] | values and their types |
-//! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, `tid`, [`xid`] | values of several parts |
-//! | `range`, `network` | ranges, and addresses of hosts, networks and devices |
-//! | [`json`], `jsonpath` | json and jsonb, and paths in them |
-//! | [`geometry`], [`hstore`] | points, boxes ...; texts by their names |
+//! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, `tid`, [`xid`] | individual data types |
+//! | `range`, `network` | ranges, and network and MAC addresses |
+//! | [`json`], `jsonpath` | json, jsonb and jsonpath |
+//! | [`geometry`], [`hstore`] | geometric types and hstore |
 //! | [`textsearch`] | tsvector and tsquery |
-//! | `text`, `binary`, `formatting` | how clients write and read them |
-//! | `compare`, [`key`], [`order_key`], [`collation`] | their order, also as bytes |
-//! | [`inverted`] | keys of what is inside of them |
-//! | [`row`], `nested`, [`large`] | rows, values within values, and values that are too large for a row |
-//! | [`cast`] | conversions between types |
-//! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | what SQL can do with values |
-//! | [`password`], [`crypt`] | passwords as roles keep them, and as applications do |
-//! | `cipher`, `pgp` | AES, and OpenPGP messages under a password |
-//! | `trigrams` | how alike strings are |
-//! | `error`, [`sqlstate`] | what a client is told when it cannot |
+//! | `text`, `binary`, `formatting` | input and output in the wire formats |
+//! | `compare`, [`key`], [`order_key`], [`collation`] | comparison and sort keys |
+//! | [`inverted`] | key extraction for GIN indexes |
+//! | [`row`], `nested`, [`large`] | the storage format of rows, nested values and out-of-line values |
+//! | [`cast`] | casts |
+//! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | built-in operators and functions |
+//! | [`password`], [`crypt`] | role password verifiers, and pgcrypto's password hashing |
+//! | `cipher`, `pgp` | AES and password-based OpenPGP encryption |
+//! | `trigrams` | trigram similarity |
+//! | `error`, [`sqlstate`] | errors reported to clients |
 //!
-//! What must hold: a value that is decoded and encoded again is the same value; [`key`] order is [`compare`] order;
-//! nothing overflows silently (22003); input from a client or from disk never panics.
+//! Invariants: decoding and re-encoding a value preserves it; [`key`] order matches [`compare`] order; overflow always raises an
+//! error (22003); input from a client or from disk never causes a panic.
 
 mod array;
 mod binary;

@@ -1,19 +1,19 @@
-//! LIKE.
+//! Pattern matching for LIKE and ILIKE.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// One element of a pattern.
+/// One element of a LIKE pattern.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Part {
     Any,
     One,
     Char(char),
-    /// An escape character with nothing behind it: an error once something is compared with it.
+    /// An escape character at the end of the pattern. It raises an error only when matching reaches it.
     Dangling,
 }
 
-/// Whether `text` matches `pattern`: `%` is any string, `_` any character, `escape` takes the next one literally. The
-/// time is bounded by the product of the lengths: only the last `%` is gone back to.
+/// Whether `text` matches `pattern`, where `%` matches any string, `_` matches any character, and `escape` makes the next
+/// character literal. The matcher backtracks only to the last `%`, so its time is bounded by the product of the two lengths.
 pub fn like(text: &str, pattern: &str, escape: Option<char>, ignore_case: bool) -> SqlResult<bool> {
     let fold = |s: &str| if ignore_case { s.to_lowercase() } else { s.to_owned() };
     let text: Vec<char> = fold(text).chars().collect();

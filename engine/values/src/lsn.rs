@@ -1,22 +1,23 @@
-//! `pg_lsn`: a place in the log. Values are unsigned, and held as integers that have the same order: [`Datum::Int8`], as `bigint`.
+//! The `pg_lsn` type. An LSN is unsigned, and is held in a [`Datum::Int8`] with its top bit flipped so that it sorts like a
+//! `bigint`.
 
 use crate::{Datum, SqlError, SqlResult};
 
 const SIGN: u64 = 1 << 63;
 
-/// A place as a value.
+/// Converts an LSN to a datum.
 #[must_use]
 pub fn lsn(place: u64) -> Datum {
     Datum::Int8((place ^ SIGN).cast_signed())
 }
 
-/// The place that a value's integer stands for.
+/// Recovers the LSN from the integer held in its datum.
 #[must_use]
 pub fn place(value: i64) -> u64 {
     value.cast_unsigned() ^ SIGN
 }
 
-/// As PostgreSQL writes it: `1/9A5B3C0`.
+/// Formats an LSN as PostgreSQL does, such as `1/9A5B3C0`.
 pub(crate) fn text(value: i64) -> String {
     let place = place(value);
     format!("{:X}/{:X}", place >> 32, place & 0xffff_ffff)

@@ -1,8 +1,8 @@
-//! money: cents, written as `$1,234.56`.
+//! Input and output for the money type, which is held in cents and printed as `$1,234.56`.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Writes an amount.
+/// Formats an amount in cents, such as `$1,234.56`.
 pub(crate) fn text(cents: i64) -> String {
     let (whole, rest) = (cents.unsigned_abs() / 100, cents.unsigned_abs() % 100);
     let digits = whole.to_string();
@@ -16,7 +16,7 @@ pub(crate) fn text(cents: i64) -> String {
     format!("{}${grouped}.{rest:02}", if cents < 0 { "-" } else { "" })
 }
 
-/// Reads an amount with or without its sign, the dollar and commas; more digits than a cent has are rounded.
+/// Parses an amount into cents. The sign, the dollar symbol and commas are optional, and fractional cents are rounded.
 pub(crate) fn parse(text: &str) -> SqlResult<i64> {
     let bad = || SqlError::invalid_text("money", text);
     let bare = |s: &str| -> usize { s.len() - s.trim_start().trim_start_matches('$').trim_start().len() };

@@ -1,12 +1,12 @@
-//! Arrays, rows and ranges as a table's rows keep them. Values within them are stored as columns are: an enum's label by its OID, so that
-//! it can get another name.
+//! The storage format of arrays, composite values and ranges inside a row. Nested values are stored like columns: for example, an
+//! enum label is stored by OID, so that it can be renamed.
 //!
 //! ```text
-//! array   u8 dimensions, i32 length and i32 lower bound of each, then the elements
-//! row     u16 fields, then their values
-//! value   u32 length (all bits set: NULL), and its bytes as a column has them
-//! range   u8 flags: 1 empty, 2 and 4 the lower and the upper bound are in it; unless empty the values of both, NULL for none
-//! multirange  its ranges, each behind its length as a value
+//! array       u8 dimensions, i32 length and i32 lower bound of each, then the elements
+//! row         u16 fields, then their values
+//! value       u32 length (all bits set: NULL), then the bytes as stored in a column
+//! range       u8 flags: 1 empty, 2 lower inclusive, 4 upper inclusive; unless empty, both bound values (NULL if infinite)
+//! multirange  its ranges, each prefixed with its length like a value
 //! ```
 //! Numbers are little-endian.
 
@@ -18,7 +18,7 @@ use crate::{Array, Bound, Datum, Multirange, Range, SqlResult, SqlType, TypeCata
 
 const NULL: u32 = u32::MAX;
 
-/// About how many bytes it takes.
+/// Estimates the stored size of a value in bytes.
 pub(crate) fn size(datum: &Datum) -> usize {
     let all = |values: &[Datum]| values.iter().map(|value| 20 + size(value)).sum::<usize>();
     match datum {
@@ -35,7 +35,7 @@ fn range_size(range: &Range) -> usize {
     1 + bounds.map(|value| 20 + value.as_ref().map_or(0, size)).sum::<usize>()
 }
 
-/// Appends an array, a row or a range.
+/// Appends an array, a composite value, a range or a multirange in storage format.
 pub(crate) fn put(datum: &Datum, out: &mut Vec<u8>) {
     match datum {
         Datum::Array(array) => {
@@ -77,7 +77,7 @@ fn put_range(range: &Range, out: &mut Vec<u8>) {
     }
 }
 
-/// Reads a range or a multirange of a type.
+/// Decodes a stored range or multirange of type `ty`.
 pub(crate) fn get_range(bytes: &[u8], ty: SqlType) -> SqlResult<Datum> {
     let types = UserTypes::default();
     if let Some(element) = ty.range_element() {
@@ -110,7 +110,7 @@ fn put_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     out[start - 4..start].copy_from_slice(&len.to_le_bytes());
 }
 
-/// Reads an array or a row of a type.
+/// Decodes a stored array or composite value of type `ty`.
 pub(crate) fn get(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
     let mut rest = Rest { bytes, user_types };
     let Some(element) = ty.element() else { return rest.row(ty) };
@@ -172,7 +172,7 @@ impl Rest<'_> {
         for field in shape.fields.iter().take(count) {
             values.push(self.value(field.ty)?);
         }
-        // Fields that are younger than the row are NULL.
+        // Fields that were added to the type after the value was stored are NULL.
         values.resize(shape.fields.len(), Datum::Null);
         Ok(Datum::record(Arc::clone(&shape), values))
     }

@@ -1,7 +1,7 @@
-//! numeric: decimal numbers of any size, exact, with PostgreSQL's rules for the scale of results.
+//! The numeric type: exact arbitrary-precision decimals, with PostgreSQL's rules for result scales.
 //!
-//! A number is an unscaled integer and a display scale (digits after the point): 1.50 is 150 at scale 2 and stays
-//! "1.50".
+//! A number is an unscaled integer and a display scale (digits after the decimal point). For example, 1.50 is 150 at scale 2, and
+//! it prints as "1.50".
 
 mod digits;
 mod math;
@@ -15,13 +15,13 @@ use num_bigint::{BigInt, Sign};
 
 use super::{SqlError, SqlResult, sqlstate};
 
-/// Digits before the point that PostgreSQL allows.
+/// The maximum number of digits before the decimal point, as in PostgreSQL.
 const MAX_WHOLE_DIGITS: u64 = 131_072;
-/// Digits after the point that PostgreSQL allows.
+/// The maximum number of digits after the decimal point, as in PostgreSQL.
 const MAX_SCALE: u64 = 16_383;
-/// The least number of significant digits of a quotient.
+/// The minimum number of significant digits of a quotient.
 const MIN_SIGNIFICANT: i64 = 16;
-/// The most digits after the point of a quotient.
+/// The maximum scale of a quotient.
 const MAX_QUOTIENT_SCALE: i64 = 1000;
 
 /// A decimal number, infinity or NaN.
@@ -31,7 +31,7 @@ pub struct Numeric(Repr);
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Repr {
     Nan,
-    /// True below zero.
+    /// Negative infinity if the flag is true, otherwise positive infinity.
     Infinite(bool),
     Finite {
         unscaled: BigInt,
@@ -43,7 +43,7 @@ fn pow10(n: u32) -> BigInt {
     10u64.checked_pow(n).map_or_else(|| BigInt::from(10u8).pow(n), BigInt::from)
 }
 
-/// With so many zeros behind it.
+/// Multiplies `n` by 10 to the power of `zeros`.
 fn shifted(n: &BigInt, zeros: u32) -> Cow<'_, BigInt> {
     if zeros == 0 { Cow::Borrowed(n) } else { Cow::Owned(n * pow10(zeros)) }
 }
@@ -52,7 +52,7 @@ fn overflow() -> SqlError {
     SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, "value overflows numeric format")
 }
 
-/// n / d, rounded half away from zero.
+/// Returns `n / d`, rounded half away from zero.
 fn divide_rounded(n: &BigInt, d: &BigInt) -> BigInt {
     let quotient = n / d;
     let rest: BigInt = (n - &quotient * d) * 2;
@@ -65,24 +65,24 @@ fn divide_rounded(n: &BigInt, d: &BigInt) -> BigInt {
 }
 
 impl Numeric {
-    /// Not a number: equal to itself and greater than every number.
+    /// NaN, which equals itself and sorts after every number.
     pub const NAN: Numeric = Numeric(Repr::Nan);
-    /// Greater than every number.
+    /// Positive infinity.
     pub const INFINITY: Numeric = Numeric(Repr::Infinite(false));
-    /// Less than every number.
+    /// Negative infinity.
     pub const MINUS_INFINITY: Numeric = Numeric(Repr::Infinite(true));
 
     fn finite(unscaled: BigInt, scale: u32) -> Numeric {
         Numeric(Repr::Finite { unscaled, scale })
     }
 
-    /// An unscaled integer with a display scale: (150, 2) is 1.50.
+    /// Creates a number from an unscaled integer and a display scale: (150, 2) is 1.50.
     #[must_use]
     pub fn from_parts(unscaled: i128, scale: u32) -> Numeric {
         Numeric::finite(BigInt::from(unscaled), scale)
     }
 
-    /// The reverse, for a number whose digits fit a machine word.
+    /// Returns the unscaled integer and the scale, if the number is finite and the integer fits in an `i64`.
     #[must_use]
     pub fn small_parts(&self) -> Option<(i64, u32)> {
         match &self.0 {
@@ -91,7 +91,7 @@ impl Numeric {
         }
     }
 
-    /// Bytes that its digits take in memory.
+    /// Returns the heap bytes used by the digits.
     pub(crate) fn memory(&self) -> usize {
         match &self.0 {
             Repr::Finite { unscaled, .. } => unscaled.bits().div_ceil(8) as usize,
@@ -99,24 +99,23 @@ impl Numeric {
         }
     }
 
-    /// True for NaN.
     #[must_use]
     pub fn is_nan(&self) -> bool {
         self.0 == Repr::Nan
     }
 
-    /// True for both infinities.
+    /// Whether the value is positive or negative infinity.
     #[must_use]
     pub fn is_infinite(&self) -> bool {
         matches!(self.0, Repr::Infinite(_))
     }
 
-    /// Infinity of a sign.
+    /// Returns infinity with the given sign.
     fn infinite(negative: bool) -> Numeric {
         Numeric(Repr::Infinite(negative))
     }
 
-    /// Digits after the point.
+    /// Returns the display scale: the number of digits after the decimal point.
     #[must_use]
     pub fn scale(&self) -> u32 {
         match &self.0 {
@@ -125,7 +124,7 @@ impl Numeric {
         }
     }
 
-    /// Parses what numeric's input function takes, surrounding blanks included.
+    /// Parses the same syntax as `numeric_in`, including surrounding whitespace.
     pub fn parse(text: &str) -> SqlResult<Numeric> {
         let bad = || SqlError::invalid_text("numeric", text);
         let t = text.trim();
@@ -164,8 +163,8 @@ impl Numeric {
         })
     }
 
-    /// The shortest decimal that reads back as the same float, as PostgreSQL's cast from double precision gives for
-    /// up to 15 digits.
+    /// Converts a float, rounding to 15 significant digits and dropping trailing zeros, like PostgreSQL's cast from double
+    /// precision.
     pub fn from_f64(f: f64) -> SqlResult<Numeric> {
         if f.is_nan() {
             return Ok(Numeric::NAN);
@@ -177,7 +176,7 @@ impl Numeric {
         Ok(n.trimmed())
     }
 
-    /// Without zeros at its end behind the point.
+    /// Removes trailing fractional zeros, like `trim_scale`.
     #[must_use]
     pub fn trimmed(self) -> Numeric {
         let Repr::Finite { mut unscaled, mut scale } = self.0 else {
@@ -191,13 +190,13 @@ impl Numeric {
         Numeric::finite(unscaled, scale)
     }
 
-    /// As a float; may lose digits.
+    /// Converts to a float, which may lose precision.
     #[must_use]
     pub fn to_f64(&self) -> f64 {
         self.to_string().parse().unwrap_or(f64::NAN)
     }
 
-    /// Rounded to an integer, half away from zero; `None` for what is no number or beyond i64.
+    /// Rounds half away from zero to an `i64`. Returns `None` for NaN, infinity and out-of-range values.
     #[must_use]
     pub fn to_i64(&self) -> Option<i64> {
         match self.round(0).0 {
@@ -206,13 +205,13 @@ impl Numeric {
         }
     }
 
-    /// Rounded to so many digits after the point (before it, if negative), half away from zero.
+    /// Rounds half away from zero to `digits` decimal places. A negative count rounds to the left of the decimal point.
     #[must_use]
     pub fn round(&self, digits: i32) -> Numeric {
         self.rescaled(digits, divide_rounded)
     }
 
-    /// Cut to so many digits after the point, towards zero.
+    /// Truncates toward zero to `digits` decimal places.
     #[must_use]
     pub fn trunc(&self, digits: i32) -> Numeric {
         self.rescaled(digits, |n, d| n / d)
@@ -236,7 +235,7 @@ impl Numeric {
         }
     }
 
-    /// The largest integer that is not greater.
+    /// Returns the largest integer less than or equal to the value.
     #[must_use]
     pub fn floor(&self) -> Numeric {
         let cut = self.trunc(0);
@@ -246,13 +245,13 @@ impl Numeric {
         cut
     }
 
-    /// The smallest integer that is not less.
+    /// Returns the smallest integer greater than or equal to the value.
     #[must_use]
     pub fn ceil(&self) -> Numeric {
         self.neg().floor().neg()
     }
 
-    /// Fits the number to `numeric(precision, scale)`: rounds, and raises 22003 when too many digits are left.
+    /// Coerces the number to `numeric(precision, scale)`: rounds it, and raises 22003 if too many digits remain.
     pub fn fit(&self, precision: u16, scale: i16) -> SqlResult<Numeric> {
         if self.is_infinite() {
             let detail =
@@ -261,7 +260,7 @@ impl Numeric {
             return Err(error.detail(detail));
         }
         let rounded = self.round(i32::from(scale));
-        // With a scale below zero, zeros in front of the point count for nothing.
+        // With a negative scale, the zeros produced by rounding do not count toward the precision.
         let digits = u32::from(precision) + u32::from(scale.min(0).unsigned_abs());
         if let Repr::Finite { unscaled, .. } = &rounded.0
             && unscaled.magnitude() >= pow10(digits).magnitude()
@@ -293,7 +292,7 @@ impl Numeric {
         })
     }
 
-    /// Sum. That of infinities of both signs is NaN.
+    /// Returns the sum. Adding infinities of opposite signs yields NaN.
     #[must_use]
     pub fn add(&self, other: &Numeric) -> Numeric {
         match (&self.0, &other.0) {
@@ -305,7 +304,6 @@ impl Numeric {
         }
     }
 
-    /// Difference.
     #[must_use]
     pub fn sub(&self, other: &Numeric) -> Numeric {
         match (&self.0, &other.0) {
@@ -314,7 +312,6 @@ impl Numeric {
         }
     }
 
-    /// The negative.
     #[must_use]
     pub fn neg(&self) -> Numeric {
         match &self.0 {
@@ -324,13 +321,12 @@ impl Numeric {
         }
     }
 
-    /// The absolute value.
     #[must_use]
     pub fn abs(&self) -> Numeric {
         if self.is_negative() { self.neg() } else { self.clone() }
     }
 
-    /// Product; 22003 when it has more digits than the type allows.
+    /// Returns the product, or raises 22003 if it exceeds the type's digit limit.
     pub fn mul(&self, other: &Numeric) -> SqlResult<Numeric> {
         if self.is_infinite() || other.is_infinite() {
             let undefined = self.is_nan() || other.is_nan() || self.is_zero() || other.is_zero();
@@ -345,7 +341,7 @@ impl Numeric {
             if u64::from(*scale) > MAX_SCALE {
                 return Ok(self.round(MAX_SCALE as i32));
             }
-            // 3.33 bits a digit: cheap and a little generous.
+            // Approximate the digit limit at 3.33 bits per digit, which is cheap and slightly generous.
             if unscaled.bits() > (MAX_WHOLE_DIGITS + MAX_SCALE) * 10 / 3 {
                 return Err(overflow());
             }
@@ -353,7 +349,7 @@ impl Numeric {
         Ok(self)
     }
 
-    /// Quotient with PostgreSQL's choice of scale; 22012 for a zero divisor.
+    /// Divides, choosing the result scale as PostgreSQL does. A zero divisor raises 22012.
     pub fn div(&self, other: &Numeric) -> SqlResult<Numeric> {
         match (&self.0, &other.0) {
             (Repr::Nan, _) | (_, Repr::Nan) | (Repr::Infinite(_), Repr::Infinite(_)) => {
@@ -377,7 +373,7 @@ impl Numeric {
         }))
     }
 
-    /// Remainder with the sign of the dividend; 22012 for a zero divisor.
+    /// Returns the remainder, which has the sign of the dividend. A zero divisor raises 22012.
     pub fn rem(&self, other: &Numeric) -> SqlResult<Numeric> {
         if self.is_nan() || other.is_nan() {
             return Ok(Numeric::NAN);
@@ -398,8 +394,8 @@ impl Numeric {
         }
     }
 
-    /// `select_div_scale` of PostgreSQL: at least 16 significant digits, and no fewer than either operand shows. Counts
-    /// in its base-10000 digits.
+    /// Chooses the scale of a quotient, like PostgreSQL's `select_div_scale`: at least 16 significant digits, and no less than
+    /// either operand's scale. The estimate uses base-10000 digits.
     fn quotient_scale(&self, other: &Numeric) -> u32 {
         let (w1, f1) = self.leading();
         let (w2, f2) = other.leading();
@@ -408,13 +404,13 @@ impl Numeric {
         scale.clamp(0, MAX_QUOTIENT_SCALE) as u32
     }
 
-    /// Weight and value of the first base-10000 digit.
+    /// Returns the weight and the value of the first base-10000 digit.
     fn leading(&self) -> (i64, u16) {
         let d = self.digits();
         d.groups.first().map_or((0, 0), |first| (i64::from(d.weight), *first))
     }
 
-    /// The order of SQL: by value, whatever the scale; NaN is greatest.
+    /// Compares by value, ignoring the display scale. NaN sorts last.
     #[must_use]
     pub fn compare(&self, other: &Numeric) -> Ordering {
         let rank = |of: &Numeric| match of.0 {
@@ -435,7 +431,6 @@ impl Numeric {
         }
     }
 
-    /// True below zero.
     #[must_use]
     pub fn is_negative(&self) -> bool {
         match &self.0 {
@@ -445,7 +440,6 @@ impl Numeric {
         }
     }
 
-    /// True for zero.
     #[must_use]
     pub fn is_zero(&self) -> bool {
         matches!(&self.0, Repr::Finite { unscaled, .. } if unscaled.sign() == Sign::NoSign)

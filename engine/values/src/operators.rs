@@ -1,27 +1,27 @@
-//! Arithmetic and string operators. Nothing wraps: overflow is 22003.
+//! Arithmetic, bitwise and concatenation operators. Overflow never wraps; it raises 22003.
 
 use crate::cast::number_rank;
 use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, TypeClass, oids, sqlstate};
 
-/// A strict operator or function of one argument: not called for NULL.
+/// A strict operator or function of one argument. It is never called with NULL.
 #[derive(Debug)]
 pub struct Unary {
-    /// As it is written.
+    /// The SQL symbol or name.
     pub name: &'static str,
-    /// What it does.
+    /// The implementation.
     pub run: fn(&Datum) -> SqlResult<Datum>,
 }
 
 /// A strict operator of two arguments.
 #[derive(Debug)]
 pub struct Binary {
-    /// As it is written.
+    /// The SQL operator symbol.
     pub name: &'static str,
-    /// What it does.
+    /// The implementation.
     pub run: fn(&Datum, &Datum) -> SqlResult<Datum>,
 }
 
-/// A pair of values that the binder promises not to make.
+/// Returns the internal error for operand types that the binder should have ruled out.
 fn mismatch() -> SqlError {
     SqlError::internal("an operator was given values of types it was not bound for")
 }
@@ -79,7 +79,7 @@ integer_operator!(ADD, "+", checked_add, +, |a: &Numeric, b: &Numeric| SqlResult
 integer_operator!(SUB, "-", checked_sub, -, |a: &Numeric, b: &Numeric| SqlResult::Ok(a.sub(b)), |_, _| true);
 integer_operator!(MUL, "*", checked_mul, *, |a: &Numeric, b: &Numeric| a.mul(b), |a, b| a == 0.0 || b == 0.0);
 
-/// `/`
+/// The division operator, `/`.
 pub static DIV: Binary = Binary {
     name: "/",
     run: |a, b| {
@@ -109,7 +109,7 @@ pub static DIV: Binary = Binary {
     },
 };
 
-/// `%`
+/// The remainder operator, `%`.
 pub static REM: Binary = Binary {
     name: "%",
     run: |a, b| {
@@ -117,7 +117,7 @@ pub static REM: Binary = Binary {
             return Err(SqlError::division_by_zero());
         }
         Ok(match (a, b) {
-            // The least integer % -1 is 0, not an overflow.
+            // The minimum integer % -1 is 0, not an overflow.
             (Datum::Int2(a), Datum::Int2(b)) => Datum::Int2(a.wrapping_rem(*b)),
             (Datum::Int4(a), Datum::Int4(b)) => Datum::Int4(a.wrapping_rem(*b)),
             (Datum::Int8(a), Datum::Int8(b)) => Datum::Int8(a.wrapping_rem(*b)),
@@ -166,7 +166,7 @@ bit_operator!(BIT_AND, "&", &);
 bit_operator!(BIT_OR, "|", |);
 bit_operator!(BIT_XOR, "#", ^);
 
-/// `-` of one number.
+/// The unary minus operator.
 pub static NEG: Unary = Unary {
     name: "-",
     run: |a| {
@@ -183,7 +183,7 @@ pub static NEG: Unary = Unary {
     },
 };
 
-/// `||`
+/// The concatenation operator, `||`, for strings and bytea.
 pub static CONCAT: Binary = Binary {
     name: "||",
     run: |a, b| match (a, b) {
@@ -193,7 +193,7 @@ pub static CONCAT: Binary = Binary {
     },
 };
 
-/// The operator `symbol` for values of the type, and the type of its result.
+/// Looks up the binary operator `symbol` for operands of type `ty`.
 pub fn binary(symbol: &str, ty: SqlType) -> Option<&'static Binary> {
     let number = ty.class() == TypeClass::Number && number_rank(ty.oid).is_some();
     let integer = matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);

@@ -1,13 +1,13 @@
-//! Keys for things that are put in order by hand: between any two keys there is another, so what is put between others gets its
-//! key without theirs being changed.
+//! Fractional sort keys for manually ordered items, such as enum labels. There is a key between any two keys, so an insertion
+//! never changes existing keys.
 //!
-//! A key is a fraction in base 256 between 0 and 1 without trailing zeros, so keys are ordered as their bytes are. What is put
-//! at an end gets the next of 65,535 keys of at most two bytes; only what is put between two neighbours, again and again at the
-//! same place, makes keys longer: by a byte for about eight times.
+//! A key is a base-256 fraction between 0 and 1 without trailing zeros, so keys sort bytewise. An insertion at either end takes
+//! the next of 65,535 keys of at most two bytes. Only repeated insertion at the same position lengthens keys, by about one byte
+//! per eight insertions.
 
 const MIDDLE: u16 = 0x8000;
 
-/// The key of what is put between two neighbours; `None` for no neighbour on that side.
+/// Returns a new key between `low` and `high`. `None` means that there is no neighbor on that side.
 #[must_use]
 pub fn between(low: Option<&[u8]>, high: Option<&[u8]>) -> Vec<u8> {
     match (low, high) {
@@ -18,7 +18,7 @@ pub fn between(low: Option<&[u8]>, high: Option<&[u8]>) -> Vec<u8> {
     }
 }
 
-/// The first two bytes.
+/// Returns the first two bytes of a key as an integer, zero-padded.
 fn head(key: &[u8]) -> u16 {
     let digit = |n: usize| key.get(n).copied().unwrap_or(0);
     u16::from_be_bytes([digit(0), digit(1)])
@@ -32,7 +32,7 @@ fn short(head: u16) -> Vec<u8> {
     key
 }
 
-/// A fraction between two, or between one and 1.
+/// Returns a fraction between `low` and `high`, where a `high` of `None` means 1.
 fn middle(low: &[u8], mut high: Option<&[u8]>) -> Vec<u8> {
     let mut key = Vec::with_capacity(low.len() + 1);
     loop {
@@ -45,7 +45,7 @@ fn middle(low: &[u8], mut high: Option<&[u8]>) -> Vec<u8> {
         }
         key.push(from as u8);
         if to > from {
-            // Whatever follows is below `high`.
+            // The prefix is now below `high`, so the remaining digits have no upper bound.
             high = None;
         }
     }

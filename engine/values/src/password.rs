@@ -1,7 +1,7 @@
-//! Passwords as roles keep them: a verifier, from which nobody learns the password, in PostgreSQL's text form.
+//! Role password verifiers in PostgreSQL's text format. A verifier does not reveal the password.
 //!
-//! `SCRAM-SHA-256$4096:SALT$STORED-KEY:SERVER-KEY` (RFC 5803 without its dialect), or `md5` and 32 hexadecimal digits as
-//! PostgreSQL made them until version 13. Chance comes in as an argument.
+//! The format is `SCRAM-SHA-256$4096:SALT$STORED-KEY:SERVER-KEY` (modeled on RFC 5803), or `md5` followed by 32 hexadecimal
+//! digits, which PostgreSQL created by default until version 13. The caller supplies the random salt.
 
 use std::fmt::{self, Debug, Display, Formatter};
 
@@ -12,11 +12,12 @@ use md5::Md5;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
-/// Rounds of PBKDF2 in new verifiers: PostgreSQL's `scram_iterations`.
+/// The PBKDF2 iteration count for new verifiers, like PostgreSQL's `scram_iterations`.
 pub const ITERATIONS: u32 = 4096;
-/// Bytes of salt in new verifiers.
+/// The salt length of new verifiers, in bytes.
 pub const SALT_BYTES: usize = 16;
-/// Most rounds that a password in clear is tried with: a role that brings a verifier of its own must not keep a processor busy.
+/// The maximum iteration count for checking a cleartext password, so that a role with a self-supplied verifier cannot tie up a
+/// CPU.
 const ITERATIONS_MAX: u32 = 1_000_000;
 
 const SCRAM: &str = "SCRAM-SHA-256";
@@ -25,36 +26,35 @@ const MD5: &str = "md5";
 /// A key of SCRAM-SHA-256.
 pub type Key = [u8; 32];
 
-/// What is kept of a password.
+/// The stored form of a role's password.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Verifier {
-    /// For SCRAM-SHA-256, and for passwords in clear.
+    /// A SCRAM verifier, used for SCRAM-SHA-256 and cleartext password authentication.
     Scram(Scram),
-    /// `md5(password + user)` in hexadecimal digits, for the method `md5` and for passwords in clear.
+    /// `md5(password + user)` in hexadecimal, used for `md5` and cleartext password authentication.
     Md5(String),
 }
 
-/// What the server's side of SCRAM-SHA-256 needs to know (RFC 5802).
+/// The server-side SCRAM-SHA-256 credentials (RFC 5802).
 #[derive(Clone, PartialEq, Eq)]
 pub struct Scram {
-    /// Rounds of PBKDF2.
+    /// The PBKDF2 iteration count.
     pub iterations: u32,
-    /// What the password was salted with.
     pub salt: Vec<u8>,
-    /// `H(ClientKey)`: tells a client that knows the password.
+    /// `H(ClientKey)`, which verifies that the client knows the password.
     pub stored_key: Key,
-    /// Shows the client that the server knows it too.
+    /// The key with which the server proves its own identity to the client.
     pub server_key: Key,
 }
 
 impl Verifier {
-    /// The verifier of a new password.
+    /// Creates a SCRAM-SHA-256 verifier for a new password.
     #[must_use]
     pub fn new(password: &str, salt: [u8; SALT_BYTES]) -> Verifier {
         Verifier::Scram(Scram::new(password, salt.to_vec(), ITERATIONS))
     }
 
-    /// Reads the text form; `None` when `text` is no verifier, and so a password in clear.
+    /// Parses the text form. Returns `None` if `text` is not a verifier, which means that it is a cleartext password.
     #[must_use]
     pub fn parse(text: &str) -> Option<Verifier> {
         if let Some(digits) = text.strip_prefix(MD5)
@@ -74,7 +74,7 @@ impl Verifier {
         }))
     }
 
-    /// Whether `password`, given in clear by `user`, is the one. Takes milliseconds of a processor, by design.
+    /// Whether `password` is the correct cleartext password for `user`. By design, the check takes milliseconds of CPU time.
     #[must_use]
     pub fn admits(&self, user: &str, password: &str) -> bool {
         match self {
@@ -91,7 +91,7 @@ impl Verifier {
 }
 
 impl Display for Verifier {
-    /// The text form, which [`Verifier::parse`] reads.
+    /// Writes the text form that [`Verifier::parse`] accepts.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             Verifier::Md5(digits) => write!(f, "{MD5}{digits}"),
@@ -105,7 +105,7 @@ impl Display for Verifier {
 }
 
 impl Debug for Verifier {
-    /// Its kind alone: who has a verifier can try passwords on it.
+    /// Prints only the variant, because a leaked verifier allows offline password guessing.
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Verifier::Scram(_) => "Verifier::Scram",
@@ -122,7 +122,7 @@ impl Debug for Scram {
 
 impl Scram {
     fn new(password: &str, salt: Vec<u8>, iterations: u32) -> Scram {
-        // As PostgreSQL does: a password that SASLprep forbids counts byte by byte.
+        // As in PostgreSQL, a password that SASLprep rejects is used as raw bytes.
         let prepared = stringprep::saslprep(password);
         let password = prepared.as_deref().unwrap_or(password);
         let salted: Key = pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password.as_bytes(), &salt, iterations);
@@ -131,16 +131,16 @@ impl Scram {
     }
 }
 
-/// SHA-256: the stored key of a client key.
+/// Computes SHA-256, which derives the SCRAM StoredKey from a ClientKey.
 #[must_use]
 pub fn hash(key: &Key) -> Key {
     Sha256::digest(key).into()
 }
 
-/// HMAC-SHA-256 over `parts`, one behind the other.
+/// Computes HMAC-SHA-256 over the concatenation of `parts`.
 #[must_use]
 pub fn keyed_hash(key: &Key, parts: &[&[u8]]) -> Key {
-    // A key is filled up with zeros to a block of the hash.
+    // HMAC pads the key with zeros to the hash's block size.
     let mut block = [0; 64];
     block[..key.len()].copy_from_slice(key);
     let mut mac = Hmac::<Sha256>::new(&block.into());
@@ -148,7 +148,7 @@ pub fn keyed_hash(key: &Key, parts: &[&[u8]]) -> Key {
     mac.finalize().into_bytes().into()
 }
 
-/// MD5 over `parts`, one behind the other, in hexadecimal digits: what the method `md5` computes with.
+/// Computes the hexadecimal MD5 of the concatenation of `parts`, as `md5` authentication requires.
 #[must_use]
 pub fn md5_digits(parts: &[&[u8]]) -> String {
     let mut md5 = Md5::new();
@@ -162,7 +162,7 @@ mod tests {
 
     use super::*;
 
-    /// Made by PostgreSQL 15: `CREATE ROLE ann PASSWORD 'pencil'`.
+    /// A verifier generated by PostgreSQL 15 for `CREATE ROLE ann PASSWORD 'pencil'`.
     const BY_POSTGRES: &str = "SCRAM-SHA-256$4096:xJD1v2TlYhSimwYgKokXOg==$ihiNo563LE8RfND4ztDRC1j0W7/HZDU0cqkIn/8gnZI=:cDadvpaUcUxK33VNZTttxZ6HTmYUVmtRjZFzhFXbjNw=";
 
     #[test]
@@ -179,7 +179,8 @@ mod tests {
     fn the_keys_are_those_of_rfc_7677() {
         let salt = BASE64.decode("W22ZaJ0SNY7soEsUEjb6gQ==").unwrap();
         let scram = Scram::new("pencil", salt, 4096);
-        // From the RFC's exchange: the server signature proves the server key, see the tests of the engine's door.
+        // The keys follow from the RFC's example exchange. The engine's authentication tests check its server signature, which
+        // proves the server key.
         assert_eq!(BASE64.encode(scram.server_key), "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=");
         assert_eq!(BASE64.encode(scram.stored_key), "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=");
     }

@@ -1,4 +1,4 @@
-//! Rows as values: of a table's type, of a composite type, or made by ROW(...).
+//! Composite values: rows of a table type, of a composite type, or from a ROW(...) constructor.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -9,33 +9,31 @@ use crate::array::{compare_or_null, put_field};
 use crate::binary::Reader;
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, text_of};
 
-/// A field of a row.
+/// A field of a composite type.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowField {
-    /// Its name.
     pub name: String,
-    /// Its type.
     pub ty: SqlType,
 }
 
-/// The fields of rows of one type.
+/// The field names and types of a composite type, like PostgreSQL's `TupleDesc`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowShape {
-    /// [`SqlType::RECORD`], or a type that has a name.
+    /// The named composite type, or [`SqlType::RECORD`] for an anonymous row.
     pub ty: SqlType,
-    /// In order, dropped ones left out.
+    /// The fields in order, without dropped columns.
     pub fields: Vec<RowField>,
 }
 
 impl RowShape {
-    /// Of a row that has no type of its own: its fields are f1, f2 ...
+    /// Creates the shape of an anonymous record, whose fields are named f1, f2 and so on.
     #[must_use]
     pub fn anonymous(types: &[SqlType]) -> RowShape {
         let field = |(n, ty): (usize, &SqlType)| RowField { name: format!("f{}", n + 1), ty: *ty };
         RowShape { ty: SqlType::RECORD, fields: types.iter().enumerate().map(field).collect() }
     }
 
-    /// 42804 unless these are the columns that a statement has declared for a function's rows.
+    /// Checks that the fields match the query's column definition list for a function, and raises 42804 otherwise.
     pub fn must_be(&self, declared: &RowShape) -> SqlResult<()> {
         let (got, wanted) = (self.fields.len(), declared.fields.len());
         let mut pairs = self.fields.iter().zip(&declared.fields).enumerate();
@@ -53,17 +51,17 @@ impl RowShape {
     }
 }
 
-/// A row.
+/// A composite value.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Record {
-    /// What its values are called and of which types they are.
+    /// The names and types of the fields.
     pub shape: Arc<RowShape>,
-    /// One a field.
+    /// The field values, in the order of `shape.fields`.
     pub values: Vec<Datum>,
 }
 
 impl Record {
-    /// As btrecordcmp orders rows: field by field, NULL greatest; shorter rows first.
+    /// Compares records like `btrecordcmp`: field by field with NULL last, then by field count.
     #[must_use]
     pub fn compare(&self, other: &Record) -> Ordering {
         let fields = self.values.iter().zip(&other.values).zip(&self.shape.fields);
@@ -74,13 +72,12 @@ impl Record {
 }
 
 impl Datum {
-    /// A row.
     #[must_use]
     pub fn record(shape: Arc<RowShape>, values: Vec<Datum>) -> Datum {
         Datum::Record(Arc::new(Record { shape, values }))
     }
 
-    /// The row, if it is one.
+    /// Returns the record, or `None` if the datum is not a composite value.
     #[inline]
     #[must_use]
     pub fn as_record(&self) -> Option<&Record> {
@@ -91,7 +88,7 @@ impl Datum {
     }
 }
 
-/// Writes a row: `(1,"a b",)`, nothing for NULL.
+/// Appends the text form of a record, such as `(1,"a b",)`. A NULL field is left empty.
 pub(crate) fn write(record: &Record, f: &Formatting<'_>, out: &mut String) {
     out.push('(');
     for (n, (value, field)) in record.values.iter().zip(&record.shape.fields).enumerate() {
@@ -120,7 +117,7 @@ fn quote(text: &str, out: &mut String) {
     out.push('"');
 }
 
-/// Reads a row of a type that has a name.
+/// Parses a literal of a named composite type.
 pub(crate) fn parse(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
     if ty.oid == SqlType::RECORD.oid {
         return Err(anonymous("input"));
@@ -134,7 +131,7 @@ pub(crate) fn parse(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Da
     if !rest.trim_start().is_empty() {
         return Err(malformed("Junk after right parenthesis."));
     }
-    // `()` is a row without fields, or one with a field that is NULL.
+    // `()` is either a row without fields or a row with one NULL field.
     let count = if texts == [None] { shape.fields.len().min(1) } else { texts.len() };
     match count.cmp(&shape.fields.len()) {
         Ordering::Less => return Err(malformed("Too few columns.")),
@@ -149,7 +146,7 @@ pub(crate) fn parse(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Da
     Ok(Datum::record(shape, values))
 }
 
-/// The fields up to the closing parenthesis, and what is behind it.
+/// Parses the fields up to the closing parenthesis, and returns them with the remaining input.
 fn fields(text: &str) -> Option<(Vec<Option<String>>, &str)> {
     let (mut found, mut field, mut is_null, mut quoted) = (Vec::new(), String::new(), true, false);
     let mut chars = text.char_indices().peekable();
@@ -221,7 +218,7 @@ mod tests {
     use super::*;
     use crate::{EnumType, TypeCatalog, types::ROW_OF};
 
-    /// A catalog with one type: (a int4, b text).
+    /// A test catalog with a single composite type, (a int4, b text).
     struct One;
 
     impl TypeCatalog for One {

@@ -1,5 +1,5 @@
-//! Rows as bytes. An update of a fixed-size column changes that column's bytes and nothing else, so its redo is small;
-//! a column added later needs no rewrite, because a row says how many columns it has. [`sextant_layout::row`] defines the layout.
+//! Encoding and decoding of table rows. Updating a fixed-size column changes only that column's bytes, which keeps the redo small.
+//! Adding a column needs no table rewrite, because each row records its column count. [`sextant_layout::row`] defines the layout.
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
@@ -15,10 +15,10 @@ use super::{
 };
 use crate::TypeCatalog;
 
-/// More columns than PostgreSQL's 1600 are refused when a table is made.
+/// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
 const MAX_COLUMNS: usize = !FLAGS as usize;
 
-/// Whether some of a row's values may lie elsewhere.
+/// Whether the row has any out-of-line values.
 #[inline]
 #[must_use]
 pub fn has_large(row: &[u8]) -> bool {
@@ -35,7 +35,7 @@ fn offsets_of(types: &[SqlType]) -> RowOffsets {
     RowOffsets::new(types.iter().copied().map(fixed_len))
 }
 
-/// The bytes of one value as a row stores them, for storage outside a row.
+/// Encodes a single value as it would be stored in a row, for storage outside a row.
 #[must_use]
 pub fn stored(datum: &Datum, ty: SqlType) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -48,24 +48,24 @@ pub fn stored(datum: &Datum, ty: SqlType) -> Vec<u8> {
     bytes
 }
 
-/// Decodes what [`stored`] returned.
+/// Decodes a value that [`stored`] encoded.
 pub fn from_stored(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlResult<Datum> {
     if ty.is_fixed() { get_fixed(bytes, ty, user_types) } else { get_var(bytes, ty, user_types) }
 }
 
-/// How the rows of a table are laid out. Columns are never removed from it, only added at the end.
+/// The physical layout of a table's rows. Columns are only ever appended to it, never removed.
 #[derive(Debug, Clone)]
 pub struct RowLayout {
     types: Vec<SqlType>,
-    /// What a row that is older than a column has there.
+    /// For each column, its value in rows written before the column was added (like `attmissingval`).
     missing: Vec<Datum>,
     places: RowOffsets,
-    /// The types among those that users made, and those within them.
+    /// The user-defined types that the columns use, including nested ones.
     user_types: Arc<UserTypes>,
 }
 
 impl RowLayout {
-    /// The layout for columns with these types, and the value of each in rows that were written before it was added.
+    /// Creates a layout from each column's type and its value in rows written before the column was added.
     #[must_use]
     pub fn new(columns: impl IntoIterator<Item = (SqlType, Datum)>) -> RowLayout {
         let (types, missing): (Vec<_>, Vec<_>) = columns.into_iter().unzip();
@@ -73,35 +73,34 @@ impl RowLayout {
         RowLayout { types, missing, places, user_types: Arc::default() }
     }
 
-    /// The same layout with what users made of its types.
+    /// Returns the layout with the user-defined types needed to decode its columns.
     #[must_use]
     pub fn with_user_types(self, user_types: UserTypes) -> RowLayout {
         RowLayout { user_types: Arc::new(user_types), ..self }
     }
 
-    /// The offsets in rows that have all columns.
+    /// Returns the column offsets for rows that have all columns.
     #[inline]
     #[must_use]
     pub fn offsets(&self) -> &RowOffsets {
         &self.places
     }
 
-    /// The type of a column.
     #[inline]
     #[must_use]
     pub fn column_type(&self, column: usize) -> SqlType {
         self.types[column]
     }
 
-    /// The number of columns.
+    /// Returns the number of columns.
     #[inline]
     #[must_use]
     pub fn width(&self) -> usize {
         self.types.len()
     }
 
-    /// Which columns' values have to go elsewhere for the row to take no more than `limit` bytes: the longest first, and
-    /// no more than it takes.
+    /// Chooses the columns to move out of line so that the row fits in `limit` bytes. It takes the longest values first, and only
+    /// as many as needed.
     #[must_use]
     pub fn too_large(&self, row: &[Datum], limit: usize) -> Vec<usize> {
         let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty));
@@ -124,7 +123,7 @@ impl RowLayout {
         moved
     }
 
-    /// A variable column's bytes as a row has them.
+    /// Returns the stored bytes of a variable-length column.
     #[must_use]
     pub fn bytes_of<'d>(&self, column: usize, datum: &'d Datum) -> Cow<'d, [u8]> {
         match datum {
@@ -140,17 +139,17 @@ impl RowLayout {
         }
     }
 
-    /// Whether a variable column's bytes are more than `limit`.
+    /// Whether the stored form of a variable-length column exceeds `limit` bytes.
     #[must_use]
     pub fn is_longer(&self, column: usize, datum: &Datum, limit: usize) -> bool {
         match datum {
             Datum::Large(at) => at.len as usize > limit,
-            // What is counted first is never less than what there is.
+            // The estimate is an upper bound, so the value is encoded only if the estimate exceeds the limit.
             _ => var_size(datum, self.types[column]) > limit && self.bytes_of(column, datum).len() > limit,
         }
     }
 
-    /// Appends the bytes of a row, which has a value of the right type for each column, or says where it is.
+    /// Appends the encoded row. `row` must have a value of the right type, or an out-of-line pointer, for each column.
     pub fn encode(&self, row: &[Datum], out: &mut Vec<u8>) -> SqlResult<()> {
         if row.len() != self.types.len() || row.len() > MAX_COLUMNS {
             return Err(SqlError::internal("a row does not fit its table's layout"));
@@ -191,12 +190,12 @@ impl RowLayout {
 
     /// Opens a row for reading its columns.
     pub fn read<'a>(&'a self, bytes: &'a [u8]) -> SqlResult<RowReader<'a>> {
-        let flags = header(bytes).ok_or_else(|| SqlError::corrupt("a row shorter than its header"))?;
+        let flags = header(bytes).ok_or_else(|| SqlError::corrupt("row is shorter than its header"))?;
         let count = usize::from(flags & !FLAGS);
         if count > self.types.len() {
-            return Err(SqlError::corrupt("a row with more columns than its table"));
+            return Err(SqlError::corrupt("row has more columns than its table"));
         }
-        // Offsets depend on the number of columns, so an older row has its own.
+        // Offsets depend on the column count, so a row that predates added columns needs its own.
         let older = (count < self.types.len()).then(|| offsets_of(&self.types[..count]));
         let large = match flags & LARGE {
             0 => Vec::new(),
@@ -221,7 +220,7 @@ impl RowLayout {
     }
 }
 
-/// One row being read.
+/// A reader that decodes individual columns of one row.
 pub struct RowReader<'a> {
     layout: &'a RowLayout,
     bytes: &'a [u8],
@@ -231,11 +230,11 @@ pub struct RowReader<'a> {
 }
 
 pub(crate) fn damaged() -> SqlError {
-    SqlError::corrupt("a row whose columns do not fit its bytes")
+    SqlError::corrupt("row contents do not match its column layout")
 }
 
 impl RowReader<'_> {
-    /// The value of column `n`, from 0; [`Datum::Large`] when it lies elsewhere and was not fetched.
+    /// Decodes column `n` (0-based). Returns [`Datum::Large`] for an out-of-line value that has not been fetched.
     pub fn get(&self, n: usize) -> SqlResult<Datum> {
         let places = self.older.as_ref().unwrap_or(&self.layout.places);
         let Some(slot) = places.slots.get(n) else {
@@ -271,7 +270,7 @@ fn var_size(datum: &Datum, ty: SqlType) -> usize {
         Datum::Jsonb(json) => json.bytes().len(),
         Datum::JsonPath(path) => path.to_string().len(),
         Datum::TsQuery(query) => query.order().len(),
-        // Generous: it only decides on wide offsets.
+        // These sizes are overestimates, which at worst cause wide offsets to be used.
         Datum::Shape(shape) => shape.memory(),
         Datum::TsVector(vector) => vector.memory(),
         Datum::Numeric(n) => 8 + 2 * n.digits().groups.len(),
@@ -346,7 +345,7 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
         _ if ty.is_enum() => {
             let label =
                 user_types.enum_type(ty.oid).and_then(|of| of.label(u32::from_le_bytes(head(bytes).ok()?)));
-            let unknown = || SqlError::corrupt("a label that its enum type does not have");
+            let unknown = || SqlError::corrupt("row refers to an unknown enum label");
             Datum::Enum(label.ok_or_else(unknown)?)
         }
         _ => return Err(damaged()),
@@ -358,7 +357,7 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         Datum::Text(s) if ty.is_padded() => out.extend_from_slice(trim_blanks(s).as_bytes()),
         Datum::Text(s) => out.extend_from_slice(s.as_bytes()),
         Datum::Bytea(b) => out.extend_from_slice(b),
-        // A place of a row.
+        // A tid is the only `Int8` datum that is stored as a variable-length column.
         Datum::Int8(n) => out.extend_from_slice(&n.to_le_bytes()),
         Datum::Jsonb(json) => out.extend_from_slice(json.bytes()),
         Datum::JsonPath(path) => out.extend_from_slice(path.to_string().as_bytes()),

@@ -1,4 +1,4 @@
-//! Values as text: what the simple protocol, COPY, literals and casts read and write.
+//! Text input and output of values, as used by the simple query protocol, COPY, literals and casts.
 
 use std::fmt::Write;
 
@@ -10,10 +10,10 @@ use super::{
     range, record, sqlstate, tid, uuid, xid,
 };
 
-/// Appends the text form of a value. NULL appends nothing: the protocol says NULL by a length.
+/// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
 pub fn encode_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>, out: &mut BytesMut) {
     match datum {
-        // The two that results are full of, without a String between.
+        // Strings and integers dominate query results, so write them without an intermediate `String`.
         Datum::Text(s) => out.put_slice(s.as_bytes()),
         Datum::Int4(n) => put_integer(i64::from(*n), out),
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => put_integer(*n, out),
@@ -39,7 +39,7 @@ fn put_integer(n: i64, out: &mut BytesMut) {
     out.put_slice(&digits[at..]);
 }
 
-/// The text form as a string; empty for NULL.
+/// Returns the text form of a value, or an empty string for NULL.
 #[must_use]
 pub fn text_of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
     let mut s = String::new();
@@ -100,7 +100,7 @@ pub fn text_of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
     s
 }
 
-/// The name of what an OID is of, where the type shows that.
+/// Formats an OID: as the object's name for reg* types, and as a number otherwise.
 fn oid_text(oid: u32, ty: SqlType, f: &Formatting<'_>) -> String {
     match ty.is_named_oid() {
         true if oid == 0 && !ty.is_operator() => "-".to_owned(),
@@ -109,7 +109,7 @@ fn oid_text(oid: u32, ty: SqlType, f: &Formatting<'_>) -> String {
     }
 }
 
-/// A float in so many significant digits, as C's `%.*g` writes it (`extra_float_digits` of 0 and below).
+/// Formats a float with `digits` significant digits, like C's `%.*g`. This applies when `extra_float_digits` is 0 or less.
 fn rounded_text(f: f64, digits: i32) -> String {
     let digits = digits.max(1);
     let scientific = || {
@@ -124,7 +124,7 @@ fn rounded_text(f: f64, digits: i32) -> String {
     float_text(f, scientific, digits)
 }
 
-/// Bytes as `bytea_output = 'escape'` writes them: printable ASCII as it is, others as three octal digits.
+/// Formats bytes for `bytea_output = 'escape'`: printable ASCII as is, and other bytes as three-digit octal escapes.
 pub(crate) fn escaped_bytes(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len());
     for &byte in bytes {
@@ -139,7 +139,7 @@ pub(crate) fn escaped_bytes(bytes: &[u8]) -> String {
     text
 }
 
-/// A value of type "char", which is one byte: what is not ASCII is written as a backslash and three octal digits.
+/// Converts a byte to a `"char"` value. A non-ASCII byte is held as a backslash and three octal digits.
 pub(crate) fn char_of_byte(byte: u8) -> Datum {
     Datum::text(match byte {
         0 => String::new(),
@@ -148,7 +148,7 @@ pub(crate) fn char_of_byte(byte: u8) -> Datum {
     })
 }
 
-/// The byte that a value of type "char" is, or a string becomes: its first, or that of `\101`.
+/// Returns the byte of a `"char"` value or string: the decoded octal escape, such as `\101`, or else the first byte.
 pub(crate) fn char_byte(text: &str) -> u8 {
     match text.as_bytes() {
         [b'\\', high @ b'0'..=b'3', middle @ b'0'..=b'7', low @ b'0'..=b'7'] => {
@@ -159,8 +159,8 @@ pub(crate) fn char_byte(text: &str) -> u8 {
     }
 }
 
-/// Shortest digits that read back, plain between 1e-4 and 10^digits, else with an exponent of at least two digits
-/// (PostgreSQL since 12, extra_float_digits = 1).
+/// Formats a float from its digits in scientific notation. As in PostgreSQL 12 and later, values from 1e-4 up to 10^`plain_digits`
+/// are written in plain notation, and others with an exponent of at least two digits.
 fn float_text(f: f64, scientific: impl Fn() -> String, plain_digits: i32) -> String {
     if f.is_nan() {
         return "NaN".to_owned();
@@ -247,7 +247,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Dat
     })
 }
 
-/// Arrays, rows, and what only the catalog can tell.
+/// Parses the types that `decode_text` does not handle directly: arrays, ranges, records, enums and reg* types.
 fn of_catalog(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
     if let Some(element) = ty.element() {
         if ty.is_vector() {
@@ -276,7 +276,7 @@ fn of_catalog(text: &str, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Datum> {
     }
 }
 
-/// The longest prefix of at most so many bytes that ends at a character.
+/// Truncates `text` to at most `bytes` bytes, at a character boundary.
 fn truncated(text: &str, bytes: usize) -> &str {
     let mut end = text.len().min(bytes);
     while !text.is_char_boundary(end) {
@@ -285,9 +285,9 @@ fn truncated(text: &str, bytes: usize) -> &str {
     &text[..end]
 }
 
-/// Applies the length of `varchar(n)` and `char(n)`: pads char(n) with blanks; what is too long loses blanks at its
-/// end, else it is 22001, unless the cast is explicit, which cuts (SQL:2016 6.13). Rounds to the digits of
-/// `timestamp(n)`. Other types are left alone.
+/// Applies the type modifier of `ty` to a value. `char(n)` is padded with spaces. A string that is too long for `varchar(n)` or
+/// `char(n)` loses trailing spaces and otherwise raises 22001, unless the cast is explicit, which truncates (SQL:2016 6.13).
+/// Times, intervals, numerics and bit strings are coerced to their declared precision or length. Other types are unchanged.
 pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Datum> {
     if let Some(digits) = ty.second_digits() {
         return Ok(match datum {
@@ -334,12 +334,12 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
     Ok(datum)
 }
 
-/// The number of characters; most strings need no counting.
+/// Counts characters, with a fast path for ASCII strings.
 fn characters(s: &str) -> usize {
     if s.is_ascii() { s.len() } else { s.chars().count() }
 }
 
-/// A string with so many blanks behind it.
+/// Appends `blanks` spaces to a string.
 fn padded(s: &str, blanks: usize) -> String {
     const BLANKS: &str = "                                ";
     let mut padded = String::with_capacity(s.len() + blanks);
@@ -350,7 +350,7 @@ fn padded(s: &str, blanks: usize) -> String {
     padded
 }
 
-/// A string as char(n) is stored, without its trailing blanks, as it is shown: with them.
+/// Restores the trailing padding of a char(n) value, which is stored without it.
 pub(crate) fn pad_stored(stored: &str, ty: SqlType) -> Datum {
     let count = characters(stored);
     match ty.max_characters() {
@@ -391,7 +391,7 @@ fn parse_integer<T: TryFrom<i64>>(text: &str, type_name: &str) -> SqlResult<T> {
 fn parse_oid(text: &str) -> SqlResult<u32> {
     let n: i64 = parse_integer(text, "oid")?;
     let wrapped = i32::try_from(n).ok().map(|n| n as u32);
-    // oidin takes negative numbers of 32 bits, as strtoul does.
+    // Like oidin, which uses strtoul, accept negative 32-bit numbers.
     u32::try_from(n).ok().or(wrapped).ok_or_else(|| {
         SqlError::new(
             sqlstate::NUMERIC_OUT_OF_RANGE,
@@ -424,7 +424,7 @@ fn names_infinity(text: &str) -> bool {
     text.to_ascii_lowercase().contains("inf")
 }
 
-/// True if the digits before an exponent are not all zero: a zero result then is an underflow.
+/// Whether the mantissa has a nonzero digit, in which case a zero result means underflow.
 fn has_digits(text: &str) -> bool {
     let mantissa = text.split(['e', 'E']).next().unwrap_or(text);
     mantissa.bytes().any(|b| (b'1'..=b'9').contains(&b))

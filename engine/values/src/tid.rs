@@ -1,16 +1,16 @@
-//! `tid`: the place of a row in its table, which is its number there. It is written as PostgreSQL does, as a block and a place in it;
-//! here a block is so many numbers in a row.
+//! The `tid` type, which holds a row's number within its table. It is written as a block and an offset, as in PostgreSQL, where a
+//! block is a run of 128 consecutive row numbers.
 
 use crate::{SqlError, SqlResult};
 
 const ROWS: i64 = 128;
 
-/// Block and place, from 1, of a row.
+/// Splits a row number into a block number and a 1-based offset.
 pub(crate) fn parts(row: i64) -> (u32, u16) {
     ((row / ROWS) as u32, (row % ROWS) as u16 + 1)
 }
 
-/// The row at a place; -1 where there can be none.
+/// Converts a block number and an offset to a row number, or to -1 if the offset is out of range.
 pub(crate) fn of(block: u32, offset: u16) -> i64 {
     match i64::from(offset) {
         offset @ 1..=ROWS => i64::from(block) * ROWS + offset - 1,
@@ -18,12 +18,12 @@ pub(crate) fn of(block: u32, offset: u16) -> i64 {
     }
 }
 
-/// Reads `(0,1)`.
+/// Parses a tid literal such as `(0,1)`.
 pub(crate) fn parse(text: &str) -> SqlResult<i64> {
     let parts = || text.trim().strip_prefix('(')?.strip_suffix(')')?.split_once(',');
     let read = || {
         let (block, offset) = parts()?;
-        // Blocks are read as C reads them: -1 is the last one.
+        // As in PostgreSQL's C code, a negative block number wraps around, so -1 is the last block.
         let block: i64 = block.trim().parse().ok()?;
         let block = u32::try_from(block).ok().or_else(|| i32::try_from(block).ok().map(|n| n as u32))?;
         Some(of(block, offset.trim().parse().ok()?))

@@ -1,7 +1,7 @@
-//! Trigrams: the three-letter pieces of words, by which strings are alike (`pg_trgm`). Each word counts with two blanks before it and
-//! one behind it; case does not count.
+//! Trigram extraction and similarity, as in `pg_trgm`. Each word is lowercased and padded with two leading spaces and one trailing
+//! space.
 
-/// The trigrams of a text in order, as often as they come.
+/// Returns the trigrams of a text in order of occurrence, including duplicates.
 pub(crate) fn ordered(text: &str) -> Vec<String> {
     let mut all = Vec::new();
     let lower = text.to_lowercase();
@@ -16,7 +16,7 @@ fn push(padded: &str, out: &mut Vec<String>) {
     out.extend(chars.windows(3).map(|three| three.iter().collect::<String>()));
 }
 
-/// Each once, in the order of their bytes.
+/// Returns the distinct trigrams of a text, sorted bytewise.
 pub(crate) fn of(text: &str) -> Vec<String> {
     let mut all = ordered(text);
     all.sort_unstable();
@@ -24,7 +24,7 @@ pub(crate) fn of(text: &str) -> Vec<String> {
     all
 }
 
-/// How alike two texts are, from 0 to 1.
+/// Returns the trigram similarity of two texts, from 0 to 1.
 #[must_use]
 pub fn similarity(a: &str, b: &str) -> f32 {
     let (a, b) = (of(a), of(b));
@@ -39,12 +39,13 @@ fn ratio(common: usize, a: usize, b: usize) -> f32 {
     }
 }
 
-/// How alike a text is to the part of another one that is most like it: any part, or one of whole words.
+/// Returns the greatest similarity between `a` and any extent of `b` (`word_similarity`). With `whole_words`, extents must align
+/// with word boundaries (`strict_word_similarity`).
 #[must_use]
 pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
     let wanted = of(a);
     let all = ordered(b);
-    // A word's first trigram begins with two blanks.
+    // The first trigram of a word starts with two spaces.
     let starts = |n: usize| !whole_words || all[n].starts_with("  ");
     let ends = |n: usize| !whole_words || all.get(n + 1).is_none_or(|next| next.starts_with("  "));
     let is_wanted: Vec<bool> = all.iter().map(|one| wanted.binary_search(one).is_ok()).collect();
@@ -59,7 +60,7 @@ pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
             if ends(last) && (whole_words || is_wanted[last]) {
                 best = best.max(ratio(common, wanted.len(), seen.len()));
             }
-            // However it goes on, it becomes no better.
+            // Extending the extent further cannot improve the result.
             if wanted.len() as f32 / seen.len() as f32 <= best {
                 break;
             }
@@ -68,10 +69,10 @@ pub fn similarity_to_part(a: &str, b: &str, whole_words: bool) -> f32 {
     best
 }
 
-/// The trigrams that every text has that is LIKE a pattern.
+/// Returns the trigrams that every text matching a LIKE pattern must contain.
 pub(crate) fn of_pattern(pattern: &str) -> Vec<String> {
     let (mut all, mut word) = (Vec::new(), String::new());
-    // Where the text before a word is known, it has a start.
+    // A word gets its leading padding only if no wildcard directly precedes it.
     let mut is_start = true;
     let mut chars = pattern.chars();
     let mut end = |word: &mut String, is_start: bool, is_end: bool| {
@@ -111,7 +112,7 @@ pub(crate) fn of_pattern(pattern: &str) -> Vec<String> {
 mod tests {
     use super::*;
 
-    /// As pg_trgm 1.6 answers.
+    /// The expected results come from pg_trgm 1.6.
     #[test]
     fn likeness_is_that_of_pg_trgm() {
         assert_eq!(of("Cat"), ["  c", " ca", "at ", "cat"]);

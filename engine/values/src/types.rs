@@ -1,73 +1,71 @@
-//! Types by PostgreSQL's object identifiers, names and modifiers.
+//! SQL types, identified by PostgreSQL's OIDs, names and type modifiers.
 //!
-//! Of a type that a user made the OID says what it is, so that no catalog has to be asked:
+//! The OID of a user-defined type encodes its kind, so no catalog lookup is needed:
 //!
 //! | OID | type |
 //! | --- | --- |
-//! | from [`FIRST_USER_OID`] on | an enum type |
-//! | the OID of a relation + [`ROW_OF`] | the relation's rows, or a composite type |
-//! | any of these + [`ARRAY_OF`] | arrays of it |
+//! | [`FIRST_USER_OID`] and above | an enum type |
+//! | the OID of a relation + [`ROW_OF`] | the relation's row type, or a composite type |
+//! | any of these + [`ARRAY_OF`] | the corresponding array type |
 //!
-//! A value of a domain has the type below.
+//! A value of a domain has the domain's base type.
 
 use crate::{Collation, IntervalFields, TextOrder};
 
-/// OIDs from here on are those of objects that users made.
+/// The first OID of user-defined objects, like PostgreSQL's `FirstNormalObjectId`.
 pub const FIRST_USER_OID: u32 = 16_384;
-/// Added to a relation's OID: the type of its rows.
+/// The offset added to a relation's OID to form the OID of its row type.
 pub const ROW_OF: u32 = 1 << 29;
-/// Added to the OID of a type that a user made: the type of arrays of it.
+/// The offset added to a user-defined type's OID to form the OID of its array type.
 pub const ARRAY_OF: u32 = 1 << 30;
 
-/// A type with its modifier, which holds the length limit of `varchar(n)` and `char(n)` (n + 4, as PostgreSQL has it)
-/// and precision and scale of `numeric(p, s)`; -1 says there is none. An array has the modifier and the collation of its elements.
+/// A SQL type with its modifier and collation. The modifier holds the length limit of `varchar(n)` and `char(n)` (as n + 4, like
+/// PostgreSQL) or the precision and scale of `numeric(p, s)`, and is -1 if there is none. An array type has the modifier and
+/// collation of its elements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SqlType {
-    /// One of [`oids`], or that of a type that a user made.
+    /// The type OID: one of [`oids`], or the OID of a user-defined type.
     pub oid: u32,
-    /// The modifier, -1 for none.
+    /// The type modifier, or -1 for none.
     pub typmod: i32,
-    /// What orders its text, if it has any.
+    /// The collation, which matters only for collatable types.
     pub collation: Collation,
 }
 
-/// What a type is for the rules of implicit conversion (`pg_type.typcategory`).
+/// The type category (`pg_type.typcategory`), which guides implicit conversion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TypeClass {
-    /// bool.
     Boolean,
-    /// The integers, floats, numeric and oid.
+    /// The integer types, floats, numeric and oid.
     Number,
-    /// text, varchar, char(n), name.
+    /// The string types: text, varchar, char(n) and name.
     String,
     /// Dates, times and timestamps.
     DateTime,
-    /// interval.
+    /// The interval type.
     Timespan,
-    /// bit and varbit.
+    /// The bit and varbit types.
     BitString,
-    /// inet and cidr.
+    /// The inet and cidr types.
     Network,
-    /// Ranges.
+    /// Range and multirange types.
     Range,
-    /// An enum type.
     Enum,
-    /// Arrays.
     Array,
-    /// Rows with a type of their own.
+    /// Named composite types, including the row types of tables.
     Composite,
-    /// What only declarations of functions have: anyelement, record ...
+    /// Pseudo-types, such as anyelement and record, which appear only in function signatures.
     Pseudo,
-    /// A literal whose type is still open.
+    /// The type of a literal whose actual type is not yet resolved.
     Unknown,
-    /// point, box and their kin.
+    /// The geometric types, such as point and box.
     Geometric,
-    /// bytea, uuid, json and the rest.
+    /// All other types, such as bytea, uuid and json.
     Other,
 }
 
 impl TypeClass {
-    /// As pg_type has it.
+    /// Returns the category letter shown in `pg_type.typcategory`.
     #[must_use]
     pub fn letter(self) -> &'static str {
         match self {
@@ -90,27 +88,27 @@ impl TypeClass {
     }
 }
 
-/// A type of the system, and the type of arrays of it.
+/// The description of a built-in type and its array type.
 struct Known {
     oid: u32,
-    /// In pg_type.
+    /// The name in `pg_type.typname`.
     name: &'static str,
     array_name: &'static str,
-    /// As format_type() spells it.
+    /// The name that format_type() prints.
     spelled: &'static str,
     array_spelled: &'static str,
-    /// pg_type.typlen.
+    /// The value of `pg_type.typlen`.
     len: i16,
     class: TypeClass,
-    /// pg_type.typispreferred: other types of the class become this one before others.
+    /// The value of `pg_type.typispreferred`: whether this is the preferred conversion target in its category.
     preferred: bool,
-    /// 0 for none.
+    /// The OID of the array type, or 0 if there is none.
     array: u32,
 }
 
 macro_rules! types {
     ($($name:ident = $oid:literal $called:literal $spelled:literal $len:literal $class:ident $preferred:literal [$array:literal];)*) => {
-        /// The type OIDs of `pg_type.dat` that Sextant knows.
+        /// The OIDs of the built-in types that Sextant supports, from `pg_type.dat`.
         pub mod oids {
             $(#[doc = concat!("`", $called, "`.")] pub const $name: u32 = $oid;)*
         }
@@ -228,7 +226,7 @@ types! {
     ANYCOMPATIBLEMULTIRANGE = 4538 "anycompatiblemultirange" "anycompatiblemultirange" -1 Pseudo false [0];
 }
 
-/// Places of the system's types in `KNOWN` by their OID, from 1; those of their arrays have the top bit.
+/// Maps a built-in type's OID to its 1-based index in `KNOWN`. The top bit is set for array types.
 static PLACES: [u8; 6200] = {
     let mut places = [0; 6200];
     let mut n = 0;
@@ -242,7 +240,7 @@ static PLACES: [u8; 6200] = {
     places
 };
 
-/// The system's type with an OID, and whether it is the array type of what is found.
+/// Looks up a built-in type by OID. The flag is true if the OID is that of the entry's array type.
 #[inline]
 fn known(oid: u32) -> Option<(&'static Known, bool)> {
     let place = *PLACES.get(oid as usize)?;
@@ -251,29 +249,29 @@ fn known(oid: u32) -> Option<(&'static Known, bool)> {
 }
 
 impl SqlType {
-    /// `text[]`.
+    /// The type `text[]`.
     pub const TEXT_ARRAY: SqlType = SqlType::of(1009);
 
-    /// A type by its OID, without a modifier.
+    /// Returns the type with the given OID and no modifier.
     #[inline]
     #[must_use]
     pub const fn of(oid: u32) -> SqlType {
         SqlType { oid, typmod: -1, collation: Collation::NONE }
     }
 
-    /// A type of the system by its OID, if Sextant knows it.
+    /// Returns the built-in type with the given OID, if Sextant supports it.
     #[must_use]
     pub fn from_oid(oid: u32) -> Option<SqlType> {
         known(oid).map(|_| SqlType::of(oid))
     }
 
-    /// The same, or rows or arrays of what a user made.
+    /// Like [`SqlType::from_oid`], but also accepts the OIDs of user-defined composite and array types.
     #[must_use]
     pub fn from_stored_oid(oid: u32) -> Option<SqlType> {
         SqlType::from_oid(oid).or((ROW_OF..2 * ARRAY_OF).contains(&oid).then_some(SqlType::of(oid)))
     }
 
-    /// A type by the name that pg_type has for it (`int4`, `bpchar`, `_int4` ...).
+    /// Looks up a built-in type by its `pg_type` name, such as `int4`, `bpchar` or `_int4`.
     #[must_use]
     pub fn from_name(name: &str) -> Option<SqlType> {
         let by_name = |k: &&Known| k.name == name || (k.array != 0 && k.array_name == name);
@@ -281,27 +279,27 @@ impl SqlType {
         Some(SqlType::of(if found.name == name { found.oid } else { found.array }))
     }
 
-    /// Every type of the system and its name, for pg_type.
+    /// Iterates over all built-in types with their `pg_type` names.
     pub fn all() -> impl Iterator<Item = (SqlType, &'static str)> {
         let arrays = KNOWN.iter().filter(|k| k.array != 0).map(|k| (SqlType::of(k.array), k.array_name));
         KNOWN.iter().map(|k| (SqlType::of(k.oid), k.name)).chain(arrays)
     }
 
-    /// The same type without a modifier.
+    /// Returns the type without its modifier.
     #[inline]
     #[must_use]
     pub const fn plain(self) -> SqlType {
         SqlType { typmod: -1, ..self }
     }
 
-    /// Whether a collation means anything for it: text, and arrays of it.
+    /// Whether the type supports collations, as string types and their arrays do.
     #[must_use]
     pub fn is_collatable(self) -> bool {
         self.oid != oids::CHAR && self.class() == TypeClass::String
             || self.element().is_some_and(SqlType::is_collatable)
     }
 
-    /// The same type with another collation, if it has one.
+    /// Returns the type with the given collation. A non-collatable type is returned unchanged.
     #[must_use]
     pub fn with_collation(self, collation: Collation) -> SqlType {
         if collation == self.collation || !self.is_collatable() {
@@ -311,7 +309,8 @@ impl SqlType {
         }
     }
 
-    /// The type by which equal values are told from others: the same, unless that is as easily seen by their bytes.
+    /// Returns the type to use for equality tests. A deterministic collation is dropped, because a byte comparison has the same
+    /// result.
     #[inline]
     #[must_use]
     pub fn told_apart(self) -> SqlType {
@@ -321,21 +320,21 @@ impl SqlType {
         }
     }
 
-    /// Whether values that are equal in the order of one are so in that of the other.
+    /// Whether the collations of both types have the same notion of equality.
     #[must_use]
     pub fn tells_apart_as(self, other: SqlType) -> bool {
         let (own, other) = (self.collation.order, other.collation.order);
         own == other || (own.is_deterministic() && other.is_deterministic())
     }
 
-    /// What orders its text.
+    /// Returns the sort order of the type's collation.
     #[inline]
     #[must_use]
     pub fn text_order(self) -> TextOrder {
         self.collation.order
     }
 
-    /// The type of arrays of it; `None` for arrays themselves and for what has none.
+    /// Returns the array type with this element type, or `None` if this is an array or has no array type.
     #[must_use]
     pub fn array(self) -> Option<SqlType> {
         let oid = match known(self.oid) {
@@ -346,7 +345,7 @@ impl SqlType {
         Some(SqlType { oid, ..self })
     }
 
-    /// The type of an array's elements.
+    /// Returns the element type, or `None` if this is not an array type.
     #[must_use]
     pub fn element(self) -> Option<SqlType> {
         let oid = match known(self.oid) {
@@ -359,32 +358,32 @@ impl SqlType {
         Some(SqlType { oid, ..self })
     }
 
-    /// True for the arrays that are written without braces and count from 0.
+    /// Whether this is int2vector or oidvector, which are 0-based arrays written without braces.
     #[must_use]
     pub fn is_vector(self) -> bool {
         matches!(self.oid, oids::INT2VECTOR | oids::OIDVECTOR)
     }
 
-    /// True for arrays.
     #[inline]
     #[must_use]
     pub fn is_array(self) -> bool {
         self.element().is_some()
     }
 
-    /// `varchar(n)` and `char(n)` with n characters.
+    /// Returns the type with the length modifier of `varchar(n)` or `char(n)`.
     #[must_use]
     pub fn with_length(self, characters: u32) -> SqlType {
         SqlType { typmod: i32::try_from(characters).map_or(i32::MAX, |n| n.saturating_add(4)), ..self }
     }
 
-    /// `numeric(precision, scale)`, packed as PostgreSQL packs it: a scale below zero has eleven bits.
+    /// Returns the type with the modifier of `numeric(precision, scale)`. As in PostgreSQL, the scale is packed as a signed 11-bit
+    /// field.
     #[must_use]
     pub fn with_precision(self, precision: u16, scale: i16) -> SqlType {
         SqlType { typmod: ((i32::from(precision) << 16) | (i32::from(scale) & 0x7ff)) + 4, ..self }
     }
 
-    /// The limit of `varchar(n)` and `char(n)` in characters.
+    /// Returns the length limit of `varchar(n)` or `char(n)`, in characters.
     #[must_use]
     pub fn max_characters(self) -> Option<usize> {
         match self.oid {
@@ -400,7 +399,7 @@ impl SqlType {
         self.oid == oids::BPCHAR && self.typmod >= 0
     }
 
-    /// Precision and scale of `numeric(p, s)`.
+    /// Returns the precision and scale of `numeric(p, s)`.
     #[must_use]
     pub fn precision(self) -> Option<(u16, i16)> {
         if self.oid != oids::NUMERIC || self.typmod < 4 {
@@ -411,13 +410,13 @@ impl SqlType {
         Some((((packed >> 16) & 0xffff) as u16, scale as i16))
     }
 
-    /// `timestamp(digits)`, `time(digits)` and their kin; more than six digits are cut to six.
+    /// Returns the type with a fractional-second precision, as in `timestamp(digits)`. The precision is capped at 6.
     #[must_use]
     pub fn with_second_digits(self, digits: u64) -> SqlType {
         SqlType { typmod: digits.min(6) as i32, ..self }
     }
 
-    /// Digits of a second that `timestamp(n)`, `time(n)` and their kin keep.
+    /// Returns the fractional-second precision of a time or timestamp type, if it has one.
     #[must_use]
     pub fn second_digits(self) -> Option<u32> {
         match self.oid {
@@ -428,7 +427,7 @@ impl SqlType {
         }
     }
 
-    /// The number of bits of `bit(n)`, and the most of `varbit(n)`.
+    /// Returns the length of `bit(n)`, or the maximum length of `varbit(n)`.
     #[must_use]
     pub fn bits(self) -> Option<u32> {
         match self.oid {
@@ -437,40 +436,40 @@ impl SqlType {
         }
     }
 
-    /// True for the enum types, all of which users made. Of a domain values have the type below.
+    /// Whether this is an enum type. Domains share the OID range but do not occur here, because their values have the base type.
     #[inline]
     #[must_use]
     pub fn is_enum(self) -> bool {
         (FIRST_USER_OID..ROW_OF).contains(&self.oid)
     }
 
-    /// True for the rows of a relation, and for composite types.
+    /// Whether this is a named composite type, including the row type of a relation.
     #[inline]
     #[must_use]
     pub fn is_composite(self) -> bool {
         (ROW_OF..ARRAY_OF).contains(&self.oid)
     }
 
-    /// True for rows of any type.
+    /// Whether this is a composite type or `record`.
     #[inline]
     #[must_use]
     pub fn is_row(self) -> bool {
         self.oid == oids::RECORD || self.is_composite()
     }
 
-    /// True for oid, the types that show an OID by a name, and numbers of transactions and commands.
+    /// Whether values are held as an OID, which is true of oid, xid, cid and the reg* types.
     #[must_use]
     pub fn is_oid(self) -> bool {
         matches!(self.oid, oids::OID | oids::XID | oids::CID) || self.is_named_oid()
     }
 
-    /// True for the two types that say which transactions are seen.
+    /// Whether this is `pg_snapshot` or `txid_snapshot`.
     #[must_use]
     pub fn is_snapshot(self) -> bool {
         matches!(self.oid, oids::PG_SNAPSHOT | oids::TXID_SNAPSHOT)
     }
 
-    /// True for regclass and its kin, which show an OID by a name.
+    /// Whether this is regclass or another reg* type, which displays an OID as a name.
     #[must_use]
     pub fn is_named_oid(self) -> bool {
         matches!(
@@ -488,13 +487,13 @@ impl SqlType {
         )
     }
 
-    /// True for regoper and regoperator: `-` is a name to them.
+    /// Whether this is regoper or regoperator, for which `-` is an operator name rather than OID 0.
     #[must_use]
     pub fn is_operator(self) -> bool {
         matches!(self.oid, oids::REGOPER | oids::REGOPERATOR)
     }
 
-    /// `pg_type.typlen`: bytes of a value, -1 when that varies (RowDescription wants it).
+    /// Returns `pg_type.typlen`, as needed for RowDescription: the size of a value in bytes, or -1 if it varies.
     #[inline]
     #[must_use]
     #[allow(clippy::len_without_is_empty, reason = "it is the size of a value, not of a collection")]
@@ -506,7 +505,7 @@ impl SqlType {
         }
     }
 
-    /// True for a type whose values all have the same stored size.
+    /// Whether the type is stored as a fixed-size column.
     #[inline]
     #[must_use]
     pub fn is_fixed(self) -> bool {
@@ -515,7 +514,7 @@ impl SqlType {
             && self.len() > 0
     }
 
-    /// The class for conversions.
+    /// Returns the type category.
     #[must_use]
     pub fn class(self) -> TypeClass {
         match known(self.oid) {
@@ -527,13 +526,13 @@ impl SqlType {
         }
     }
 
-    /// Whether others of its class become this type before any other.
+    /// Whether this is the preferred type of its category (`pg_type.typispreferred`).
     #[must_use]
     pub fn is_preferred(self) -> bool {
         known(self.oid).is_some_and(|(of, is_array)| of.preferred && !is_array)
     }
 
-    /// As `pg_type.typname` has it.
+    /// Returns the name in `pg_type.typname`, such as `int4`.
     #[must_use]
     pub fn catalog_name(self) -> &'static str {
         match known(self.oid) {
@@ -543,7 +542,7 @@ impl SqlType {
         }
     }
 
-    /// As error messages and format_type() without a modifier spell it: `integer`.
+    /// Returns the name without a modifier, as in error messages and format_type(), such as `integer`.
     #[must_use]
     pub fn name(self) -> &'static str {
         match known(self.oid) {
@@ -553,7 +552,7 @@ impl SqlType {
         }
     }
 
-    /// As format_type() spells it, with the modifier: `character(84)`.
+    /// Returns the name with its modifier, as format_type() does, such as `character(84)`.
     #[must_use]
     pub fn spelled(self) -> String {
         if let Some(element) = self.element() {
@@ -578,19 +577,19 @@ impl SqlType {
         }
     }
 
-    /// True for text, varchar, char(n), name and "char".
+    /// Whether this is a string type, such as text, varchar, char(n), name or "char".
     #[must_use]
     pub fn is_string(self) -> bool {
         self.class() == TypeClass::String
     }
 
-    /// True for strings that are not compared by their bytes: blanks at the end, or the case of letters, count for nothing.
+    /// Whether this is char(n) or citext, whose comparison ignores trailing spaces or letter case.
     #[must_use]
     pub fn is_loose_string(self) -> bool {
         matches!(self.oid, oids::BPCHAR | oids::CITEXT)
     }
 
-    /// Whether its values can be compared: json and some others have no equality.
+    /// Whether the type supports comparison. json and some other types have no equality operator.
     #[must_use]
     pub fn is_comparable(self) -> bool {
         match self.element() {

@@ -1,8 +1,8 @@
-//! uuid.
+//! Text input and output for the uuid type.
 
 use crate::{SqlError, SqlResult};
 
-/// Reads 32 hexadecimal digits, with a hyphen behind any group of four, perhaps in braces.
+/// Parses 32 hexadecimal digits, with an optional hyphen after any group of four and optional surrounding braces.
 pub(crate) fn parse(text: &str) -> SqlResult<[u8; 16]> {
     read(text).ok_or_else(|| SqlError::invalid_text("uuid", text))
 }
@@ -24,7 +24,7 @@ fn read(text: &str) -> Option<[u8; 16]> {
     rest.is_empty().then_some(uuid)
 }
 
-/// Writes it in lower case, with four hyphens.
+/// Appends a UUID in the standard form: lowercase, with four hyphens.
 pub(crate) fn write(uuid: &[u8; 16], out: &mut String) {
     for (n, byte) in uuid.iter().enumerate() {
         if matches!(n, 4 | 6 | 8 | 10) {

@@ -1,17 +1,19 @@
-//! `xid8`: numbers of transactions that never come again; and `pg_snapshot`: which transactions a statement sees.
+//! The `xid8` type, a transaction ID that never wraps around, and the `pg_snapshot` type, which records the transactions visible
+//! to a statement.
 //!
-//! Numbers are unsigned, and held in the order of their integers as [`crate::lsn`] holds places. Snapshots are held as their text.
+//! An xid8 is unsigned, and is held in an order-preserving signed integer like an LSN in [`crate::lsn`]. A snapshot is held in its
+//! text form.
 
 use crate::lsn::{lsn, place};
 use crate::{Datum, SqlError, SqlResult};
 
-/// A number as a value.
+/// Converts a transaction ID to an xid8 datum.
 #[must_use]
 pub fn xid8(number: u64) -> Datum {
     lsn(number)
 }
 
-/// The number that a value's integer stands for.
+/// Recovers the transaction ID from the integer held in an xid8 datum.
 #[must_use]
 pub fn number(value: i64) -> u64 {
     place(value)
@@ -21,19 +23,20 @@ pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
     text.trim().parse().map(xid8).map_err(|_| SqlError::invalid_text("xid8", text))
 }
 
-/// What a statement sees of transactions: all below `xmin`, none from `xmax` on, and between these all but some.
+/// A parsed `pg_snapshot`. Transactions below `xmin` are visible, those from `xmax` on are not, and those in between are visible
+/// unless listed in `running`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SeenIds {
-    /// All below are seen, or were rolled back.
+    /// Every transaction below this ID is either visible or rolled back.
     pub xmin: u64,
-    /// None from here on is seen.
+    /// No transaction at or above this ID is visible.
     pub xmax: u64,
-    /// Those between that are not seen, in order.
+    /// The in-progress transactions between `xmin` and `xmax`, in ascending order.
     pub running: Vec<u64>,
 }
 
 impl SeenIds {
-    /// Reads `xmin:xmax:a,b,c`.
+    /// Parses the text form `xmin:xmax:a,b,c`.
     pub(crate) fn parse(text: &str, ty: &str) -> SqlResult<SeenIds> {
         let read = || {
             let mut parts = text.splitn(3, ':');
@@ -49,20 +52,20 @@ impl SeenIds {
         read().ok_or_else(|| SqlError::invalid_text(ty, text))
     }
 
-    /// Of a value, which was read before.
+    /// Parses a snapshot datum, whose text was validated on input.
     #[must_use]
     pub fn of(value: &Datum) -> SeenIds {
         let read = SeenIds::parse(value.as_str().unwrap_or_default(), "pg_snapshot");
         read.unwrap_or(SeenIds { xmin: 1, xmax: 1, running: Vec::new() })
     }
 
-    /// Whether what a transaction wrote is seen.
+    /// Whether the transaction's changes are visible in this snapshot.
     #[must_use]
     pub fn sees(&self, id: u64) -> bool {
         id < self.xmin || id < self.xmax && self.running.binary_search(&id).is_err()
     }
 
-    /// As PostgreSQL sends it.
+    /// Returns PostgreSQL's binary form of the snapshot.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let numbers = [self.xmin, self.xmax].into_iter().chain(self.running.iter().copied());
         let count = (self.running.len() as u32).to_be_bytes();

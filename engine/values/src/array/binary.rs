@@ -6,7 +6,7 @@ use super::{Array, Dimension, check_dimensions};
 use crate::binary::Reader;
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, encode_binary, sqlstate};
 
-/// Appends an array.
+/// Appends an array in binary format, like `array_send`.
 pub(crate) fn encode(array: &Array, out: &mut BytesMut) {
     out.put_i32(array.dims.len() as i32);
     out.put_i32(i32::from(array.items.iter().any(Datum::is_null)));
@@ -20,7 +20,7 @@ pub(crate) fn encode(array: &Array, out: &mut BytesMut) {
     }
 }
 
-/// Appends a value behind its length, -1 for NULL.
+/// Appends a 32-bit length followed by the value in binary format. NULL is the length -1 alone.
 pub(crate) fn put_field(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
     let start = out.len();
     out.put_i32(-1);
@@ -31,7 +31,7 @@ pub(crate) fn put_field(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
     }
 }
 
-/// Reads an array of elements of a type.
+/// Decodes an array with the given element type from binary format, like `array_recv`.
 pub(crate) fn decode(bytes: &[u8], element: SqlType, f: &Formatting<'_>) -> SqlResult<Array> {
     let array = element.array().unwrap_or(SqlType::ANYARRAY);
     let mut rest = Reader::new(bytes, array);

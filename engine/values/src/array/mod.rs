@@ -11,41 +11,41 @@ use crate::{Collation, Datum, SqlError, SqlResult, SqlType, compare, sqlstate};
 pub(crate) use binary::{decode, encode, put_field};
 pub(crate) use text::{parse, parse_vector, write, write_vector};
 
-/// Dimensions that an array may have.
+/// The maximum number of array dimensions.
 const DIMENSIONS_MAX: usize = 6;
-/// Elements that an array may have: as many as PostgreSQL's.
+/// The maximum number of array elements, as in PostgreSQL.
 const ELEMENTS_MAX: usize = (1 << 27) - 1;
 
 /// One dimension of an array.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Dimension {
-    /// How many there are.
+    /// The number of elements along this dimension.
     pub len: i32,
-    /// The subscript of the first.
+    /// The lower bound: the subscript of the first element.
     pub lower: i32,
 }
 
 impl Dimension {
-    /// The subscript of the last.
+    /// Returns the upper bound: the subscript of the last element.
     #[must_use]
     pub fn upper(self) -> i32 {
         self.lower + self.len - 1
     }
 }
 
-/// An array. Without elements it has no dimensions.
+/// A SQL array value. An empty array has no dimensions.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Array {
-    /// The type of its elements, which says neither a length nor a collation.
+    /// The element type, without a type modifier or a collation.
     pub element: SqlType,
-    /// Outermost first; empty without elements.
+    /// The dimensions, outermost first. Empty for an empty array.
     pub dims: Vec<Dimension>,
-    /// The elements, those of the innermost dimension side by side.
+    /// The elements in row-major order.
     pub items: Vec<Datum>,
 }
 
 impl Array {
-    /// An array of one dimension that counts from 1.
+    /// Creates a one-dimensional array with lower bound 1.
     #[must_use]
     pub fn of(element: SqlType, items: Vec<Datum>) -> Array {
         let dims = match items.len() {
@@ -55,7 +55,7 @@ impl Array {
         Array { element: SqlType::of(element.oid), dims, items }
     }
 
-    /// An array of these dimensions, which must hold as many elements as there are.
+    /// Creates an array with the given dimensions. The product of their lengths must equal the number of items.
     pub fn with_dims(element: SqlType, dims: Vec<Dimension>, items: Vec<Datum>) -> SqlResult<Array> {
         check_dimensions(dims.len())?;
         let count =
@@ -74,7 +74,7 @@ impl Array {
         Ok(Array { element: SqlType::of(element.oid), dims, items })
     }
 
-    /// An array of arrays of the same shape: one more dimension around them.
+    /// Stacks arrays of the same shape into an array with one more outer dimension.
     pub fn of_arrays(element: SqlType, parts: &[Datum]) -> SqlResult<Array> {
         let mismatch = || {
             let message = "multidimensional arrays must have array expressions with matching dimensions";
@@ -92,7 +92,7 @@ impl Array {
         Array::with_dims(element, dims, items)
     }
 
-    /// The element with these subscripts, if there is one.
+    /// Returns the element at the given subscripts, or `None` if they are out of bounds.
     #[must_use]
     pub fn get(&self, subscripts: &[i32]) -> Option<&Datum> {
         if subscripts.len() != self.dims.len() || self.dims.is_empty() {
@@ -106,7 +106,8 @@ impl Array {
         self.items.get(at)
     }
 
-    /// The part within these bounds, `None` for an open one; dimensions that none are given for stay whole. It counts from 1.
+    /// Returns the slice within `bounds`, where `None` is an omitted bound. Dimensions without an entry in `bounds` are taken
+    /// whole. The lower bounds of the result are 1.
     #[must_use]
     pub fn slice(&self, bounds: &[(Option<i32>, Option<i32>)]) -> Array {
         let nothing = || Array::of(self.element, Vec::new());
@@ -142,7 +143,7 @@ impl Array {
         }
     }
 
-    /// As btarraycmp orders them: by their elements, of which NULL is greatest, then by how many there are, then by shape.
+    /// Compares arrays like `btarraycmp`: by elements (NULL sorts last), then by element count, then by dimensions.
     #[must_use]
     pub fn compare(&self, other: &Array, collation: Collation) -> Ordering {
         let element = SqlType { collation, ..self.element };
@@ -156,7 +157,7 @@ impl Array {
     }
 }
 
-/// The order of two values of which NULL is greater than all others, and equal to itself.
+/// Compares two values, treating NULL as equal to NULL and greater than every other value.
 #[must_use]
 pub fn compare_or_null(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
     compare(a, b, ty).unwrap_or_else(|| a.is_null().cmp(&b.is_null()))
@@ -172,13 +173,12 @@ pub(crate) fn check_dimensions(count: usize) -> SqlResult<()> {
 }
 
 impl Datum {
-    /// An array.
     #[must_use]
     pub fn array(array: Array) -> Datum {
         Datum::Array(Arc::new(array))
     }
 
-    /// The array, if it is one.
+    /// Returns the array, or `None` if the datum is not an array.
     #[inline]
     #[must_use]
     pub fn as_array(&self) -> Option<&Array> {

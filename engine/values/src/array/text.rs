@@ -3,7 +3,7 @@
 use super::{Array, DIMENSIONS_MAX, Dimension, check_dimensions};
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
 
-/// Writes an array.
+/// Appends the text form of an array, like `array_out`.
 pub(crate) fn write(array: &Array, f: &Formatting<'_>, out: &mut String) {
     if array.items.is_empty() {
         return out.push_str("{}");
@@ -72,7 +72,7 @@ pub(crate) fn parse_vector(text: &str, element: SqlType, f: &Formatting<'_>) -> 
     Ok(array)
 }
 
-/// Reads an array of elements of a type.
+/// Parses an array literal with the given element type, like `array_in`.
 pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Array> {
     let mut reader = Reader { text, rest: text, lens: Vec::new(), items: Vec::new() };
     let declared = reader.bounds()?;
@@ -108,7 +108,7 @@ pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResu
 struct Reader<'t> {
     text: &'t str,
     rest: &'t str,
-    /// How many there are at each depth.
+    /// The length of the sub-arrays at each nesting depth.
     lens: Vec<usize>,
     /// The elements' texts, `None` for NULL.
     items: Vec<Option<String>>,
@@ -124,7 +124,7 @@ impl Reader<'_> {
         self.rest = self.rest.trim_start_matches(is_blank);
     }
 
-    /// `[0:1][1:3]=` in front.
+    /// Parses the optional dimension prefix, such as `[0:1][1:3]=`.
     fn bounds(&mut self) -> SqlResult<Vec<Dimension>> {
         let mut dims = Vec::new();
         self.skip_blanks();
@@ -155,7 +155,7 @@ impl Reader<'_> {
         Ok(dims)
     }
 
-    /// From an opening brace to its end.
+    /// Parses one sub-array, from its opening brace through the matching closing brace.
     fn level(&mut self, depth: usize) -> SqlResult<()> {
         check_dimensions(depth + 1)?;
         self.rest = &self.rest[1..];
@@ -193,7 +193,7 @@ impl Reader<'_> {
         self.note(depth, count)
     }
 
-    /// All parts at one depth are equally long.
+    /// Records the length of a sub-array and checks that all sub-arrays at this depth have the same length.
     fn note(&mut self, depth: usize, count: usize) -> SqlResult<()> {
         if self.lens.len() <= depth {
             self.lens.resize(depth + 1, usize::MAX);
@@ -212,7 +212,7 @@ impl Reader<'_> {
     fn item(&mut self) -> SqlResult<Option<String>> {
         let quoted = self.rest.starts_with('"');
         let mut chars = self.rest.char_indices().skip(usize::from(quoted));
-        // What blanks at the end do not count behind.
+        // `kept` is the length of `item` without its trailing unquoted whitespace.
         let (mut item, mut kept, mut escaped) = (String::new(), 0, false);
         let end = loop {
             let Some((at, c)) = chars.next() else { return Err(self.malformed("Unexpected end of input.")) };

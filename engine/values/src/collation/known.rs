@@ -1,4 +1,4 @@
-//! The collations that every database has, under OIDs that never change.
+//! The built-in collations. Their OIDs never change.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -6,27 +6,28 @@ use std::sync::LazyLock;
 use super::{C_COLLATION, Collation, DEFAULT_COLLATION, TextOrder};
 use crate::SqlResult;
 
-/// ICU's locales, as PostgreSQL 15 lists them. Places in it make OIDs: new ones go to the end.
+/// ICU's locales, as PostgreSQL 15 lists them. OIDs derive from positions in this list, so new locales must be appended.
 const LOCALES: &str = include_str!("locales.txt");
 
-/// `de-x-icu` and its kin are numbered from here by their place among the locales, `de_DE` and `de_DE.utf8` by that among those of a
-/// language and a country, two for each.
+/// The first OID of the `de-x-icu` style collations, which are numbered by position in `LOCALES`. Names such as `de_DE` and
+/// `de_DE.utf8` are numbered from `FIRST_OF_COUNTRIES`, two for each locale that has a language and a country.
 const FIRST_ICU: u32 = 14_000;
 const FIRST_OF_COUNTRIES: u32 = 15_000;
 
-/// One of them.
+/// A built-in collation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KnownCollation {
-    /// In `pg_collation`.
+    /// The OID in `pg_collation`.
     pub oid: u32,
-    /// Its name there.
+    /// The name in `pg_collation`.
     pub name: String,
-    /// ICU's locale; `None` for the order of bytes, and for the default.
+    /// The ICU locale. `None` for collations that use byte order and for the default collation.
     pub locale: Option<&'static str>,
 }
 
 impl KnownCollation {
-    /// With its order. The default's is the database's, not this one.
+    /// Returns the collation with its sort order. For the default collation, the database's order applies instead of the one
+    /// returned.
     pub fn collation(&self) -> SqlResult<Collation> {
         let order = self.locale.map_or(Ok(TextOrder::BYTES), |locale| TextOrder::icu(locale, true))?;
         Ok(Collation { oid: self.oid, order })
@@ -61,18 +62,18 @@ static ALL: LazyLock<Vec<KnownCollation>> = LazyLock::new(|| {
 static BY_NAME: LazyLock<HashMap<&'static str, &'static KnownCollation>> =
     LazyLock::new(|| ALL.iter().map(|known| (known.name.as_str(), known)).collect());
 
-/// All of them.
+/// Iterates over all built-in collations.
 pub fn all() -> impl Iterator<Item = &'static KnownCollation> {
     ALL.iter()
 }
 
-/// One by its name.
+/// Looks up a built-in collation by name.
 #[must_use]
 pub fn named(name: &str) -> Option<&'static KnownCollation> {
     BY_NAME.get(name).copied()
 }
 
-/// One by its OID.
+/// Looks up a built-in collation by OID.
 #[must_use]
 pub fn by_oid(oid: u32) -> Option<&'static KnownCollation> {
     ALL.iter().find(|known| known.oid == oid)
@@ -91,7 +92,7 @@ mod tests {
         let oids: HashSet<u32> = all().map(|known| known.oid).collect();
         assert_eq!((names.len(), oids.len()), (all().count(), all().count()));
         assert!(oids.iter().all(|oid| *oid < FIRST_USER_OID));
-        // Columns keep these.
+        // These OIDs are stored in column definitions, so they must not change.
         let oid = |name| named(name).unwrap().oid;
         assert_eq!((oid("und-x-icu"), oid("de-x-icu"), oid("de_DE.utf8")), (14_000, 14_111, 15_141));
         assert_eq!((oid("en_US"), oid("zu-ZA-x-icu")), (15_360, 14_805));

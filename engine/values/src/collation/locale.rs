@@ -1,5 +1,5 @@
-//! What the name of a locale asks for: a language, and keywords of Unicode's as in `de-u-co-phonebk`. ICU's older way to write the same,
-//! `de@collation=phonebook`, is read, too.
+//! Parses ICU locale names: a language plus Unicode extension keywords, as in `de-u-co-phonebk`. ICU's legacy syntax,
+//! `de@collation=phonebook`, is also accepted.
 
 use icu_collator::options::{AlternateHandling, CaseLevel, CollatorOptions, MaxVariable, Strength};
 use icu_collator::{CollatorBorrowed, CollatorPreferences};
@@ -7,7 +7,7 @@ use icu_locale_core::Locale;
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// ICU's own keywords and what Unicode's are.
+/// Maps ICU's legacy keywords to Unicode extension keys.
 const OLDER: [(&str, &str); 9] = [
     ("collation", "co"),
     ("colstrength", "ks"),
@@ -20,7 +20,7 @@ const OLDER: [(&str, &str); 9] = [
     ("colreorder", "kr"),
 ];
 
-/// The same of values.
+/// Maps ICU's legacy keyword values to Unicode extension values.
 const OLDER_VALUES: [(&str, &str); 14] = [
     ("phonebook", "phonebk"),
     ("dictionary", "dict"),
@@ -38,7 +38,7 @@ const OLDER_VALUES: [(&str, &str); 14] = [
     ("root", "und"),
 ];
 
-/// What compares text as a locale does.
+/// Creates the ICU collator for a locale name.
 pub(super) fn collator(name: &str) -> SqlResult<CollatorBorrowed<'static>> {
     let invalid = || {
         SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("invalid ICU locale \"{name}\""))
@@ -52,7 +52,7 @@ pub(super) fn collator(name: &str) -> SqlResult<CollatorBorrowed<'static>> {
     CollatorBorrowed::try_new(CollatorPreferences::from(&locale), options).map_err(|_| invalid())
 }
 
-/// The language tag that a name stands for.
+/// Converts a locale name to a BCP 47 language tag.
 fn tag(name: &str) -> String {
     let (language, keywords) = name.split_once('@').unwrap_or((name, ""));
     let mut tag = match language {
@@ -71,7 +71,8 @@ fn tag(name: &str) -> String {
     tag
 }
 
-/// What the keywords say that the library does not read itself; the keyword that cannot be followed.
+/// Returns the options for the keywords that `icu_collator` does not read from the locale itself. The error is the first
+/// unsupported keyword.
 fn options(locale: &Locale) -> Result<CollatorOptions, String> {
     let mut options = CollatorOptions::default();
     for (key, value) in locale.extensions.unicode.keywords.iter() {
@@ -111,11 +112,11 @@ fn options(locale: &Locale) -> Result<CollatorOptions, String> {
                     _ => return Err(refused()),
                 });
             }
-            // Text is always normalized.
+            // The library reads `co`, `kf` and `kn` itself, and it always normalizes text (`kk`).
             "co" | "kf" | "kn" | "kk" => {}
-            // These would change the order, and there is no way to follow them.
+            // These keywords would change the order, but the library cannot apply them.
             "kr" | "kb" | "kh" | "vt" => return Err(refused()),
-            // What is not about collations.
+            // Keywords that are unrelated to collation are ignored.
             _ => {}
         }
     }

@@ -1,13 +1,13 @@
-//! Collations: the order of text, by its bytes or by the rules of a language.
+//! Collations: ordering text by bytes or by the rules of a language.
 //!
-//! The rules are ICU's, by `icu_collator`. A collation is a part of a type, as a modifier is: so whatever compares values, or makes keys of
-//! them, has it at hand.
+//! The language rules are ICU's, from `icu_collator`. A collation is part of a `SqlType`, like the type modifier, so it is
+//! available wherever values are compared or encoded as keys.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `order` | how text is compared, and what it is in a key |
-//! | `locale` | what a locale's name asks for |
-//! | [`known`] | the collations that every database has |
+//! | `order` | text comparison and sort keys |
+//! | `locale` | parsing of locale names |
+//! | [`known`] | the built-in collations |
 
 pub mod known;
 mod locale;
@@ -15,29 +15,29 @@ mod order;
 
 pub use order::{ICU_VERSION, TextOrder};
 
-/// The OID of the collation that stands for the database's own.
+/// The OID of the "default" collation, which means the database's collation.
 pub const DEFAULT_COLLATION: u32 = 100;
-/// The OID of "C".
+/// The OID of the "C" collation.
 pub const C_COLLATION: u32 = 950;
 
-/// A collation of text, or of the texts in an array.
+/// The collation of a text value, or of the elements of a text array.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct Collation {
-    /// In `pg_collation`; 0 where nothing says one.
+    /// The OID in `pg_collation`, or 0 if no collation is specified.
     pub oid: u32,
-    /// How it orders text.
+    /// The sort order that the collation defines.
     pub order: TextOrder,
 }
 
 impl Collation {
-    /// Nothing says one: the database's default, or there is no text.
+    /// No collation is specified: either the database default applies or the type is not collatable.
     pub const NONE: Collation = Collation { oid: 0, order: TextOrder::BYTES };
-    /// "C".
+    /// The "C" collation.
     pub const C: Collation = Collation { oid: C_COLLATION, order: TextOrder::BYTES };
-    /// Several different ones count as much as each other, so that there is none.
+    /// The result of combining conflicting collations of equal precedence.
     pub const INDETERMINATE: Collation = Collation { oid: u32::MAX, order: TextOrder::BYTES };
 
-    /// Whether it gives way to any other.
+    /// Whether this is the default or an unspecified collation, which any other collation overrides.
     #[must_use]
     pub fn is_default(self) -> bool {
         matches!(self.oid, 0 | DEFAULT_COLLATION)

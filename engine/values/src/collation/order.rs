@@ -1,4 +1,4 @@
-//! How text is compared, and its bytes in a key.
+//! Text comparison and sort key encoding under a collation.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
@@ -12,39 +12,40 @@ use crate::key::encode_bytes;
 use crate::text::char_byte;
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The version of ICU's rules and data, which every index keeps that is ordered by them: another version may order otherwise. A test has
-/// keys of this one.
+/// The version of ICU's rules and data. Every index that uses an ICU collation records it, because another version may sort
+/// differently. A test pins the sort keys of this version.
 pub const ICU_VERSION: &str = "icu4x-2.4";
 
-/// So many different orders a process can have. Each is there once, however many collations and databases use it.
+/// The maximum number of distinct ICU orders in a process. Each order is loaded once and shared by all collations and databases
+/// that use it.
 const ORDERS_MAX: usize = 4096;
 
-/// What text is ordered by: its bytes, or rules that the process has made ready.
+/// A handle to a text sort order: byte order, or ICU rules that this process has loaded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct TextOrder(u16);
 
 struct Rules {
     collator: CollatorBorrowed<'static>,
-    /// What the rules call equal is told apart by its bytes.
+    /// Whether strings that the rules consider equal are further ordered by their bytes.
     deterministic: bool,
 }
 
-/// Rules by their number less one. They are never taken away: types have the numbers.
+/// The loaded rules, indexed by `TextOrder` number minus one. Entries are never removed, because types refer to them by number.
 static RULES: [OnceLock<Rules>; ORDERS_MAX] = [const { OnceLock::new() }; ORDERS_MAX];
-/// The orders that there are, by locale and whether they are deterministic.
+/// The loaded orders, keyed by locale and the deterministic flag.
 static MADE: LazyLock<Mutex<HashMap<(String, bool), TextOrder>>> = LazyLock::new(Mutex::default);
 
 impl TextOrder {
-    /// By bytes, which for UTF-8 is by code points.
+    /// Byte order, which for UTF-8 equals code point order.
     pub const BYTES: TextOrder = TextOrder(0);
 
-    /// By the byte that a value of type `"char"` stands for. A byte above 127 is held as its octal escape, which sorts elsewhere.
+    /// The order of type `"char"`, by byte value. It differs from text order because a byte above 127 is held as its octal escape.
     pub const SINGLE_BYTE: TextOrder = TextOrder(u16::MAX);
 
-    /// ICU's order for a locale such as `de` or `de-u-co-phonebk`. One that is not deterministic calls equal what the rules call so.
+    /// Returns ICU's order for a locale such as `de` or `de-u-co-phonebk`. A nondeterministic order does not break ties by bytes.
     ///
     /// # Errors
-    /// 22023 for what is no locale, 0A000 for one that asks for what there is not.
+    /// 22023 for an invalid locale, 0A000 for a locale with an unsupported option.
     pub fn icu(name: &str, deterministic: bool) -> SqlResult<TextOrder> {
         let mut made = MADE.lock();
         let key = (name.to_owned(), deterministic);
@@ -56,16 +57,16 @@ impl TextOrder {
         let Some(slot) = RULES.get(place) else {
             let message = format!("cannot use more than {ORDERS_MAX} different collations");
             return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message)
-                .hint("Restart the engine: it forgets those that are not used any more."));
+                .hint("Restart the engine to unload collations that are no longer used."));
         };
-        // Nobody else fills it while the list is locked.
+        // No other thread can fill the slot while `MADE` is locked.
         slot.get_or_init(|| Rules { collator, deterministic });
         let order = TextOrder(place as u16 + 1);
         made.insert(key, order);
         Ok(order)
     }
 
-    /// Its number, which means something only in this process.
+    /// Returns the number of this order, which is valid only within this process.
     #[must_use]
     pub fn number(self) -> u16 {
         self.0
@@ -84,14 +85,14 @@ impl TextOrder {
         self.0 == 0
     }
 
-    /// Whether only what has the same bytes is equal.
+    /// Whether strings are equal only if their bytes are equal.
     #[inline]
     #[must_use]
     pub fn is_deterministic(self) -> bool {
         self.rules().is_none_or(|rules| rules.deterministic)
     }
 
-    /// Whether both orders call the same texts equal.
+    /// Whether both orders have the same notion of equality.
     #[must_use]
     pub fn has_equality_of(self, other: TextOrder) -> bool {
         self == other || self.is_deterministic() && other.is_deterministic()
@@ -102,7 +103,7 @@ impl TextOrder {
         RULES.get(usize::from(self.0.checked_sub(1)?))?.get()
     }
 
-    /// The order of two texts.
+    /// Compares two strings in this order.
     #[inline]
     #[must_use]
     pub fn compare(self, a: &str, b: &str) -> Ordering {
@@ -113,7 +114,8 @@ impl TextOrder {
         }
     }
 
-    /// Appends bytes whose order is that of the texts, and which are equal for equal ones; none begin with all of another's.
+    /// Appends the sort key of `text`. Keys compare bytewise like their strings, equal strings have equal keys, and no key is a
+    /// prefix of another.
     pub(crate) fn encode(self, text: &str, out: &mut Vec<u8>) {
         if self == TextOrder::SINGLE_BYTE {
             return out.push(char_byte(text));
@@ -164,7 +166,7 @@ mod tests {
         words.join(" ")
     }
 
-    /// The answers are PostgreSQL's with ICU.
+    /// The expected orders come from PostgreSQL with ICU.
     #[test]
     fn languages_have_their_orders() {
         assert_eq!(sorted("en", "b B a A ä Zebra apple"), "a A ä apple b B Zebra");
@@ -197,8 +199,8 @@ mod tests {
         assert_eq!(loose.compare("e\u{301}", "é"), Ordering::Equal);
     }
 
-    /// Where this fails after another version of `icu_collator` came, keys that are stored have another order than new ones:
-    /// [`ICU_VERSION`] has to be another one, too.
+    /// If this test fails after an upgrade of `icu_collator`, stored keys sort differently from new ones, and [`ICU_VERSION`] must
+    /// change too.
     #[test]
     fn keys_are_those_of_the_version() {
         let mut sum = 0u32;

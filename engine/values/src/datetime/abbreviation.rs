@@ -1,4 +1,4 @@
-//! Abbreviations of time zones, as PostgreSQL's `timezone_abbreviations = 'Default'` reads them.
+//! Time zone abbreviations, matching PostgreSQL's `timezone_abbreviations = 'Default'`.
 
 /// Offsets in seconds east of UTC, with their abbreviations.
 const ABBREVIATIONS: &[(i32, &str)] = &[
@@ -40,7 +40,7 @@ const ABBREVIATIONS: &[(i32, &str)] = &[
     (49_500, "chadt"),
 ];
 
-/// Those that stood for several offsets in the course of time, with the zones that know which.
+/// Abbreviations whose offset has changed over time, each with the tz database zone that defines the offset.
 const OF_ZONES: &[(&str, &str)] = &[
     ("America/Argentina/Buenos_Aires", "art arst"),
     ("America/Asuncion", "pyt"),
@@ -80,20 +80,20 @@ const OF_ZONES: &[(&str, &str)] = &[
     ("Pacific/Rarotonga", "ckt"),
 ];
 
-/// Those of [`ABBREVIATIONS`] that are daylight saving time.
+/// The entries of [`ABBREVIATIONS`] that denote daylight saving time.
 const OF_SUMMER: &str = "acdt acsst adt aedt aesst akdt almst awsst azost bdst brst bst cadt cdt cest cetdst chadt clst edt eest \
                          eetdst egst fjst fnst idt kdt kgst mdt mest mesz metdst msd must ndt nzdt pdt pkst pmdt pyst sadt ulast \
                          uyst uzst wadt wdt wetdst wgst yekst";
 
-/// What an abbreviation stands for.
+/// The definition of a time zone abbreviation.
 pub(super) enum Meaning {
-    /// Seconds east of UTC.
+    /// A fixed offset, in seconds east of UTC.
     Offset(i32),
-    /// What a zone of the tz database calls by it.
+    /// The offset is whatever the abbreviation means in this tz database zone.
     Of(&'static str),
 }
 
-/// The meaning of one in lower case.
+/// Looks up a lowercase abbreviation.
 pub(super) fn meaning_of(abbreviation: &str) -> Option<Meaning> {
     let has = |names: &str| names.split(' ').any(|name| name == abbreviation);
     let fixed = ABBREVIATIONS.iter().find(|(_, names)| has(names));
@@ -101,13 +101,13 @@ pub(super) fn meaning_of(abbreviation: &str) -> Option<Meaning> {
     fixed.map(|(offset, _)| Meaning::Offset(*offset)).or_else(|| of_zone().map(|(zone, _)| Meaning::Of(zone)))
 }
 
-/// All of them, in lower case.
+/// Iterates over all abbreviations, in lowercase.
 pub(super) fn all() -> impl Iterator<Item = &'static str> {
     let lists = ABBREVIATIONS.iter().map(|(_, names)| *names).chain(OF_ZONES.iter().map(|(_, names)| *names));
     lists.flat_map(|names| names.split(' '))
 }
 
-/// Whether one with a fixed offset is daylight saving time, in any case.
+/// Whether a fixed-offset abbreviation denotes daylight saving time. The match is case-insensitive.
 pub(super) fn is_of_summer(abbreviation: &str) -> bool {
     OF_SUMMER.split(' ').any(|name| name.eq_ignore_ascii_case(abbreviation))
 }

@@ -8,7 +8,7 @@ fn out_of_range() -> SqlError {
     SqlError::new(sqlstate::DATETIME_OVERFLOW, "timestamp out of range")
 }
 
-/// A timestamp so much later. Months come first: the day stays what it is, or becomes the month's last.
+/// Adds an interval to a timestamp. Months are added first, and the day is clamped to the end of the resulting month.
 pub(crate) fn plus(us: i64, by: Interval) -> SqlResult<i64> {
     if is_infinite(us) {
         return Ok(us);
@@ -23,7 +23,8 @@ pub(crate) fn plus(us: i64, by: Interval) -> SqlResult<i64> {
     i64::try_from(sum).map_err(|_| out_of_range()).and_then(checked_timestamp)
 }
 
-/// An instant so much later, by the calendar of a zone: a day later is the same time of day.
+/// Adds an interval to a timestamptz. Months and days are added in the local time of `zone`, so adding a day keeps the time of
+/// day.
 pub(crate) fn plus_in_zone(utc: i64, by: Interval, zone: &TimeZone) -> SqlResult<i64> {
     let mut utc = utc;
     for step in [Interval { days: 0, micros: 0, ..by }, Interval { months: 0, micros: 0, ..by }] {
@@ -34,7 +35,7 @@ pub(crate) fn plus_in_zone(utc: i64, by: Interval, zone: &TimeZone) -> SqlResult
     plus(utc, Interval::of_micros(by.micros))
 }
 
-/// What lies between two timestamps, in days of 24 hours.
+/// Subtracts timestamp `b` from `a`. The result has whole 24-hour periods as days.
 pub(crate) fn minus(a: i64, b: i64) -> SqlResult<Interval> {
     if is_infinite(a) || is_infinite(b) {
         let message = "cannot subtract infinite timestamps";
@@ -44,12 +45,12 @@ pub(crate) fn minus(a: i64, b: i64) -> SqlResult<Interval> {
     Interval::of_micros(micros).justify_hours()
 }
 
-/// A time of day so much later, around midnight.
+/// Adds microseconds to a time of day, wrapping around at midnight.
 pub(crate) fn time_plus(time: i64, micros: i64) -> i64 {
     (time + micros % USECS_PER_DAY).rem_euclid(USECS_PER_DAY)
 }
 
-/// A time on a day.
+/// Combines a date and a time of day into a timestamp.
 pub(crate) fn date_plus_time(date: i32, time: i64) -> SqlResult<i64> {
     match super::midnight(date)? {
         us if is_infinite(us) => Ok(us),
@@ -57,7 +58,7 @@ pub(crate) fn date_plus_time(date: i32, time: i64) -> SqlResult<i64> {
     }
 }
 
-/// From `b` to `a` in years, months and days, as a birthday counts.
+/// Returns `a - b` in years, months and days, like SQL's `age(a, b)`.
 #[must_use]
 pub fn age(a: i64, b: i64) -> Interval {
     let (late, early) = if a < b { (b, a) } else { (a, b) };
@@ -71,7 +72,7 @@ pub fn age(a: i64, b: i64) -> Interval {
         (days, micros) = (days - 1, micros + USECS_PER_DAY);
     }
     while days < 0 {
-        // The month that was not full is as long as the one that the earlier day is in.
+        // Borrow a month, using the length of the month of the earlier date.
         days +=
             i64::from(days_in_month(months_before.div_euclid(12), months_before.rem_euclid(12) as u32 + 1));
         months -= 1;
@@ -80,7 +81,8 @@ pub fn age(a: i64, b: i64) -> Interval {
     Interval { months: (sign * months) as i32, days: (sign * days) as i32, micros: sign * micros }
 }
 
-/// The start of the stretch of time that a timestamp is in, where such stretches begin at `origin`.
+/// Implements `date_bin`: returns the start of the bin that contains the timestamp, for bins of length `stride` aligned at
+/// `origin`.
 pub(crate) fn bin(stride: Interval, us: i64, origin: i64) -> SqlResult<i64> {
     if is_infinite(us) {
         return Ok(us);

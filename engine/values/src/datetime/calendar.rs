@@ -1,8 +1,8 @@
-//! The proleptic Gregorian calendar: days and their years, months and days of the month.
+//! Conversion between day numbers and dates in the proleptic Gregorian calendar.
 
 use super::EPOCH_DAYS;
 
-/// Days since 1970-01-01 of a date (H. Hinnant, "chrono-compatible low-level date algorithms").
+/// Converts a date to days since 1970-01-01 (H. Hinnant, "chrono-compatible low-level date algorithms").
 pub(super) fn days_from_civil(year: i64, month: u32, day: u32) -> i64 {
     let y = if month <= 2 { year - 1 } else { year };
     let era = y.div_euclid(400);
@@ -12,7 +12,7 @@ pub(super) fn days_from_civil(year: i64, month: u32, day: u32) -> i64 {
     era * 146_097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719_468
 }
 
-/// The reverse: year, month, day.
+/// Converts days since 1970-01-01 to year, month and day.
 pub(super) fn civil_from_days(days: i64) -> (i64, u32, u32) {
     let z = days + 719_468;
     let era = z.div_euclid(146_097);
@@ -34,13 +34,13 @@ pub(super) fn days_in_month(year: i64, month: u32) -> u32 {
     }
 }
 
-/// Year, month, day of a PostgreSQL date; year 0 is 1 BC.
+/// Splits a PostgreSQL date into year, month and day. Year 0 is 1 BC.
 #[must_use]
 pub fn date_parts(date: i32) -> (i64, u32, u32) {
     civil_from_days(i64::from(date) + EPOCH_DAYS)
 }
 
-/// A PostgreSQL date from its parts, if there is such a day.
+/// Builds a PostgreSQL date from year, month and day. Returns `None` if there is no such day.
 pub fn make_date(year: i64, month: u32, day: u32) -> Option<i32> {
     if !(1..=12).contains(&month) || day == 0 || day > days_in_month(year, month) {
         return None;
@@ -48,7 +48,7 @@ pub fn make_date(year: i64, month: u32, day: u32) -> Option<i32> {
     i32::try_from(days_from_civil(year, month, day) - EPOCH_DAYS).ok()
 }
 
-/// The same day of another month, or that month's last.
+/// Adds months to a date, clamping the day to the end of the resulting month.
 pub(super) fn plus_months(date: i64, months: i32) -> i64 {
     let (year, month, day) = civil_from_days(date + EPOCH_DAYS);
     let month = year * 12 + i64::from(month) - 1 + i64::from(months);

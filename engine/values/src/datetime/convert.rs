@@ -3,7 +3,7 @@
 use super::{TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, is_infinite};
 use crate::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-/// The beginning of a day as a timestamp.
+/// Converts a date to the timestamp of its midnight.
 pub(crate) fn midnight(date: i32) -> SqlResult<i64> {
     match date {
         i32::MAX => Ok(i64::MAX),
@@ -23,12 +23,12 @@ fn day(us: i64) -> Datum {
     })
 }
 
-/// Infinity has no time of day.
+/// Returns the time of day of a timestamp, or NULL for an infinite timestamp.
 fn time_of(us: i64) -> Datum {
     if is_infinite(us) { Datum::Null } else { Datum::Time(us.rem_euclid(USECS_PER_DAY)) }
 }
 
-/// A value as another type; one that has no such cast stays what it is.
+/// Casts a date/time value to another date/time type. Returns the value unchanged if there is no such cast.
 pub(crate) fn convert(value: &Datum, to: SqlType, zone: &TimeZone) -> SqlResult<Datum> {
     Ok(match (value, to.oid) {
         (Datum::Date(d), oids::TIMESTAMP) => Datum::Timestamp(midnight(*d)?),

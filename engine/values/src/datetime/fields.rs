@@ -1,6 +1,6 @@
-//! What the tokens of a date or timestamp say: years, months, days, the time of day, the zone.
+//! Decodes the tokens of a date or timestamp literal into fields: year, month, day, time of day and zone.
 //!
-//! Numbers without a name are read by their length, by what is known already, and in the order that `DateStyle` names.
+//! An unlabeled number is interpreted by its length, by the fields seen so far, and by the field order in `DateStyle`.
 
 use super::abbreviation::{self, Meaning};
 use super::calendar::{days_in_month, make_date};
@@ -8,11 +8,11 @@ use super::token::Kind;
 use super::{TimeZone, USECS_PER_DAY};
 use crate::{DateOrder, SqlError, SqlResult};
 
-/// Why a text is no date, before the message has the text.
+/// The reason why a date/time literal is invalid. The input text is added when the error is reported.
 #[derive(Debug)]
 pub(super) enum Fault {
     Syntax,
-    /// A field is out of range, perhaps because day and month are taken for each other.
+    /// A field is out of range, possibly because day and month are swapped.
     Order,
     Range,
     Displacement,
@@ -21,24 +21,24 @@ pub(super) enum Fault {
 
 type Read<T> = Result<T, Fault>;
 
-/// The zone that a text names.
+/// The time zone specified in a literal.
 #[derive(Debug)]
 pub(super) enum Zone {
     Offset(i32),
     Named(TimeZone),
 }
 
-/// A number that the next token is labelled as.
+/// A prefix token (`T` or `J`) that determines how the next token is interpreted.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Label {
     Time,
     Julian,
 }
 
-/// A day named by its distance from today.
+/// A day offset from today, for `yesterday`, `today` and `tomorrow`.
 type Relative = i64;
 
-/// A point in time that has a name of its own, beside which nothing else counts.
+/// A special input value that overrides all other fields.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Named {
     Epoch,
@@ -51,11 +51,11 @@ pub(super) struct Fields {
     year: Option<i64>,
     month: Option<u32>,
     day: Option<u32>,
-    /// A day that needs no parts: a Julian day, or the day of a year.
+    /// The date in days since 2000-01-01, if it was given as a Julian day or a day of the year.
     whole_day: Option<i64>,
     pub(super) relative: Option<Relative>,
     pub(super) named: Option<Named>,
-    /// `now`.
+    /// Whether the input contains `now`.
     pub(super) now: bool,
     time: Option<i64>,
     pub(super) zone: Option<Zone>,
@@ -66,12 +66,12 @@ pub(super) struct Fields {
     weekday: bool,
     label: Option<Label>,
     order: DateOrder,
-    /// Of a time of day, where numbers are no date.
+    /// Whether the input is a time of day, so that bare numbers are not date fields.
     of_day: bool,
 }
 
 impl Fields {
-    /// What the text of a date or timestamp says, or with `of_day` that of a time, which may have a date in front.
+    /// Decodes the tokens of a date or timestamp. With `of_day`, decodes a time of day, which may be preceded by a date.
     pub(super) fn read(tokens: &[(Kind, &str)], order: DateOrder, of_day: bool) -> Read<Fields> {
         let mut fields = Fields { order, of_day, ..Fields::default() };
         for (n, &(kind, text)) in tokens.iter().enumerate() {
@@ -101,18 +101,19 @@ impl Fields {
         if fields.label.is_some() { Err(Fault::Syntax) } else { Ok(fields) }
     }
 
-    /// True once what follows cannot belong to a date.
+    /// Whether the remaining tokens can no longer be part of a date.
     fn has_date(&self) -> bool {
         self.of_day || self.names_day()
     }
 
-    /// True if the text says which day it is.
+    /// Whether the input specifies a complete date.
     pub(super) fn names_day(&self) -> bool {
         let parts = self.year.is_some() && self.month.is_some() && self.day.is_some();
         parts || self.whole_day.is_some() || self.relative.is_some()
     }
 
-    /// Enough of a date for what is joined next to be a zone: `Jul 11 10:51:14 America/New_York 2001`.
+    /// Whether enough of the date is known for the next compound token to be a zone, as in `Jul 11 10:51:14 America/New_York
+    /// 2001`.
     fn has_month_and_day(&self) -> bool {
         (self.month.is_some() && self.day.is_some()) || self.has_date()
     }
@@ -155,7 +156,7 @@ impl Fields {
         Ok(())
     }
 
-    /// A month's name; a number that was taken for the month then is the day.
+    /// Sets the month from its name. A number that was previously taken as the month becomes the day.
     fn text_month(&mut self, month: u32) -> Read<()> {
         if let (Some(number), false, None) = (self.month, self.month_is_text, self.day) {
             (self.day, self.month) = (Some(number), None);
@@ -164,7 +165,7 @@ impl Fields {
         set(&mut self.month, month)
     }
 
-    /// `America/New_York`, or a time that has run together with its offset: `101500-02`.
+    /// Decodes a zone name (`America/New_York`) or a concatenated time with an offset (`101500-02`).
     fn joined_zone(&mut self, text: &str) -> Read<()> {
         if self.label.take().is_some() || text.starts_with(|c: char| c.is_ascii_digit()) {
             let (time, _) = text.split_once('-').ok_or(Fault::Syntax)?;
@@ -176,10 +177,10 @@ impl Fields {
         set(&mut self.zone, Zone::Named(zone))
     }
 
-    /// `2024-07-01`, `7/1/2024`, `1.7.24`, `07-mar-2024`.
+    /// Decodes a delimited date, such as `2024-07-01`, `7/1/2024`, `1.7.24` or `07-mar-2024`.
     fn date(&mut self, text: &str) -> Read<()> {
         let parts = || text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|part| !part.is_empty());
-        // Month names come first: they decide what the numbers are.
+        // Decode month names first, because they determine what the numbers mean.
         for word in parts().filter(|part| part.starts_with(|c: char| c.is_ascii_alphabetic())) {
             self.text_month(month_of(word).ok_or(Fault::Syntax)?)?;
         }
@@ -214,7 +215,7 @@ impl Fields {
         }
     }
 
-    /// `20240701`, `240701`, and after a date `101500`, `1015`.
+    /// Decodes a concatenated date (`20240701`, `240701`) or, after the date, a concatenated time (`101500`, `1015`).
     fn run_together(&mut self, text: &str) -> Read<()> {
         let (digits, fraction) = text.split_once('.').unwrap_or((text, ""));
         let number = |part: &str| part.parse::<u32>().map_err(|_| Fault::Syntax);
@@ -234,7 +235,7 @@ impl Fields {
         set(&mut self.time, time)
     }
 
-    /// A number of a date, whose place and length say which it is.
+    /// Decodes one numeric date field. Its position and length determine which field it is.
     fn part(&mut self, text: &str) -> Read<()> {
         let number: u32 =
             text.parse().map_err(|_| if text.len() > 9 { Fault::Range } else { Fault::Syntax })?;
@@ -271,7 +272,7 @@ impl Fields {
         self.short_year = text.len() <= 2;
     }
 
-    /// Days since 2000-01-01, unless the text names a day by its distance from today.
+    /// Returns the date in days since 2000-01-01. The caller handles relative days such as `today`.
     pub(super) fn days(&self) -> Read<i64> {
         if let Some(days) = self.whole_day {
             return Ok(days);
@@ -291,12 +292,12 @@ impl Fields {
         make_date(year, month, day).map(i64::from).ok_or(Fault::Range)
     }
 
-    /// True if the text has a time of day.
+    /// Whether the input specifies a time of day.
     pub(super) fn has_time(&self) -> bool {
         self.time.is_some()
     }
 
-    /// Microseconds since midnight.
+    /// Returns the time of day in microseconds since midnight.
     pub(super) fn time(&self) -> Read<i64> {
         const NOON: i64 = USECS_PER_DAY / 2;
         const HOUR: i64 = USECS_PER_DAY / 24;
@@ -314,7 +315,7 @@ fn is_letter(c: char) -> bool {
     c.is_ascii_alphabetic()
 }
 
-/// A field that is said twice is a mistake.
+/// Sets a field. Specifying a field twice is a syntax error.
 fn set<T>(field: &mut Option<T>, value: T) -> Read<()> {
     if field.replace(value).is_some() { Err(Fault::Syntax) } else { Ok(()) }
 }
@@ -346,7 +347,7 @@ pub(super) fn is_weekday(word: &str) -> bool {
         || matches!(word, "tue" | "tues" | "wednes" | "weds" | "thur" | "thurs")
 }
 
-/// `10:15`, `10:15:00.5`.
+/// Parses a time such as `10:15` or `10:15:00.5` into microseconds since midnight.
 fn clock(text: &str) -> Read<i64> {
     let (text, fraction) = text.split_once('.').unwrap_or((text, ""));
     let mut parts = [0; 3];
@@ -372,7 +373,7 @@ fn time_of_day(hours: u32, minutes: u32, seconds: u32, fraction: &str) -> Read<i
     if exists { Ok(time) } else { Err(Fault::Range) }
 }
 
-/// Seconds east of UTC of `+02`, `-5:30`, `+0530`.
+/// Parses a zone offset such as `+02`, `-5:30` or `+0530` into seconds east of UTC.
 pub(super) fn displacement(text: &str) -> Read<i32> {
     let digits = text.get(1..).unwrap_or_default();
     let mut parts = [0; 3];
@@ -397,7 +398,7 @@ impl From<SqlError> for Fault {
 }
 
 impl Fault {
-    /// The error as PostgreSQL words it.
+    /// Returns the error with PostgreSQL's wording for the given input and type.
     pub(super) fn about<T>(self, text: &str, type_name: &str) -> SqlResult<T> {
         use crate::sqlstate::{DATETIME_OVERFLOW, INVALID_DATETIME};
         let out_of_range =

@@ -1,17 +1,17 @@
-//! Text to dates, times and timestamps.
+//! Input functions for dates, times and timestamps.
 
 use super::fields::{Fault, Fields, Named, Zone};
 use super::{EPOCH_DAYS, TimeTz, TimeZone, USECS_PER_DAY, checked_timestamp, token};
 use crate::{Formatting, SqlError, SqlResult, sqlstate};
 
-/// Julian day 0, the first that PostgreSQL has: 4714-11-24 BC.
+/// The earliest date that PostgreSQL supports: Julian day 0, which is 4714-11-24 BC.
 pub(super) const FIRST_DAY: i64 = -2_451_545;
-/// The day after the last of a date, 5874897-12-31.
+/// The exclusive upper bound of dates: the day after 5874897-12-31.
 pub(super) const END_OF_DATES: i64 = 2_145_031_949;
-/// The day after the last of a timestamp, 294276-12-31.
+/// The exclusive upper bound of timestamps, in days: the day after 294276-12-31.
 pub(super) const END_OF_TIMESTAMPS: i64 = 106_751_983;
 
-/// What a text says about a point in time.
+/// A parsed date/time literal, before conversion to a specific type.
 enum Meaning {
     Infinity(bool),
     Now,
@@ -47,7 +47,6 @@ fn out_of_range(kind: &str, text: &str) -> SqlError {
     SqlError::new(sqlstate::DATETIME_OVERFLOW, format!("{kind} out of range: \"{text}\""))
 }
 
-/// Parses a date.
 pub(crate) fn parse_date(text: &str, f: &Formatting<'_>) -> SqlResult<i32> {
     let days = match interpret(text, "date", f)? {
         Meaning::Infinity(up) => return Ok(if up { i32::MAX } else { i32::MIN }),
@@ -75,7 +74,7 @@ pub(crate) fn parse_timestamp(text: &str, f: &Formatting<'_>) -> SqlResult<i64> 
     }
 }
 
-/// Parses a timestamptz; text without a zone is in the session's.
+/// Parses a timestamptz. Input without a zone uses the session's time zone.
 pub(crate) fn parse_timestamptz(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
     match interpret(text, "timestamp with time zone", f)? {
         Meaning::Infinity(up) => Ok(if up { i64::MAX } else { i64::MIN }),
@@ -93,12 +92,12 @@ pub(crate) fn parse_timestamptz(text: &str, f: &Formatting<'_>) -> SqlResult<i64
     }
 }
 
-/// Parses a time of day; a date in front and a zone mean nothing.
+/// Parses a time of day. A leading date and a zone are ignored.
 pub(crate) fn parse_time(text: &str, f: &Formatting<'_>) -> SqlResult<i64> {
     time_of_day(text, "time", f).map(|time| time.time)
 }
 
-/// Parses a time of day with its offset, which is the session's today unless the text says another.
+/// Parses a timetz. Input without a zone uses today's offset of the session's time zone.
 pub(crate) fn parse_timetz(text: &str, f: &Formatting<'_>) -> SqlResult<TimeTz> {
     time_of_day(text, "time with time zone", f)
 }
@@ -123,7 +122,7 @@ fn time_of_day(text: &str, type_name: &str, f: &Formatting<'_>) -> SqlResult<Tim
         let offset_in = |zone: &TimeZone| zone.offset_at(zone.to_utc(day * USECS_PER_DAY + time));
         let offset = match &fields.zone {
             Some(Zone::Offset(offset)) => *offset,
-            // Without a date nothing says which of its offsets it is.
+            // Without a date, the zone's offset is ambiguous.
             Some(Zone::Named(zone)) if !zone.is_offset() && !fields.names_day() => return Err(Fault::Syntax),
             Some(Zone::Named(zone)) => offset_in(zone),
             None => offset_in(f.timezone()),

@@ -1,7 +1,7 @@
-//! Dates, times, timestamps and intervals: the calendar, time zones, arithmetic, text in and out.
+//! Dates, times, timestamps and intervals: the calendar, time zones, arithmetic, input and output.
 //!
-//! A date is days and a timestamp microseconds since 2000-01-01, as on PostgreSQL's wire; the extreme values of the
-//! integer are -infinity and infinity.
+//! A date counts days and a timestamp counts microseconds since 2000-01-01, as in PostgreSQL's binary format. The minimum and
+//! maximum integer values represent -infinity and infinity.
 
 mod abbreviation;
 mod arithmetic;
@@ -43,20 +43,20 @@ const EPOCH_DAYS: i64 = 10_957;
 /// A time of day with an offset from UTC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimeTz {
-    /// Microseconds since midnight, on the wall clock.
+    /// The local time, in microseconds since midnight.
     pub time: i64,
-    /// Seconds west of UTC, as on PostgreSQL's wire.
+    /// The zone offset in seconds west of UTC, as in PostgreSQL's binary format.
     pub west: i32,
 }
 
 impl TimeTz {
-    /// Microseconds since midnight UTC, below zero or above a day where the offset makes it so.
+    /// Returns the time in microseconds since midnight UTC. The offset can make the result negative or longer than a day.
     #[must_use]
     pub fn utc(self) -> i64 {
         self.time + i64::from(self.west) * 1_000_000
     }
 
-    /// By the instant, then by the offset.
+    /// Compares by UTC time, then by zone offset.
     #[must_use]
     pub fn compare(self, other: TimeTz) -> Ordering {
         self.utc().cmp(&other.utc()).then(self.west.cmp(&other.west))
@@ -67,7 +67,7 @@ pub(crate) fn is_infinite(us: i64) -> bool {
     us == i64::MAX || us == i64::MIN
 }
 
-/// A timestamp, if it is one that PostgreSQL has.
+/// Checks that a timestamp is within PostgreSQL's supported range.
 pub(crate) fn checked_timestamp(us: i64) -> SqlResult<i64> {
     if (input::FIRST_DAY..input::END_OF_TIMESTAMPS).contains(&us.div_euclid(USECS_PER_DAY)) {
         return Ok(us);
@@ -75,7 +75,7 @@ pub(crate) fn checked_timestamp(us: i64) -> SqlResult<i64> {
     Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, "timestamp out of range"))
 }
 
-/// A date, if it is one that PostgreSQL has.
+/// Checks that a date is within PostgreSQL's supported range.
 pub(crate) fn checked_date(days: i64) -> SqlResult<i32> {
     let known = (input::FIRST_DAY..input::END_OF_DATES).contains(&days);
     i32::try_from(days)
@@ -84,20 +84,20 @@ pub(crate) fn checked_date(days: i64) -> SqlResult<i32> {
         .ok_or_else(|| SqlError::new(sqlstate::DATETIME_OVERFLOW, "date out of range"))
 }
 
-/// Microseconds since the Unix epoch as microseconds since 2000-01-01.
+/// Converts microseconds since the Unix epoch to microseconds since 2000-01-01.
 #[must_use]
 pub fn unix_to_pg_micros(unix: i64) -> i64 {
     unix - EPOCH_DAYS * USECS_PER_DAY
 }
 
-/// The wall clock, in microseconds since 2000-01-01 UTC.
+/// Returns the current system time, in microseconds since 2000-01-01 UTC.
 #[must_use]
 pub fn now_micros() -> i64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     unix_to_pg_micros(i64::try_from(since.as_micros()).unwrap_or(i64::MAX))
 }
 
-/// Rounds a timestamp to so many digits of a second, halves away from zero.
+/// Rounds a timestamp to `digits` fractional digits of a second. Ties round away from zero.
 #[must_use]
 pub fn round_to_precision(us: i64, digits: u32) -> i64 {
     let unit = 10_i64.pow(6 - digits.min(6));

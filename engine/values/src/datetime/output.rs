@@ -1,4 +1,4 @@
-//! Dates, times and timestamps as text, in the forms of `DateStyle`.
+//! Output of dates, times and timestamps in the `DateStyle` formats.
 
 use std::fmt::Write;
 
@@ -25,7 +25,7 @@ pub(crate) const MONTHS: [&str; 12] = [
     "December",
 ];
 
-/// Writes a date as `2026-11-22`, or as the session likes it, with ` BC` before year 1.
+/// Writes a date in the session's `DateStyle`, for example `2026-11-22`. Appends ` BC` for years before 1.
 pub(crate) fn write_date(date: i32, styles: &Styles, out: &mut String) {
     match date {
         i32::MAX => out.push_str("infinity"),
@@ -57,7 +57,7 @@ fn write_era(date: i64, out: &mut String) {
     }
 }
 
-/// Writes a timestamp as `2026-11-22 21:34:00.5`, or as the session likes it, followed by the zone if there is one.
+/// Writes a timestamp in the session's `DateStyle`, for example `2026-11-22 21:34:00.5`, followed by the zone if one is given.
 pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &Styles, out: &mut String) {
     match us {
         i64::MAX => return out.push_str("infinity"),
@@ -105,7 +105,7 @@ pub(crate) fn write_timetz(time: TimeTz, out: &mut String) {
     write_offset(-time.west, out);
 }
 
-/// Writes microseconds behind a point, without zeros at the end; nothing for none.
+/// Writes microseconds as a decimal fraction without trailing zeros. Writes nothing for zero.
 pub(super) fn write_fraction(micros: i64, out: &mut String) {
     if micros != 0 {
         let digits = format!("{micros:06}");

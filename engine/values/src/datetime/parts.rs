@@ -1,19 +1,19 @@
-//! What EXTRACT and date_part() take out of dates, times and intervals.
+//! Field extraction from dates, times and intervals, for EXTRACT and date_part().
 
 use super::unit::Unit;
 use super::{EPOCH_DAYS, Interval, TimeTz, TimeZone, USECS_PER_DAY, date_parts, is_infinite, make_date};
 use crate::{SqlResult, SqlType};
 
-/// A part of a value.
+/// The value of an extracted field.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Part {
-    /// An integer of so many digits behind the point.
+    /// A decimal number, as an unscaled integer and a scale.
     Number(i128, u32),
-    /// The Julian day, and microseconds of it.
+    /// A Julian day number and the microseconds into that day.
     Julian(i64, i64),
-    /// Of an infinite date; true above zero.
+    /// The field is infinite because the input is. True means +infinity.
     Infinite(bool),
-    /// Infinity has no such part.
+    /// The field is undefined for infinite input, so the result is NULL.
     Unknown,
 }
 
@@ -24,7 +24,7 @@ fn whole(n: i64) -> Part {
     Part::Number(i128::from(n), 0)
 }
 
-/// The year and week of ISO 8601: weeks start on Monday, the first has the year's first Thursday.
+/// Returns the ISO 8601 year and week number. Weeks start on Monday, and week 1 contains the year's first Thursday.
 pub(crate) fn iso_week(date: i32) -> (i64, i64) {
     let thursday = date - (date + 5).rem_euclid(7) + 3;
     let year = date_parts(thursday).0;
@@ -32,17 +32,17 @@ pub(crate) fn iso_week(date: i32) -> (i64, i64) {
     (year, i64::from(thursday - first) / 7 + 1)
 }
 
-/// There is no year 0, only 1 BC.
+/// Converts an astronomical year to the displayed year: there is no year 0, so 1 BC is -1.
 fn shown_year(year: i64) -> i64 {
     if year > 0 { year } else { year - 1 }
 }
 
-/// Which stretch of years a year is in, where the first begins in year 1.
+/// Returns the century (`of` = 100) or millennium (`of` = 1000) of a year. The first one starts in year 1.
 fn stretch(year: i64, of: i64) -> i64 {
     if year > 0 { (year + of - 1) / of } else { -((of - shown_year(year) - 1) / of) }
 }
 
-/// The parts that a date has of its own.
+/// Extracts a calendar field from a date. Returns `None` for other units.
 fn of_date(unit: Unit, date: i32) -> Option<Part> {
     let (year, month, day) = date_parts(date);
     // 2000-01-01 was a Saturday.
@@ -64,7 +64,7 @@ fn of_date(unit: Unit, date: i32) -> Option<Part> {
     }))
 }
 
-/// The parts that a time of day has.
+/// Extracts a time-of-day field. Returns `None` for other units.
 fn of_time(unit: Unit, time: i64) -> Option<Part> {
     Some(match unit {
         Unit::Hour => whole(time / 3_600_000_000),
@@ -85,14 +85,14 @@ fn of_offset(unit: Unit, offset: i32) -> Option<Part> {
     })))
 }
 
-/// What an infinite date has: what grows with time is infinite, the rest unknown.
+/// Extracts a field from an infinite date: monotonically increasing fields are infinite, and the others are NULL.
 fn of_infinity(unit: Unit, positive: bool) -> Part {
     let grows =
         [Unit::Year, Unit::Decade, Unit::Century, Unit::Millennium, Unit::IsoYear, Unit::Julian, Unit::Epoch];
     if grows.contains(&unit) { Part::Infinite(positive) } else { Part::Unknown }
 }
 
-/// A part of a timestamp, or of an instant where there is a zone.
+/// Extracts a field from a timestamp, or from a timestamptz if `zone` is given.
 pub(crate) fn timestamp_part(word: &str, us: i64, zone: Option<&TimeZone>) -> SqlResult<Part> {
     let name = if zone.is_some() { SqlType::TIMESTAMPTZ.name() } else { SqlType::TIMESTAMP.name() };
     let unit = Unit::named(word, name)?;
@@ -112,7 +112,7 @@ pub(crate) fn timestamp_part(word: &str, us: i64, zone: Option<&TimeZone>) -> Sq
     part.ok_or_else(|| Unit::unsupported(word, name))
 }
 
-/// A part of a date.
+/// Extracts a field from a date.
 pub(crate) fn date_part(word: &str, date: i32) -> SqlResult<Part> {
     let unit = Unit::named(word, SqlType::DATE.name())?;
     let part = match unit {
@@ -130,7 +130,7 @@ pub(crate) fn date_part(word: &str, date: i32) -> SqlResult<Part> {
     })
 }
 
-/// A part of a time of day, which may have an offset.
+/// Extracts a field from a time, or from a timetz if `zone` is given.
 pub(crate) fn time_part(word: &str, time: i64, zone: Option<TimeTz>) -> SqlResult<Part> {
     let name = if zone.is_some() { SqlType::TIMETZ.name() } else { SqlType::TIME.name() };
     let unit = Unit::named(word, name)?;
@@ -141,7 +141,7 @@ pub(crate) fn time_part(word: &str, time: i64, zone: Option<TimeTz>) -> SqlResul
     part.ok_or_else(|| Unit::unsupported(word, name))
 }
 
-/// A part of an interval.
+/// Extracts a field from an interval.
 pub(crate) fn interval_part(word: &str, interval: Interval) -> SqlResult<Part> {
     let Interval { months, days, micros } = interval;
     let unit = Unit::named(word, SqlType::INTERVAL.name())?;
@@ -154,7 +154,7 @@ pub(crate) fn interval_part(word: &str, interval: Interval) -> SqlResult<Part> {
         Unit::Decade => Some(whole(years / 10)),
         Unit::Century => Some(whole(years / 100)),
         Unit::Millennium => Some(whole(years / 1000)),
-        // A year is 365.25 days, a month 30.
+        // A year counts as 365.25 days and a month as 30 days.
         Unit::Epoch => {
             let quarters = i128::from(years) * 1461 + i128::from(rest) * 120 + i128::from(days) * 4;
             Some(Part::Number(quarters * i128::from(USECS_PER_DAY / 4) + i128::from(micros), 6))

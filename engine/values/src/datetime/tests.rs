@@ -1,4 +1,4 @@
-//! Texts and what PostgreSQL 15 makes of them.
+//! Date and time tests. The expected results come from PostgreSQL 15.
 
 use super::*;
 use crate::{DateOrder, DateStyle, Formatting, SqlResult, Styles, sqlstate};
@@ -199,7 +199,7 @@ fn arithmetic_follows_the_calendar() {
     assert_eq!(plus(at("2024-01-31"), months(1)), Ok(at("2024-02-29")));
     assert_eq!(plus(at("2024-02-29"), months(-12)), Ok(at("2023-02-28")));
     assert_eq!(age(at("2024-03-01"), at("2023-01-31")), Interval { months: 13, days: 1, micros: 0 });
-    // A day later is the same time of day, though the night has 23 hours.
+    // Adding a day keeps the time of day, although the DST change makes this day 23 hours long.
     let berlin = zone("Europe/Berlin");
     let before = berlin.to_utc(at("2024-03-30 12:00"));
     let day = Interval { days: 1, ..Interval::default() };

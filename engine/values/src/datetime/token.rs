@@ -1,8 +1,8 @@
-//! Splits the text of a date, time or interval into tokens, by the same signs as PostgreSQL.
+//! Splits a date, time or interval literal into tokens, using the same delimiters as PostgreSQL.
 
 use super::fields::{is_weekday, month_of};
 
-/// What a token looks like; its meaning depends on those before it.
+/// The lexical class of a token. Its meaning depends on the preceding tokens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     Number,
@@ -14,7 +14,7 @@ pub(super) enum Kind {
     Word,
 }
 
-/// Words that may stand before a digit without a blank between.
+/// Keywords that may be directly followed by a digit.
 const PREFIXES: &[&str] =
     &["t", "j", "jd", "am", "pm", "ad", "bc", "y", "m", "d", "h", "mm", "s", "at", "on"];
 
@@ -22,7 +22,7 @@ fn may_touch_digits(word: &str) -> bool {
     PREFIXES.contains(&word) || month_of(word).is_some() || is_weekday(word)
 }
 
-/// A text without the blanks behind signs that stand alone: `1 month - 1 day`.
+/// Removes the whitespace after a standalone sign, so that `1 month - 1 day` becomes `1 month -1 day`.
 pub(super) fn with_signs(text: &str) -> String {
     let mut joined = String::with_capacity(text.len());
     let mut after_sign = false;
@@ -36,7 +36,7 @@ pub(super) fn with_signs(text: &str) -> String {
     joined
 }
 
-/// The tokens of a lower-case text, or `None` if it has a sign that no date has.
+/// Tokenizes lowercase input. Returns `None` if it contains a character that is invalid in a date.
 pub(super) fn tokens(text: &str) -> Option<Vec<(Kind, &str)>> {
     let mut found = Vec::with_capacity(4);
     let mut rest = text;

@@ -1,10 +1,10 @@
-//! date_trunc(): what is left when the smaller units are cut.
+//! date_trunc() for timestamps and intervals.
 
 use super::unit::Unit;
 use super::{Interval, TimeZone, USECS_PER_DAY, checked_timestamp, date_parts, is_infinite, make_date};
 use crate::{SqlResult, SqlType};
 
-/// The first year of the stretch that a year is in.
+/// Returns the first year of the decade, century or millennium (`of` years long) that contains `year`.
 fn first_year(year: i64, of: i64) -> i64 {
     if of == 10 { year.div_euclid(10) * 10 } else { (year - 1).div_euclid(of) * of + 1 }
 }
@@ -32,7 +32,7 @@ fn cut(unit: Unit, us: i64) -> Option<i64> {
     }
 }
 
-/// A timestamp without what is smaller than a unit.
+/// Truncates a timestamp to the named unit.
 pub(crate) fn truncate(word: &str, us: i64) -> SqlResult<i64> {
     let name = SqlType::TIMESTAMP.name();
     let unit = Unit::named(word, name)?;
@@ -41,7 +41,7 @@ pub(crate) fn truncate(word: &str, us: i64) -> SqlResult<i64> {
     if is_infinite(us) { Ok(us) } else { checked_timestamp(kept) }
 }
 
-/// An instant without what is smaller than a unit, on the wall clock of a zone.
+/// Truncates a timestamptz to the named unit, in the local time of `zone`.
 pub(crate) fn truncate_in_zone(word: &str, utc: i64, zone: &TimeZone) -> SqlResult<i64> {
     let name = SqlType::TIMESTAMPTZ.name();
     let unit = Unit::named(word, name)?;
@@ -50,13 +50,13 @@ pub(crate) fn truncate_in_zone(word: &str, utc: i64, zone: &TimeZone) -> SqlResu
     let kept = kept.ok_or_else(|| Unit::unsupported(word, name))?;
     match unit {
         _ if is_infinite(utc) => Ok(utc),
-        // Within an hour the offset stays what it is, also where the hour comes twice.
+        // For an hour or smaller units, keep the original offset, even when a DST change repeats the hour.
         unit if unit <= Unit::Hour => checked_timestamp(utc - (local - kept)),
         _ => checked_timestamp(zone.to_utc(kept)),
     }
 }
 
-/// An interval without what is smaller than a unit.
+/// Truncates an interval to the named unit.
 pub(crate) fn truncate_interval(word: &str, of: Interval) -> SqlResult<Interval> {
     let name = SqlType::INTERVAL.name();
     let unit = Unit::named(word, name)?;

@@ -1,8 +1,8 @@
-//! The units of dates, times and intervals, by all the names that PostgreSQL knows.
+//! The units of dates, times and intervals, with all the spellings that PostgreSQL accepts.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// What a part of a date, time or interval counts.
+/// A date/time unit or field name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Unit {
     Microsecond,
@@ -29,7 +29,7 @@ pub(crate) enum Unit {
     Julian,
 }
 
-/// Lengths of time, which intervals are written in, too.
+/// The duration units, which are also valid in interval literals.
 const LENGTHS: &[(Unit, &str)] = &[
     (Unit::Microsecond, "us usec usecs usecond useconds microsecond microseconds microsecon"),
     (Unit::Millisecond, "ms msec msecs msecond mseconds millisecond milliseconds millisecon"),
@@ -46,7 +46,7 @@ const LENGTHS: &[(Unit, &str)] = &[
     (Unit::Millennium, "mil mils millennia millennium"),
 ];
 
-/// What else can be asked of a point in time.
+/// The additional fields that can be extracted from a date or timestamp.
 const PARTS: &[(Unit, &str)] = &[
     (Unit::Timezone, "timezone"),
     (Unit::TimezoneHour, "timezone_hour timezone_h"),
@@ -65,12 +65,12 @@ fn find(table: &[(Unit, &str)], word: &str) -> Option<Unit> {
 }
 
 impl Unit {
-    /// A unit that an interval can be written in; the word is in lower case.
+    /// Looks up a duration unit by its lowercase name.
     pub(super) fn of_length(word: &str) -> Option<Unit> {
         find(LENGTHS, word)
     }
 
-    /// What EXTRACT and date_trunc() are asked for.
+    /// Parses the field argument of EXTRACT or date_trunc().
     pub(crate) fn named(word: &str, type_name: &str) -> SqlResult<Unit> {
         let word = word.to_ascii_lowercase();
         find(LENGTHS, &word).or_else(|| find(PARTS, &word)).ok_or_else(|| {
@@ -79,7 +79,7 @@ impl Unit {
         })
     }
 
-    /// The error for a unit that values of a type do not have.
+    /// Returns the error for a unit that the type does not support.
     pub(crate) fn unsupported(word: &str, type_name: &str) -> SqlError {
         let message = format!("unit \"{}\" not supported for type {type_name}", word.to_ascii_lowercase());
         SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)

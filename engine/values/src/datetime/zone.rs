@@ -8,7 +8,7 @@ use super::calendar::{civil_from_days, days_from_civil};
 use super::{EPOCH_DAYS, USECS_PER_DAY, is_infinite};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The last year whose changes of offset the tz crate has with certainty; later years repeat earlier ones.
+/// The last year for which the tz crate reliably has offset transitions. Later years are mapped to equivalent earlier years.
 const LAST_YEAR: i64 = 2089;
 
 /// A session's time zone.
@@ -20,10 +20,10 @@ pub struct TimeZone {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Rule {
-    /// Seconds east of UTC.
+    /// A fixed offset, in seconds east of UTC.
     Fixed(i32),
     Named(Tz),
-    /// What a zone calls by the name.
+    /// The offset that the abbreviation in `name` denotes in this zone.
     Abbreviated(Tz),
 }
 
@@ -38,7 +38,7 @@ impl TimeZone {
         TimeZone { name: name.to_owned(), rule: Rule::Fixed(offset) }
     }
 
-    /// Reads a value of the setting `TimeZone`: a bare number is hours east of UTC, all else is as in
+    /// Parses a value of the `TimeZone` setting. A bare number means hours east of UTC; anything else is looked up with
     /// [`TimeZone::find`].
     pub fn parse(text: &str) -> SqlResult<TimeZone> {
         let name = text.trim();
@@ -58,8 +58,8 @@ impl TimeZone {
         })
     }
 
-    /// A zone of the tz database in any case, or a POSIX specification such as `UTC+3`, whose offsets count west of
-    /// Greenwich.
+    /// Looks up a tz database zone case-insensitively, or parses a POSIX specification such as `UTC+3`, whose offsets count west
+    /// of Greenwich.
     pub(super) fn find(name: &str) -> Option<TimeZone> {
         let exact = name.parse::<Tz>().ok();
         let known =
@@ -71,13 +71,13 @@ impl TimeZone {
         }
     }
 
-    /// The zone that `AT TIME ZONE` names: an abbreviation such as `PST`, or as in [`TimeZone::find`].
+    /// Resolves the argument of `AT TIME ZONE`: an abbreviation such as `PST`, or anything that [`TimeZone::find`] accepts.
     pub fn named(name: &str) -> SqlResult<TimeZone> {
         let zone = TimeZone::abbreviated(name).or_else(|| TimeZone::find(name));
         zone.ok_or_else(|| TimeZone::unknown(name))
     }
 
-    /// What an abbreviation stands for, in any case.
+    /// Looks up a time zone abbreviation case-insensitively.
     pub(super) fn abbreviated(name: &str) -> Option<TimeZone> {
         Some(match abbreviation::meaning_of(&name.to_ascii_lowercase())? {
             Meaning::Offset(offset) => TimeZone::fixed(name, offset),
@@ -91,7 +91,7 @@ impl TimeZone {
         SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("time zone \"{name}\" not recognized"))
     }
 
-    /// A fixed offset under the name that PostgreSQL shows, `<+02>-02`.
+    /// Creates a fixed-offset zone with the name that PostgreSQL shows for it, such as `<+02>-02`.
     fn east(offset: i32) -> TimeZone {
         let spelled = |sign: char| {
             let (minutes, seconds) = (offset.unsigned_abs() / 60, offset.unsigned_abs() % 60);
@@ -108,13 +108,13 @@ impl TimeZone {
         TimeZone { name: format!("<{}>{}", spelled(east), spelled(west)), rule: Rule::Fixed(offset) }
     }
 
-    /// As `SHOW timezone` has it.
+    /// Returns the name as `SHOW timezone` displays it.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Seconds east of UTC at an instant.
+    /// Returns the offset at a UTC instant, in seconds east of UTC.
     #[must_use]
     pub fn offset_at(&self, utc: i64) -> i32 {
         match self.rule {
@@ -122,7 +122,7 @@ impl TimeZone {
             Rule::Named(tz) => {
                 tz.offset_from_utc_datetime(&known_instant(utc).naive_utc()).fix().local_minus_utc()
             }
-            // When it was called so last.
+            // Use the offset that was most recently in effect under this abbreviation, searching back one year.
             Rule::Abbreviated(tz) => {
                 let at = |months: i64| {
                     let then = utc.saturating_sub(months * 30 * USECS_PER_DAY);
@@ -134,17 +134,17 @@ impl TimeZone {
         }
     }
 
-    /// Every zone of the tz database.
+    /// Iterates over all zones of the tz database.
     pub fn all() -> impl Iterator<Item = TimeZone> {
         TZ_VARIANTS.iter().map(|tz| TimeZone { name: tz.name().to_owned(), rule: Rule::Named(*tz) })
     }
 
-    /// Every abbreviation that is understood, as a zone of its name.
+    /// Iterates over all recognized abbreviations, each as a zone with that name.
     pub fn abbreviations() -> impl Iterator<Item = TimeZone> {
         abbreviation::all().filter_map(|name| TimeZone::abbreviated(&name.to_ascii_uppercase()))
     }
 
-    /// Whether daylight saving is on at an instant.
+    /// Whether daylight saving time is in effect at a UTC instant.
     #[must_use]
     pub fn is_summer_at(&self, utc: i64) -> bool {
         match self.rule {
@@ -155,7 +155,7 @@ impl TimeZone {
         }
     }
 
-    /// What the offset at an instant is called: `CEST`.
+    /// Returns the zone abbreviation in effect at a UTC instant, such as `CEST`.
     #[must_use]
     pub fn abbreviation_at(&self, utc: i64) -> String {
         match self.rule {
@@ -170,12 +170,12 @@ impl TimeZone {
         }
     }
 
-    /// True if it says its offset without a day: that never changes, or that of today is meant.
+    /// Whether the offset is known without a date: it is fixed, or the zone is an abbreviation, which uses today's offset.
     pub(super) fn is_offset(&self) -> bool {
         !matches!(self.rule, Rule::Named(_))
     }
 
-    /// An offset as timestamps have it: `+05:30` is east of Greenwich.
+    /// Parses a numeric offset with the ISO sign convention: `+05:30` is east of Greenwich.
     pub(crate) fn from_offset(text: &str) -> SqlResult<TimeZone> {
         let refused = |message| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message);
         if !text.starts_with(['+', '-']) {
@@ -186,19 +186,19 @@ impl TimeZone {
         offset.map(TimeZone::east).map_err(|_| refused(format!("numeric time zone \"{text}\" out of range")))
     }
 
-    /// A fixed offset in seconds east of UTC.
+    /// Creates a zone with a fixed offset, in seconds east of UTC.
     pub(crate) fn at_offset(offset: i32) -> TimeZone {
         TimeZone::east(offset)
     }
 
-    /// A UTC instant as local wall-clock microseconds.
+    /// Converts a UTC instant to local wall-clock microseconds.
     #[must_use]
     pub fn to_local(&self, utc: i64) -> i64 {
         if is_infinite(utc) { utc } else { utc.saturating_add(i64::from(self.offset_at(utc)) * 1_000_000) }
     }
 
-    /// Local wall-clock microseconds as a UTC instant. A time that a change of offset skips is read with the offset
-    /// before it, a time that comes twice with the offset after it.
+    /// Converts local wall-clock microseconds to a UTC instant. A time that an offset transition skips uses the offset before the
+    /// transition. A repeated time uses the offset after it.
     #[must_use]
     pub fn to_utc(&self, local: i64) -> i64 {
         if is_infinite(local) {
@@ -217,14 +217,14 @@ impl TimeZone {
     }
 }
 
-/// An instant that the tz crate knows, with the same offset.
+/// Maps an instant to one within the tz crate's range that has the same offset.
 fn known_instant(utc: i64) -> DateTime<chrono::Utc> {
     let unix = utc.div_euclid(1_000_000).saturating_add(EPOCH_DAYS * 86_400);
     DateTime::from_timestamp(within_known_years(unix), 0).unwrap_or_default()
 }
 
-/// Moves an instant of a far year to one of the 28 years before, with the same weekdays and length: its daylight
-/// saving begins and ends on the same days.
+/// Maps an instant after `LAST_YEAR` into one of the last 28 known years. The chosen year has the same weekdays and length, so its
+/// DST transitions fall on the same dates.
 fn within_known_years(unix: i64) -> i64 {
     let year = civil_from_days(unix.div_euclid(86_400)).0;
     if year <= LAST_YEAR {
@@ -236,7 +236,7 @@ fn within_known_years(unix: i64) -> i64 {
     unix - (first(year) - first(alike)) * 86_400
 }
 
-/// Seconds east of UTC of a POSIX specification without daylight saving: `GMT+3`, `<+02>-02`, `-5:30`.
+/// Parses a POSIX specification without DST (`GMT+3`, `<+02>-02`, `-5:30`) into seconds east of UTC.
 fn posix_offset(spec: &str) -> Option<i32> {
     let rest = match spec.strip_prefix('<') {
         Some(quoted) => quoted.split_once('>')?.1,

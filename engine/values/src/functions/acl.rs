@@ -1,4 +1,4 @@
-//! Lists of rights, item by item.
+//! `aclexplode`, which expands an ACL into one row per privilege.
 
 use super::{Call, Function, Rows, RowsFunction, one_column};
 use crate::{Datum, SqlResult, SqlType, function};

@@ -1,4 +1,5 @@
-//! Arguments as what they are declared as. A function is never called with values of other types, so these need no error.
+//! Typed accessors for function arguments. A function is only called with its declared argument types, so the accessors need not
+//! report errors.
 
 use crate::{Datum, Interval, Numeric, SqlError, SqlResult};
 
@@ -32,7 +33,7 @@ pub(super) fn interval(d: &Datum) -> Interval {
     }
 }
 
-/// What a date, time or amount of money counts.
+/// Returns the integer representation of a date, time, timestamp or money value.
 pub(super) fn count(d: &Datum) -> i64 {
     match d {
         Datum::Timestamp(n) | Datum::TimestampTz(n) | Datum::Time(n) | Datum::Money(n) => *n,
@@ -44,11 +45,11 @@ pub(super) fn count(d: &Datum) -> i64 {
 pub(super) fn numeric(d: &Datum) -> SqlResult<&Numeric> {
     match d {
         Datum::Numeric(n) => Ok(n),
-        _ => Err(SqlError::internal("a numeric function was given another type")),
+        _ => Err(SqlError::internal("numeric function called with a non-numeric argument")),
     }
 }
 
-/// A length or position as SQL has it.
+/// Converts a length or position to a SQL integer.
 pub(super) fn number(n: usize) -> SqlResult<Datum> {
     i32::try_from(n).map(Datum::Int4).map_err(|_| SqlError::out_of_range("integer"))
 }

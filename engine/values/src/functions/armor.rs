@@ -1,4 +1,4 @@
-//! pgcrypto's `armor` and `dearmor`: bytes as the text of an OpenPGP message (RFC 4880, 6).
+//! pgcrypto's `armor` and `dearmor`: OpenPGP ASCII armor (RFC 4880, section 6).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -8,17 +8,17 @@ use super::{Body, Function, RowsFunction, one_column};
 use crate::cipher::failed;
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
-/// Bytes that make a line of 76 characters.
+/// The number of bytes that encode to one 76-character base64 line.
 const LINE_BYTES: usize = 57;
 
-/// CRC-24, in base64.
+/// Returns the CRC-24 of `data`, encoded in base64.
 fn checksum(data: &[u8]) -> String {
     let shifted = |crc: u32, _| if crc & 0x80_0000 == 0 { crc << 1 } else { crc << 1 ^ 0x186_4cfb };
     let crc = data.iter().fold(0xb7_04ce, |crc, byte| (0..8).fold(crc ^ u32::from(*byte) << 16, shifted));
     BASE64.encode(&crc.to_be_bytes()[1..])
 }
 
-/// The text of a header's key or value.
+/// Validates and returns an armor header's key or value.
 fn header_part<'d>(item: &'d Datum, what: &str) -> SqlResult<&'d str> {
     let null =
         || SqlError::new(sqlstate::NULL_NOT_ALLOWED, format!("null value not allowed for header {what}"));
@@ -59,7 +59,7 @@ fn corrupt() -> SqlError {
     failed("Corrupt ascii-armor")
 }
 
-/// The lines of the first message in a text: its headers, and those behind them.
+/// Returns the header lines and the body lines of the first armored message in `text`.
 fn lines(text: &str) -> SqlResult<(Vec<&str>, Vec<&str>)> {
     let is_mark = |line: &str, mark: &str| line.starts_with(mark) && line.trim_end().ends_with("-----");
     let mut all: Vec<&str> = text.lines().skip_while(|line| !is_mark(line, "-----BEGIN")).skip(1).collect();

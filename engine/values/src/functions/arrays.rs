@@ -6,7 +6,7 @@ use crate::{
     Array, Datum, SqlError, SqlResult, SqlType, compare, compare_or_null, function, sqlstate, text_of,
 };
 
-/// `ARRAY[a, b]`: of values, or of arrays of one shape.
+/// The `ARRAY[a, b]` constructor. The arguments are scalars, or arrays of the same shape.
 pub static ARRAY: Function<Body> = function!("array", variadic [ANY] -> ANYARRAY, |cx, a| {
     let element = cx.result.element().unwrap_or(SqlType::TEXT);
     if cx.types.first().is_some_and(|ty| ty.is_array()) {
@@ -15,14 +15,15 @@ pub static ARRAY: Function<Body> = function!("array", variadic [ANY] -> ANYARRAY
     Ok(Datum::array(Array::of(element, a.to_vec())))
 });
 
-/// `a[1][2]`: the array, then subscripts. NULL for what is not there.
+/// The subscript operation `a[1][2]`. The arguments are the array and then the subscripts. An out-of-bounds subscript yields NULL.
 pub static SUBSCRIPT: Function<Body> = function!("subscript", variadic [ANYARRAY, INT4] -> ANYELEMENT, |_, a| {
     let subscripts: Option<Vec<i32>> = a[1..].iter().map(number).collect();
     let found = a[0].as_array().zip(subscripts).and_then(|(array, at)| array.get(&at));
     Ok(found.cloned().unwrap_or_default())
 });
 
-/// `a[1:2][:3]`: the array, then two bounds a dimension; an open one is of type `void`.
+/// The slice operation `a[1:2][:3]`. The arguments are the array and then two bounds per dimension. An omitted bound has type
+/// `void`.
 pub static SLICE: Function<Body> = function!("slice", variadic [ANYARRAY, ANY] -> ANYARRAY, |cx, a| {
     let Some(array) = a[0].as_array() else { return Ok(Datum::Null) };
     let mut bounds = Vec::with_capacity(a.len() / 2);
@@ -49,7 +50,7 @@ fn count(n: usize) -> Datum {
 }
 
 fn array(datum: &Datum) -> SqlResult<&Array> {
-    datum.as_array().ok_or_else(|| SqlError::internal("a function of arrays was given another value"))
+    datum.as_array().ok_or_else(|| SqlError::internal("array function called with a non-array argument"))
 }
 
 fn element_of(cx: &Call<'_>) -> SqlType {
@@ -63,7 +64,7 @@ fn only_one_dimension(array: &Array, message: &str) -> SqlResult<()> {
     }
 }
 
-/// Adds an element at an end; the array keeps its lower bound when it grows behind.
+/// Appends or prepends an element. The array keeps its lower bound.
 fn put(cx: &Call<'_>, to: &Datum, item: &Datum, in_front: bool) -> SqlResult<Datum> {
     let Some(array) = to.as_array().filter(|array| !array.items.is_empty()) else {
         return Ok(Datum::array(Array::of(element_of(cx), vec![item.clone()])));
@@ -82,7 +83,8 @@ fn put(cx: &Call<'_>, to: &Datum, item: &Datum, in_front: bool) -> SqlResult<Dat
     Array::with_dims(array.element, dims, items).map(Datum::array)
 }
 
-/// Joins two arrays of one shape, or an array and a part of such a one.
+/// Implements `array_cat`: concatenates two arrays with matching inner dimensions. One may have one dimension fewer than the
+/// other.
 fn join(a: &Datum, b: &Datum) -> SqlResult<Datum> {
     let (Some(left), Some(right)) = (a.as_array(), b.as_array()) else {
         return Ok(if a.is_null() { b.clone() } else { a.clone() });
@@ -106,7 +108,7 @@ fn join(a: &Datum, b: &Datum) -> SqlResult<Datum> {
     Array::with_dims(left.element, dims, items).map(Datum::array)
 }
 
-/// What the elements of the first argument are compared as.
+/// Returns the type for comparing the array's elements, with the collation of the first argument.
 fn compared(cx: &Call<'_>, array: &Array) -> SqlType {
     SqlType { collation: cx.types.first().map(|ty| ty.collation).unwrap_or_default(), ..array.element }
 }
@@ -115,13 +117,13 @@ fn same(a: &Datum, b: &Datum, ty: SqlType) -> bool {
     compare_or_null(a, b, ty).is_eq()
 }
 
-/// Whether an array has something equal.
+/// Whether the array has an element equal to `item`.
 fn has(cx: &Call<'_>, whole: &Array, item: &Datum) -> bool {
     let element = compared(cx, whole);
     whole.items.iter().any(|other| compare(item, other, element).is_some_and(|o| o.is_eq()))
 }
 
-/// Whether all elements of `part` are among those of `whole`; NULL is in nothing.
+/// Whether every element of `part` is in `whole`. A NULL element never matches.
 fn contains(cx: &Call<'_>, whole: &Array, part: &Array) -> bool {
     let is_in = |item: &Datum| has(cx, whole, item);
     part.items.iter().all(is_in)
@@ -241,7 +243,7 @@ fn to_string(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(array.items.iter().filter_map(shown).collect::<Vec<_>>().join(separator)))
 }
 
-/// The parts of a string: its characters without a separator.
+/// Splits a string for `string_to_array`. A NULL separator splits it into characters.
 fn split(a: &[Datum]) -> Option<Vec<Datum>> {
     let text = a[0].as_str()?;
     let null = a.get(2).and_then(Datum::as_str);
@@ -326,7 +328,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("trim_array", [ANYARRAY, INT4] -> ANYARRAY, |_, a| trim(a)),
 ];
 
-/// Values as rows of one column.
+/// Converts values to single-column rows.
 fn column(values: Vec<Datum>) -> Rows {
     Box::new(values.into_iter().map(|value| Ok(vec![value])))
 }
@@ -340,13 +342,14 @@ fn subscripts(a: &[Datum]) -> SqlResult<Rows> {
     })
 }
 
-/// `information_schema._pg_expandarray`, which drivers call for the columns of keys: each with its number from 1.
+/// Implements `information_schema._pg_expandarray`, which drivers use to list key columns. Returns each element with its 1-based
+/// position.
 fn numbered(array: &Array) -> Rows {
     let pair = |(n, item): (usize, &Datum)| Ok(vec![item.clone(), Datum::Int4(n as i32 + 1)]);
     Box::new(array.items.iter().enumerate().map(pair).collect::<Vec<_>>().into_iter())
 }
 
-/// `pg_options_to_table`: `name=value` apart.
+/// Implements `pg_options_to_table`: splits each `name=value` element into two columns.
 fn options(texts: &Array) -> Rows {
     let pair = |item: &Datum| {
         let text = item.as_str().unwrap_or_default();

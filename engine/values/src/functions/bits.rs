@@ -1,4 +1,4 @@
-//! bit and varbit.
+//! Functions and operators for bit and varbit.
 
 use super::args::{int, number};
 use super::{Body, Function};
@@ -22,7 +22,7 @@ fn pairwise(a: &[Datum], symbol: &str, f: fn(bool, bool) -> bool) -> SqlResult<D
     Ok(Datum::bits(Bits::of(a.iter().zip(b.iter()).map(|(a, b)| f(a, b)))))
 }
 
-/// Shifts to the left, or by less than zero to the right; zeros come in.
+/// Shifts left by `by` bits, or right if `by` is negative, filling with zeros.
 fn shift(d: &Datum, by: i64) -> Datum {
     let of = bits(d);
     let from = |n: u32| u32::try_from(i64::from(n) + by).is_ok_and(|n| of.get(n));
@@ -51,7 +51,7 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::bits(Bits::of(head.chain(new.iter()).chain(tail).collect::<Vec<_>>())))
 }
 
-/// 1-based position, 0 when absent.
+/// Returns the 1-based position of `what` in `of`, or 0 if it does not occur.
 fn position(of: &Bits, what: &Bits) -> usize {
     if what.len() == 0 {
         return usize::from(of.len() > 0);
@@ -68,7 +68,7 @@ fn checked_index(n: i64, len: u32) -> SqlResult<u32> {
     })
 }
 
-/// 0 or 1.
+/// Validates the new value for `set_bit`, which must be 0 or 1.
 pub(super) fn new_bit(d: &Datum) -> SqlResult<bool> {
     match int(d) {
         0 => Ok(false),

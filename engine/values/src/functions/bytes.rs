@@ -1,4 +1,4 @@
-//! bytea: parts, bits, encodings and digests.
+//! Functions for bytea: substrings, bit access, encodings and digests.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -42,7 +42,7 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     Ok(bytea([&of[..place(start)], new, &of[place(start.saturating_add(len))..]].concat()))
 }
 
-/// 1-based position, 0 when absent.
+/// Returns the 1-based position of `what` in `of`, or 0 if it does not occur.
 fn position(of: &[u8], what: &[u8]) -> usize {
     if what.is_empty() {
         return 1;
@@ -67,7 +67,7 @@ fn trimmed(a: &[Datum], start: bool, end: bool) -> Datum {
     bytea(of)
 }
 
-/// The place of a byte or bit.
+/// Checks that a byte or bit index is in range.
 fn index(n: i64, len: usize) -> SqlResult<usize> {
     usize::try_from(n).ok().filter(|n| *n < len).ok_or_else(|| {
         let message = format!("index {n} out of valid range, 0..{}", len as i64 - 1);
@@ -75,7 +75,7 @@ fn index(n: i64, len: usize) -> SqlResult<usize> {
     })
 }
 
-/// In a byte the lowest bit comes first.
+/// Implements `set_bit`. Within a byte, bits are numbered from the least significant.
 fn set_bit(a: &[Datum]) -> SqlResult<Datum> {
     let mut of = bytes(&a[0]).to_vec();
     let at = index(int(&a[1]), of.len() * 8)?;
@@ -87,7 +87,7 @@ fn set_bit(a: &[Datum]) -> SqlResult<Datum> {
 fn encode(of: &[u8], format: &str) -> SqlResult<String> {
     Ok(match format.to_ascii_lowercase().as_str() {
         "hex" => hex(of),
-        // Lines have 76 characters.
+        // 57 bytes encode to one line of 76 characters.
         "base64" => {
             let lines: Vec<String> = of.chunks(57).map(|line| BASE64.encode(line)).collect();
             lines.join("\n")
@@ -123,14 +123,14 @@ fn decode(of: &str, format: &str) -> SqlResult<Datum> {
                 refused("invalid base64 end sequence".to_owned()).hint(hint)
             })
         }
-        // What a text that begins with \x would mean otherwise.
+        // bytea input would read a leading \x as the hex format, so such text is rejected.
         "escape" if !of.starts_with("\\x") => decode_text(of, SqlType::BYTEA, &crate::Formatting::default()),
         "escape" => Err(SqlError::invalid_text("bytea", of)),
         _ => Err(refused(format!("unrecognized encoding: \"{format}\""))),
     }
 }
 
-/// How an encoding of strings is meant; those that are not UTF-8 have a byte a character.
+/// A supported character encoding. All but UTF-8 are single-byte encodings.
 #[derive(Clone, Copy, PartialEq)]
 enum Charset {
     Utf8,
@@ -176,7 +176,7 @@ fn from_text(of: &str, to: Charset) -> SqlResult<Datum> {
     of.chars().map(byte).collect::<SqlResult<Vec<u8>>>().map(bytea)
 }
 
-/// LIKE byte by byte.
+/// Evaluates LIKE on bytea, byte by byte.
 fn is_like(a: &[Datum]) -> SqlResult<Datum> {
     let chars = |d: &Datum| bytes(d).iter().map(|byte| char::from(*byte)).collect::<String>();
     let escape = a.get(2).map_or(Some('\\'), |escape| chars(escape).chars().next());

@@ -1,13 +1,13 @@
-//! pgcrypto's `encrypt` and `decrypt`, with AES; and what of `pgp_sym_...` needs no chance.
+//! pgcrypto's `encrypt` and `decrypt` with AES, and the `pgp_sym_...` functions that need no randomness.
 
 use super::args::{bytes, text};
 use super::{Body, Function};
 use crate::cipher::{Aes, BLOCK_BYTES, Block, failed, fitted, mix};
 use crate::{Datum, SqlError, SqlResult, function, pgp, sqlstate};
 
-/// What `aes-cbc/pad:pkcs` says.
+/// The parsed cipher specification, such as `aes-cbc/pad:pkcs`.
 struct Method {
-    /// CBC; else ECB.
+    /// True for CBC mode, false for ECB mode.
     is_chained: bool,
     is_padded: bool,
 }
@@ -40,7 +40,7 @@ impl Method {
     }
 }
 
-/// Encrypts or decrypts whole blocks in place; they are chained where there is a vector to begin with.
+/// Encrypts or decrypts whole blocks in place. Uses CBC mode if `chain` holds an initialization vector, and ECB mode otherwise.
 fn run(cipher: &Aes, blocks: &mut [Block], mut chain: Option<Block>, encrypts: bool) {
     for block in blocks {
         let given = *block;
@@ -55,7 +55,8 @@ fn run(cipher: &Aes, blocks: &mut [Block], mut chain: Option<Block>, encrypts: b
     }
 }
 
-/// The arguments are data, key, perhaps the initial vector, and the method.
+/// Implements `encrypt`, `decrypt` and their `_iv` variants. The arguments are the data, the key, an optional initialization
+/// vector and the cipher specification.
 fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
     let method = Method::named(text(&a[a.len() - 1]))?;
     let wrong =
@@ -78,7 +79,7 @@ fn crypt(name: &str, a: &[Datum], encrypts: bool) -> SqlResult<Datum> {
     Ok(Datum::Bytea(data.into()))
 }
 
-/// The arguments are a message, its password, and perhaps options.
+/// Implements `pgp_sym_decrypt`. The arguments are the message, the password and optional options.
 fn opened(a: &[Datum], as_text: bool) -> SqlResult<Datum> {
     pgp::decrypt(bytes(&a[0]), text(&a[1]), a.get(2).map_or("", text), as_text)
 }

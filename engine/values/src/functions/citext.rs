@@ -1,4 +1,4 @@
-//! Functions of citext that ignore case. As in PostgreSQL most are those of regular expressions with the flag `i`.
+//! Case-insensitive functions for citext. As in PostgreSQL, most call the regular expression functions with the flag `i`.
 
 use super::args::{int, number, text};
 use super::regexp::{every_match, every_part, first_match, replace_with_flags, split};
@@ -6,7 +6,7 @@ use super::strings::{position, translate};
 use super::{Body, Function, RowsFunction, one_column};
 use crate::{Array, Datum, SqlResult, SqlType, function};
 
-/// The arguments with `i` among the flags, which are argument `n`, unless these ask for case.
+/// Returns the arguments with `i` prepended to the flags in argument `n`, so that an explicit case-sensitive flag still wins.
 fn ignoring_case(a: &[Datum], n: usize) -> Vec<Datum> {
     let flags = Datum::text(format!("i{}", a.get(n).map_or("", text)));
     a[..n].iter().cloned().chain([flags]).collect()

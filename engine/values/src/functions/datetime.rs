@@ -1,4 +1,4 @@
-//! Dates, times, timestamps and intervals: operators, parts, and what cuts or rounds them.
+//! Functions and operators for dates, times, timestamps and intervals.
 
 use super::args::{count, float, int, interval, text};
 use super::{Body, Call, Function};
@@ -16,7 +16,7 @@ fn timetz(d: &Datum) -> TimeTz {
     }
 }
 
-/// A value so much later, in the type that SQL has for it.
+/// Adds an interval to a date/time value, with the result type that SQL specifies.
 fn plus(cx: &Call<'_>, to: &Datum, by: Interval) -> SqlResult<Datum> {
     match to {
         Datum::Date(date) => datetime::plus(datetime::midnight(*date)?, by).map(Datum::Timestamp),
@@ -41,7 +41,7 @@ fn earlier(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     plus(cx, &a[0], interval(&a[1]).neg()?)
 }
 
-/// A date so many days later.
+/// Adds days to a date. An infinite date is unchanged.
 fn days_later(date: &Datum, days: i64) -> SqlResult<Datum> {
     match date {
         Datum::Date(date) if !matches!(*date, i32::MIN | i32::MAX) => {
@@ -51,7 +51,7 @@ fn days_later(date: &Datum, days: i64) -> SqlResult<Datum> {
     }
 }
 
-/// A date and a time of day, in any order, as a point in time.
+/// Combines a date and a time, given in either order, into a timestamp or timestamptz.
 fn joined(a: &[Datum]) -> SqlResult<Datum> {
     let (date, time) =
         if let Datum::Date(date) = a[0] { (date, &a[1]) } else { (count(&a[1]) as i32, &a[0]) };
@@ -65,7 +65,7 @@ fn difference(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     datetime::minus(count(&a[0]), count(&a[1])).map(Datum::Interval)
 }
 
-/// The time between two others on the wall clock of the session.
+/// Implements two-argument `age`. A timestamptz is first converted to the session's local time.
 fn age_of(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let local = |d: &Datum| match d {
         Datum::TimestampTz(us) => cx.timezone().to_local(*us),
@@ -105,7 +105,7 @@ fn extract(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 fn date_part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    // A date has the parts of a timestamp here.
+    // `date_part` treats a date as a timestamp at midnight.
     let part = match &a[1] {
         Datum::Date(date) => datetime::timestamp_part(text(&a[0]), datetime::midnight(*date)?, None)?,
         _ => part(cx, a)?,
@@ -119,7 +119,7 @@ fn date_part(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-/// The zone that AT TIME ZONE means: a name, or an offset as an interval.
+/// Resolves the zone argument of AT TIME ZONE, which is a name or an interval offset.
 fn zone_of(d: &Datum) -> SqlResult<TimeZone> {
     let Datum::Interval(offset) = d else { return TimeZone::named(text(d)) };
     if offset.months != 0 || offset.days != 0 {
@@ -144,7 +144,7 @@ fn at_zone(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     })
 }
 
-/// Whether two stretches of time have a moment in common. An end may be a length; of each pair one may be NULL.
+/// Implements OVERLAPS. The end of a period may be given as an interval, and one endpoint of each period may be NULL.
 fn overlaps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let stretch = |start: &Datum, end: &Datum| -> SqlResult<(Datum, Datum)> {
         let end = match end {

@@ -1,5 +1,5 @@
-//! Functions of PostgreSQL's extensions, which are always there: `pg_trgm`, `fuzzystrmatch`, `unaccent`, and what needs no chance of
-//! `pgcrypto` and `uuid-ossp`.
+//! Functions from PostgreSQL extensions, which are always available here: `pg_trgm`, `fuzzystrmatch`, `unaccent`, and the parts of
+//! `pgcrypto` and `uuid-ossp` that need no randomness.
 
 use hmac::{Hmac, KeyInit, Mac};
 use md5::Md5;
@@ -13,17 +13,17 @@ use super::{Body, Function, armor, ciphers, citext, hstore};
 use crate::trigrams::{self, similarity, similarity_to_part};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
-/// The OID of the dictionary `unaccent`, the only one that the function of that name takes.
+/// The OID of the `unaccent` dictionary, the only dictionary that unaccent() accepts.
 pub const UNACCENT_DICTIONARY: u32 = 6195;
 
-/// Characters of an argument of levenshtein.
+/// The maximum length of a levenshtein() argument, in characters.
 const DISTANCE_MAX: usize = 255;
 
 fn refused(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
 }
 
-/// The bytes of a text or of bytea.
+/// Returns the bytes of a text or bytea value.
 fn raw(d: &Datum) -> &[u8] {
     match d {
         Datum::Text(text) => text.as_bytes(),
@@ -31,7 +31,7 @@ fn raw(d: &Datum) -> &[u8] {
     }
 }
 
-/// Calls a macro with the hash that has a name.
+/// Invokes the macro `$with` on the hash algorithm named by `$name`.
 macro_rules! hashed {
     ($name:expr, $with:ident) => {
         match &$name.to_ascii_lowercase()[..] {
@@ -59,7 +59,7 @@ fn keyed(a: &[Datum]) -> SqlResult<Datum> {
     macro_rules! of {
         ($hash:ty) => {{
             let mut mac = <Hmac<$hash> as KeyInit>::new_from_slice(raw(&a[1]))
-                .map_err(|_| SqlError::internal("a key of HMAC has any length"))?;
+                .map_err(|_| SqlError::internal("HMAC unexpectedly rejected the key length"))?;
             mac.update(raw(&a[0]));
             Datum::Bytea(mac.finalize().into_bytes().to_vec().into())
         }};
@@ -67,7 +67,7 @@ fn keyed(a: &[Datum]) -> SqlResult<Datum> {
     Ok(hashed!(text(&a[2]), of))
 }
 
-/// A uuid of a name within a space of names: the first bytes of a hash.
+/// Builds a name-based UUID (version 3 or 5) from the first 16 bytes of a hash.
 fn named(hash: &[u8], version: u8) -> Datum {
     let mut id = [0; 16];
     id.copy_from_slice(&hash[..16]);
@@ -81,12 +81,12 @@ fn in_space(a: &[Datum]) -> Vec<u8> {
     [space, text(&a[1]).as_bytes()].concat()
 }
 
-/// The spaces of RFC 4122 differ in one byte.
+/// Returns one of the RFC 4122 namespace UUIDs, which differ only in the byte `n`.
 const fn space(n: u8) -> Datum {
     Datum::Uuid([0x6b, 0xa7, 0xb8, n, 0x9d, 0xad, 0x11, 0xd1, 0x80, 0xb4, 0, 0xc0, 0x4f, 0xd4, 0x30, 0xc8])
 }
 
-/// Letters and signs that have an accent within, or are written as others.
+/// Replacements for the letters and symbols that unaccent() does not handle by Unicode decomposition.
 const PLAIN: &[(char, &str)] = &[
     ('ß', "ss"),
     ('ẞ', "SS"),
@@ -132,7 +132,7 @@ fn unaccented(text: &str) -> String {
             continue;
         }
         let mut parts = std::iter::once(c).nfkd();
-        // Of other scripts marks make letters of their own.
+        // Strip marks only from Latin and Greek letters. In other scripts, marks form distinct letters.
         let is_plain = |first: char| first.is_ascii() || ('\u{370}'..'\u{400}').contains(&first);
         match parts.next() {
             Some(first) if first != c && is_plain(first) => {
@@ -146,7 +146,7 @@ fn unaccented(text: &str) -> String {
     out
 }
 
-/// The least that it costs to make one text of another by inserting, deleting and replacing characters.
+/// Computes the Levenshtein distance, with optional costs for insertion, deletion and substitution.
 fn distance(a: &[Datum]) -> SqlResult<i64> {
     let cost = |n: usize| a.get(n).map_or(1, int);
     let (insert, delete, replace) = (cost(2), cost(3), cost(4));
@@ -167,7 +167,7 @@ fn distance(a: &[Datum]) -> SqlResult<i64> {
     Ok(above.last().copied().unwrap_or_default())
 }
 
-/// How an English word sounds: its first letter and three digits.
+/// Returns the Soundex code of a word: its first letter and three digits.
 fn sound(word: &str) -> String {
     let digit = |c: char| b"01230120022455012623010202"[(c as u8 - b'A') as usize];
     let mut letters = word.chars().filter(char::is_ascii_alphabetic).map(|c| c.to_ascii_uppercase());
@@ -190,10 +190,10 @@ fn likeness(n: f32) -> SqlResult<Datum> {
     Ok(Datum::Float4(n))
 }
 
-/// Whether a function is of an extension, and so may be named with any schema.
+/// Whether the function belongs to an extension, in which case any schema qualifier is accepted.
 #[must_use]
 pub fn is_of_extension(name: &str) -> bool {
-    // Those that need chance, time or a setting are declared above.
+    // Functions that need randomness, the clock or a setting are declared in a higher-level crate.
     const OTHERS: [&str; 11] = [
         "pgp_sym_encrypt",
         "pgp_sym_encrypt_bytea",
@@ -228,7 +228,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("unaccent", [TEXT] -> TEXT, |_, a| Ok(Datum::text(unaccented(text(&a[0]))))),
     function!("unaccent", [REGDICTIONARY, TEXT] -> TEXT, |_, a| match a[0] {
         Datum::Oid(UNACCENT_DICTIONARY) => Ok(Datum::text(unaccented(text(&a[1])))),
-        _ => Err(SqlError::unsupported("unaccent() with another dictionary than \"unaccent\"")),
+        _ => Err(SqlError::unsupported("unaccent() with a dictionary other than \"unaccent\"")),
     }),
     function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(distance(a)? as i32))),
     function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(distance(a)? as i32))),

@@ -1,11 +1,11 @@
-//! The greater and the lesser of two values, by the names that aggregates know them by.
+//! The `*larger` and `*smaller` functions, such as `int4larger`, which serve as transition functions of max and min aggregates.
 
 use std::cmp::Ordering;
 
 use super::{Body, Call, Function};
 use crate::{Datum, SqlResult, compare, function};
 
-/// Of equal ones the second counts for the greater.
+/// Returns the larger argument, or the second if they are equal.
 fn larger(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let is_first = compare(&a[0], &a[1], cx.types[0]) == Some(Ordering::Greater);
     Ok(a[usize::from(!is_first)].clone())

@@ -1,10 +1,10 @@
-//! Quoting, and format(), which puts values into a text.
+//! format(), parse_ident() and the quoting functions.
 
 use super::args::text;
 use super::{Body, Call, Function};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate, text_of};
 
-/// Words that no name can be without quotation marks, or not everywhere.
+/// The keywords that must be quoted when used as identifiers, in at least some positions.
 const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both case \
     cast char character check coalesce collate collation column concurrently constraint create cross current_catalog \
     current_date current_role current_schema current_time current_timestamp current_user dec decimal default deferrable \
@@ -16,7 +16,7 @@ const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric auth
     to trailing treat trim true union unique user using values varchar variadic verbose when where window with \
     xmlattributes xmlconcat xmlelement xmlexists xmlforest xmlnamespaces xmlparse xmlpi xmlroot xmlserialize xmltable";
 
-/// A name as SQL reads it.
+/// Quotes an identifier if necessary, like `quote_ident`.
 fn identifier(s: &str) -> String {
     let is_plain =
         |(n, c): (usize, char)| c == '_' || c.is_ascii_lowercase() || (n > 0 && c.is_ascii_digit());
@@ -27,7 +27,7 @@ fn identifier(s: &str) -> String {
     format!("\"{}\"", s.replace('"', "\"\""))
 }
 
-/// A string as SQL reads it.
+/// Quotes a string as a SQL literal, like `quote_literal`.
 fn literal(s: &str) -> String {
     let prefix = if s.contains('\\') { "E" } else { "" };
     format!("{prefix}'{}'", s.replace('\\', "\\\\").replace('\'', "''"))
@@ -37,16 +37,16 @@ fn refused(message: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
 }
 
-/// The arguments that a text asks for, one after the other or by their numbers.
+/// The arguments of format(), which specifiers consume sequentially or by position.
 struct Arguments<'a, 'c> {
     cx: &'a Call<'c>,
     values: &'a [Datum],
-    /// The one that was used last.
+    /// The position of the most recently used argument.
     last: usize,
 }
 
 impl Arguments<'_, '_> {
-    /// Argument `n`, from 1, or the next.
+    /// Returns argument `n` (1-based), or the next argument if `n` is `None`.
     fn take(&mut self, n: Option<usize>) -> SqlResult<&Datum> {
         self.last = n.unwrap_or(self.last + 1);
         self.values.get(self.last).ok_or_else(|| refused("too few arguments for format()"))
@@ -60,7 +60,7 @@ impl Arguments<'_, '_> {
     }
 }
 
-/// A number, if one comes next.
+/// Consumes a decimal number from the start of `rest`, if there is one.
 fn number(rest: &mut &str) -> SqlResult<Option<usize>> {
     let len = rest.bytes().take_while(u8::is_ascii_digit).count();
     if len == 0 {
@@ -72,7 +72,7 @@ fn number(rest: &mut &str) -> SqlResult<Option<usize>> {
     Ok(Some(number as usize))
 }
 
-/// `2$`: the number of an argument.
+/// Consumes an argument position such as `2$`, if there is one.
 fn place(rest: &mut &str) -> SqlResult<Option<usize>> {
     let mut ahead = *rest;
     let Some(n) = number(&mut ahead)? else { return Ok(None) };
@@ -139,7 +139,7 @@ fn format(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(out))
 }
 
-/// The parts of a name as SQL reads it: `a."B c"`.
+/// Implements `parse_ident`: splits a qualified name such as `a."B c"` into identifiers.
 fn parse_identifiers(text: &str, strict: bool) -> SqlResult<Datum> {
     let invalid = |detail: Option<String>| {
         let message = format!("string is not a valid identifier: \"{text}\"");

@@ -8,7 +8,7 @@ use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 fn shape(datum: &Datum) -> SqlResult<&Shape> {
     match datum {
         Datum::Shape(shape) => Ok(shape),
-        _ => Err(SqlError::internal("a geometric function was given another type")),
+        _ => Err(SqlError::internal("geometric function called with a non-geometric argument")),
     }
 }
 
@@ -31,19 +31,19 @@ fn asked(a: &[Datum], f: fn(&Shape, &Shape) -> bool) -> SqlResult<Datum> {
 fn point(datum: &Datum) -> SqlResult<Point> {
     match shape(datum)? {
         Shape::Point(point) => Ok(*point),
-        other => other.center().ok_or_else(|| SqlError::internal("a shape without a middle")),
+        other => other.center().ok_or_else(|| SqlError::internal("geometric argument has no center")),
     }
 }
 
-/// The two corners or ends that a shape is made of.
+/// Returns the two corners of a box or the two endpoints of a line segment.
 fn ends(datum: &Datum) -> SqlResult<[Point; 2]> {
     match shape(datum)? {
         Shape::Segment(ends) | Shape::Box(ends) => Ok(*ends),
-        _ => Err(SqlError::internal("a shape without two ends")),
+        _ => Err(SqlError::internal("geometric argument is not a box or a line segment")),
     }
 }
 
-/// `+`, `-`, `*` and `/` by a point.
+/// Applies `f` to each point of a shape and the point argument, for the translation operators.
 fn moved(a: &[Datum], f: fn(Point, Point) -> SqlResult<Point>) -> SqlResult<Datum> {
     let by = point(&a[1])?;
     let of = shape(&a[0])?;
@@ -51,7 +51,7 @@ fn moved(a: &[Datum], f: fn(Point, Point) -> SqlResult<Point>) -> SqlResult<Datu
     made(moved)
 }
 
-/// A circle is stretched with its middle.
+/// Multiplies or divides a shape by a point. The radius of a circle is scaled along with its center.
 fn stretched(a: &[Datum], divide: bool) -> SqlResult<Datum> {
     let by = point(&a[1])?;
     let factor = by.x.hypot(by.y);
@@ -74,7 +74,7 @@ fn path(of: &Shape, closed: Option<bool>) -> SqlResult<Datum> {
     match of {
         Shape::Path(points, own) => made(Shape::Path(points.clone(), closed.unwrap_or(*own))),
         Shape::Polygon(points) => made(Shape::Path(points.clone(), true)),
-        _ => Err(SqlError::internal("a shape that is no path")),
+        _ => Err(SqlError::internal("geometric argument cannot be converted to a path")),
     }
 }
 
@@ -93,12 +93,12 @@ fn polygon(of: &Shape, corners: i64) -> SqlResult<Datum> {
             invalid("must request at least 2 points, and at most 100000")
         }
         Shape::Circle(center, radius) => made(Shape::polygon_of_circle(*center, *radius, corners as usize)),
-        _ => Err(SqlError::internal("a shape that has no polygon")),
+        _ => Err(SqlError::internal("geometric argument cannot be converted to a polygon")),
     }
 }
 
 fn bounds(of: &Shape) -> SqlResult<Datum> {
-    // The box of a circle is the one within.
+    // box(circle) is the inscribed box, not the bounding box.
     if let Shape::Circle(center, radius) = of {
         let by = Point::new(radius / 2_f64.sqrt(), radius / 2_f64.sqrt());
         return made(Shape::Box([center.plus(by), center.minus(by)]));
@@ -106,21 +106,21 @@ fn bounds(of: &Shape) -> SqlResult<Datum> {
     perhaps(of.bounds().map(Shape::Box))
 }
 
-/// An operator that asks something of two shapes, for these pairs of types.
+/// Declares a boolean operator for each of the given pairs of geometric types.
 macro_rules! asks {
     ($symbol:literal, $f:expr; $($a:ident $b:ident),*) => {
         &[$(function!($symbol, [$a, $b] -> BOOL, |_, a| asked(a, $f))),*]
     };
 }
 
-/// One that says where a shape is beside another.
+/// Declares relative-position operators, such as `<<` (strictly left of).
 macro_rules! beside {
     ($($symbol:literal),*) => {
         &[$(asks!($symbol, |a, b| a.is_beside($symbol, b); BOX BOX, POLYGON POLYGON, CIRCLE CIRCLE)),*]
     };
 }
 
-/// Comparisons by size.
+/// Declares operators that compare shapes by size.
 macro_rules! sizes {
     ($($symbol:literal $f:expr),*) => {
         &[$(asks!($symbol, |a, b| a.compare_size(b).is_some_and($f);
@@ -169,7 +169,7 @@ pub(super) static ASKED: &[&[Function<Body>]] = &[
 ];
 
 pub(super) static ALL: &[Function<Body>] = &[
-    // `point[0]`, made by the binder.
+    // The binder generates this call for `point[0]`.
     function!("_coordinate", [POINT, INT4] -> FLOAT8, |_, a| {
         let point = point(&a[0])?;
         number([point.x, point.y].get(usize::try_from(int(&a[1])).unwrap_or(usize::MAX)).copied())

@@ -35,7 +35,7 @@ fn get<'p>(pairs: &'p Pairs, name: &str) -> Option<&'p Option<String>> {
     at.ok().map(|at| &pairs[at].1)
 }
 
-/// Those whose names are, or are not, among some.
+/// Keeps the pairs whose keys are in `names`, or those whose keys are not if `among` is false.
 fn chosen(of: &Datum, names: &[Option<String>], among: bool) -> SqlResult<Datum> {
     let mut all = pairs(of)?;
     all.retain(|(name, _)| names.iter().flatten().any(|one| one == name) == among);
@@ -54,7 +54,7 @@ fn contains(of: &Datum, other: &Datum) -> SqlResult<Datum> {
     Ok(Datum::Bool(pairs(other)?.iter().all(|(name, value)| get(&all, name) == Some(value))))
 }
 
-/// `hstore(names, values)`; without values all are NULL.
+/// Implements `hstore(keys, values)`. If the values array is NULL, every value is NULL.
 fn of_arrays(a: &[Datum]) -> SqlResult<Datum> {
     let Some(names) = a[0].as_array() else { return Ok(Datum::Null) };
     let wrong = |message| Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message));
@@ -74,7 +74,7 @@ fn without_pairs(a: &[Datum]) -> SqlResult<Datum> {
     made(pairs(&a[0])?.into_iter().filter(|(name, value)| get(&gone, name) != Some(value)).collect())
 }
 
-/// The values of some names, in an array of the same form.
+/// Returns the values for an array of keys, as an array with the same dimensions.
 fn values_of(a: &[Datum]) -> SqlResult<Datum> {
     let (all, Some(names)) = (pairs(&a[0])?, a[1].as_array()) else { return Ok(Datum::Null) };
     let value = |name: &Datum| perhaps(name.as_str().and_then(|name| get(&all, name)?.as_deref()));
@@ -82,7 +82,7 @@ fn values_of(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::array(Array { element: SqlType::TEXT, dims: names.dims.clone(), items }))
 }
 
-/// Names and values in turn; as a matrix each pair is a row.
+/// Converts an hstore to an array of alternating keys and values, or to a two-column matrix.
 fn as_array(of: &Datum, is_matrix: bool) -> SqlResult<Datum> {
     let all = pairs(of)?;
     let items = all.iter().flat_map(|(name, value)| [Datum::text(name.as_str()), perhaps(value.as_deref())]);
@@ -93,7 +93,7 @@ fn as_array(of: &Datum, is_matrix: bool) -> SqlResult<Datum> {
     Array::with_dims(SqlType::TEXT, dims.into(), items.collect()).map(Datum::array)
 }
 
-/// The fields of a row by their names. A row that is NULL has NULL in all.
+/// Implements `hstore(record)`, keyed by field name. A NULL record yields a NULL value for every field.
 fn of_row(cx: &Call<'_>, row: &Datum) -> SqlResult<Datum> {
     let Some(row) = row.as_record() else {
         let shape = cx.row_shape(cx.types[0]);
@@ -107,7 +107,7 @@ fn of_row(cx: &Call<'_>, row: &Datum) -> SqlResult<Datum> {
     made(row.shape.fields.iter().zip(&row.values).map(pair).collect())
 }
 
-/// A row with other values in the fields that are named.
+/// Implements `populate_record`: replaces the fields of a record that match keys of the hstore.
 fn populated(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     if !cx.result.is_row() {
         return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, "first argument must be a rowtype"));
@@ -126,7 +126,7 @@ fn populated(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::record(shape, values))
 }
 
-/// `h[name] = value`.
+/// Implements the subscript assignment `h[key] = value`.
 fn assigned(a: &[Datum]) -> SqlResult<Datum> {
     let Some(name) = a[1].as_str() else {
         return Err(SqlError::new(

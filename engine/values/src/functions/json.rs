@@ -1,4 +1,4 @@
-//! What json and jsonb have in common: their operators and functions are the same, but for a letter in their names.
+//! The functions and operators that json and jsonb share, which differ only in the `json_` or `jsonb_` name prefix.
 
 use std::sync::Arc;
 
@@ -21,12 +21,12 @@ fn is_jsonb(a: &[Datum]) -> bool {
     matches!(a[0], Datum::Jsonb(_))
 }
 
-/// A part as a value, NULL where there is none.
+/// Converts an extracted JSON value to a datum, or to NULL if nothing was found.
 fn part(found: Option<Document<'_>>) -> SqlResult<Datum> {
     found.map_or(Ok(Datum::Null), Document::datum)
 }
 
-/// A part as text.
+/// Converts an extracted JSON value to text, or to NULL if nothing was found.
 fn text_part(found: Option<Document<'_>>) -> SqlResult<Datum> {
     let text = found.map_or(Ok(None), Document::shown)?;
     Ok(text.map_or(Datum::Null, Datum::text))
@@ -39,13 +39,13 @@ fn member(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
 fn element(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
     let (json, n) = (document(a)?, a[1].as_i64().unwrap_or_default());
     match json {
-        // To jsonb a scalar is an array of one.
+        // jsonb treats a scalar as a one-element array.
         Document::Encoded(scalar) if !scalar.is_container() => Ok(matches!(n, 0 | -1).then_some(json)),
         json => json.element(n),
     }
 }
 
-/// What is at the end of a path: an array of text, or all arguments behind the first.
+/// Returns the JSON value at a path, which is given as a text array or as the remaining arguments.
 fn at_path(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
     let steps = match &a[1] {
         Datum::Array(path) => &path.items[..],
@@ -129,12 +129,12 @@ fn keys(a: &[Datum]) -> SqlResult<Rows> {
     }
 }
 
-/// A row of the type of the first argument from each of these objects.
+/// Builds one record from each JSON object, using the row type of the first argument.
 fn records(cx: &Call<'_>, a: &[Datum], name: &str, objects: &[Document<'_>]) -> SqlResult<Vec<Datum>> {
     let base = a[0].as_record();
     let shape = match (base, cx.declared) {
         (Some(record), declared) => {
-            // Also where there is no object, and so no row to be checked.
+            // Check the row type even if there are no objects and thus no rows.
             declared.map_or(Ok(()), |declared| record.shape.must_be(declared))?;
             Arc::clone(&record.shape)
         }
@@ -170,7 +170,7 @@ fn record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     records(cx, a, name, &objects(Document::of(&a[1])?, name)?).map(column)
 }
 
-/// Rows of the columns that the statement declares, from each of these objects.
+/// Builds one row from each JSON object, using the column definition list of the query.
 fn declared(cx: &Call<'_>, name: &str, objects: &[Document<'_>]) -> SqlResult<Rows> {
     let shape = cx.declared.ok_or_else(|| {
         let message = format!("could not determine row type for result of {name}");
@@ -189,7 +189,7 @@ fn to_record_set(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     declared(cx, name, &objects(document(a)?, name)?)
 }
 
-/// The elements of an array, which are to become rows.
+/// Returns the elements of a JSON array, and checks that each is an object.
 fn objects<'a>(array: Document<'a>, name: &str) -> SqlResult<Vec<Document<'a>>> {
     let is_object = |item: &Document<'_>| match item {
         Document::Written(text) => text.starts_with('{'),
@@ -212,7 +212,7 @@ fn to_json(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(text))
 }
 
-/// The functions that both types have: `$ty` is the type, and the names follow.
+/// Declares the functions that json and jsonb share. `$ty` is the type, followed by the function names.
 macro_rules! common {
     ($($ty:ident $element:literal $element_text:literal $field:literal $field_text:literal $path:literal $path_text:literal
        $type:literal $length:literal $strip:literal $populate:literal;)*) => {
@@ -244,7 +244,7 @@ pub(super) static ALL: &[Function<Body>] = common! {
         "jsonb_extract_path_text" "jsonb_typeof" "jsonb_array_length" "jsonb_strip_nulls" "jsonb_populate_record";
 };
 
-/// What makes JSON of anything.
+/// The functions that convert any SQL value to JSON.
 pub(super) static MADE: &[Function<Body>] = &[
     function!(stable "to_json", [ANYELEMENT] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY] -> JSON, to_json),

@@ -1,4 +1,4 @@
-//! Objects and arrays from keys and values.
+//! Functions that build JSON objects and arrays from their arguments.
 
 use super::{Body, Call, Function};
 use crate::json::{Node, append_json, json_key, node_of, quote};
@@ -12,7 +12,7 @@ fn is_jsonb(cx: &Call<'_>) -> bool {
     cx.result.oid == oids::JSONB
 }
 
-/// json_build_array() and its sibling.
+/// Implements json_build_array() and jsonb_build_array().
 fn build_array(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let items = a.iter().enumerate().map(|(n, item)| (item, type_of(cx, n)));
     if is_jsonb(cx) {
@@ -28,13 +28,13 @@ fn build_array(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(text))
 }
 
-/// Arguments of VARIADIC have the type of its elements.
+/// Returns the type of argument `n`. Arguments expanded from a VARIADIC array all have its element type.
 fn type_of(cx: &Call<'_>, n: usize) -> SqlType {
     let last = cx.types.last().copied().unwrap_or(SqlType::TEXT);
     cx.types.get(n).copied().unwrap_or(last)
 }
 
-/// json_build_object() and its sibling.
+/// Implements json_build_object() and jsonb_build_object().
 fn build_object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let name = if is_jsonb(cx) { "jsonb_build_object" } else { "json_build_object" };
     if a.len() % 2 == 1 {
@@ -70,10 +70,10 @@ fn subscript_error(message: &str) -> SqlError {
 }
 
 fn array(datum: &Datum) -> SqlResult<&Array> {
-    datum.as_array().ok_or_else(|| SqlError::internal("json_object() was given another value"))
+    datum.as_array().ok_or_else(|| SqlError::internal("json_object() called with a non-array argument"))
 }
 
-/// json_object() and its sibling: of keys and values in one array, or in two.
+/// Implements json_object() and jsonb_object(), with keys and values in one array or in two.
 fn object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let first = array(&a[0])?;
     let pairs: Vec<(&Datum, &Datum)> = match a.get(1) {
@@ -123,7 +123,7 @@ fn object(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(text))
 }
 
-/// It looks at the session's time zone, and is called for NULL.
+/// Marks a builder function as stable, because its result depends on the session's time zone.
 const fn build(function: Function<Body>) -> Function<Body> {
     Function { volatility: super::Volatility::Stable, ..function }
 }

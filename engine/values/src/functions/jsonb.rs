@@ -1,4 +1,4 @@
-//! What only jsonb can do.
+//! Functions and operators that exist for jsonb but not for json.
 
 use super::{Body, Function};
 use crate::json::{Change, Json, Jsonb, Node, Step, concatenated, contains, pretty, set};
@@ -7,7 +7,7 @@ use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 fn json(datum: &Datum) -> SqlResult<Json<'_>> {
     match datum {
         Datum::Jsonb(json) => Ok(json.root()),
-        _ => Err(SqlError::internal("a function of jsonb was given another value")),
+        _ => Err(SqlError::internal("jsonb function called with a non-jsonb argument")),
     }
 }
 
@@ -19,7 +19,7 @@ fn made(json: SqlResult<Jsonb>) -> SqlResult<Datum> {
     json.map(Datum::Jsonb)
 }
 
-/// The elements of an array of text.
+/// Converts a text array argument to path steps.
 fn steps(datum: &Datum) -> SqlResult<Vec<Step<'_>>> {
     match datum.as_array() {
         Some(path) if path.dims.len() > 1 => {
@@ -42,7 +42,7 @@ fn insert(a: &[Datum]) -> SqlResult<Datum> {
     change(a, Change::Insert { new: json(&a[2])?, behind: a.get(3).is_some_and(Datum::is_true) })
 }
 
-/// jsonb_set() that says what NULL for the new value means.
+/// Implements `jsonb_set_lax`, where `null_value_treatment` decides what a NULL new value means.
 fn replace_lax(a: &[Datum]) -> SqlResult<Datum> {
     if [Some(&a[0]), Some(&a[1]), a.get(3)].into_iter().flatten().any(Datum::is_null) {
         return Ok(Datum::Null);
@@ -69,7 +69,7 @@ fn replace_lax(a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-/// Without the members, or the strings in an array, that have one of these names.
+/// Implements `jsonb - text` and `jsonb - text[]`: removes the matching object keys or string array elements.
 fn without_names(a: &[Datum], names: &[&str]) -> SqlResult<Datum> {
     made(match json(&a[0])? {
         Json::Object(members) => {
@@ -98,7 +98,7 @@ fn without_element(a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-/// Whether a string is a key of an object, an element of an array, or the value itself.
+/// Implements `?`: whether the string is an object key, an array element, or the scalar itself.
 fn has(json: Json<'_>, name: &str) -> bool {
     let is_it = |json: Json<'_>| matches!(json, Json::String(text) if text == name);
     match json {

@@ -1,14 +1,14 @@
-//! What a jsonpath finds in jsonb.
+//! The `jsonb_path_*` functions and the `@?` and `@@` operators.
 
 use super::{Body, Call, Function, Rows, RowsBody, RowsFunction, Volatility, one_column};
 use crate::json::{Json, Jsonb, Node};
 use crate::jsonpath::{Run, Wanted};
 use crate::{Datum, SqlError, SqlResult, function};
 
-/// Searches a value for a path, with an object of variables and whether misfits are no errors behind it.
+/// Evaluates a jsonpath. The arguments are the target, the path, and optionally `vars` and `silent`.
 fn search(cx: &Call<'_>, a: &[Datum], zoned: bool, wanted: Wanted) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
     let (Datum::Jsonb(target), Datum::JsonPath(path)) = (&a[0], &a[1]) else {
-        return Err(SqlError::internal("a function of jsonpath was given another value"));
+        return Err(SqlError::internal("jsonpath function called with arguments of the wrong type"));
     };
     let none = Node::Object(Vec::new()).encode()?;
     let variables = match a.get(2) {
@@ -56,13 +56,13 @@ fn rows(cx: &Call<'_>, a: &[Datum], zoned: bool) -> SqlResult<Rows> {
     Ok(Box::new(all(cx, a, zoned)?.into_iter().map(|json| Ok(vec![Datum::Jsonb(json)]))))
 }
 
-/// The operators find no fault with misfits.
+/// Builds the argument list for the operators, which run in silent mode without variables.
 fn silently(a: &[Datum]) -> SqlResult<[Datum; 4]> {
     let none = Node::Object(Vec::new()).encode()?;
     Ok([a[0].clone(), a[1].clone(), Datum::Jsonb(none), Datum::Bool(true)])
 }
 
-/// Each function with two to four arguments, and its sibling that knows the session's time zone.
+/// Declares each function with two to four arguments, along with its `_tz` variant that uses the session's time zone.
 macro_rules! functions {
     ($($name:literal $zoned:literal $result:ident $body:ident;)*) => {
         &[

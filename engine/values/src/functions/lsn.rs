@@ -1,4 +1,4 @@
-//! Places in the log, and how far they are from each other.
+//! Arithmetic on `pg_lsn` values.
 
 use super::args::numeric;
 use super::{Body, Call, Function};
@@ -14,7 +14,7 @@ fn distance(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::numeric(Numeric::from_parts(distance, 0)))
 }
 
-/// A place so many bytes further on, or back.
+/// Adds a byte count to an LSN, or subtracts it if `back` is set.
 fn moved(from: u64, by: &Datum, back: bool) -> SqlResult<Datum> {
     let by = numeric(by)?;
     if by.is_nan() {
@@ -25,7 +25,7 @@ fn moved(from: u64, by: &Datum, back: bool) -> SqlResult<Datum> {
     at(&if back { from.sub(by) } else { from.add(by) })
 }
 
-/// The place of a number.
+/// Converts a numeric to `pg_lsn`.
 fn at(number: &Numeric) -> SqlResult<Datum> {
     if number.is_nan() || number.is_infinite() {
         let what = if number.is_nan() { "NaN" } else { "infinity" };

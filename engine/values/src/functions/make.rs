@@ -1,4 +1,4 @@
-//! make_date() and its kin: dates, times and intervals from their parts.
+//! make_date(), make_time(), make_timestamp() and make_interval(), which build values from their fields.
 
 use super::args::{float, int, text};
 use super::{Body, Function};
@@ -12,7 +12,7 @@ fn overflow(message: String) -> SqlError {
     SqlError::new(sqlstate::DATETIME_OVERFLOW, message)
 }
 
-/// A day from its year, month and day; years below zero are before Christ.
+/// Builds a date from year, month and day. A negative year means BC.
 fn date(a: &[Datum]) -> SqlResult<i32> {
     let (year, month, day) = (int(&a[0]), int(&a[1]), int(&a[2]));
     let calendar_year = if year < 0 { year + 1 } else { year };
@@ -24,7 +24,7 @@ fn date(a: &[Datum]) -> SqlResult<i32> {
         .map_err(|_| overflow(format!("date out of range: {year}-{month:02}-{day:02}")))
 }
 
-/// A time of day from its hour, minute and seconds.
+/// Builds a time of day from hour, minute and seconds.
 fn time(a: &[Datum]) -> SqlResult<i64> {
     let (hour, minute, seconds) = (int(&a[0]), int(&a[1]), float(&a[2]));
     let micros = (seconds * 1e6).round_ties_even();
@@ -36,7 +36,7 @@ fn time(a: &[Datum]) -> SqlResult<i64> {
     Err(overflow(format!("time field value out of range: {hour}:{minute:02}:{}", shown_seconds(seconds))))
 }
 
-/// As C writes it with `%02g`.
+/// Formats seconds like C's `%02g`.
 fn shown_seconds(seconds: f64) -> String {
     let text = seconds.to_string();
     if text.len() < 2 { format!("0{text}") } else { text }
@@ -50,7 +50,7 @@ fn in_zone(a: &[Datum], zone: &TimeZone) -> SqlResult<Datum> {
     timestamp(a).map(|local| Datum::TimestampTz(zone.to_utc(local)))
 }
 
-/// An interval from years, months, weeks, days, hours, minutes and seconds.
+/// Builds an interval from years, months, weeks, days, hours, minutes and seconds.
 fn length(a: &[Datum]) -> SqlResult<Datum> {
     let out = || overflow("interval out of range".to_owned());
     let sum = |one: i64, by: i64, other: i64| i32::try_from(one * by + other).map_err(|_| out());
@@ -76,7 +76,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     function!(stable "make_timestamptz", [INT4, INT4, INT4, INT4, INT4, FLOAT8, TEXT] -> TIMESTAMPTZ, |_, a| {
         let name = text(&a[6]);
-        // Here an offset counts east of Greenwich, as in a timestamp.
+        // A numeric offset counts east of Greenwich here, as in a timestamp literal.
         let zone = match name.starts_with(['+', '-']) || name.starts_with(|c: char| c.is_ascii_digit()) {
             true => TimeZone::from_offset(name)?,
             false => TimeZone::named(name)?,

@@ -1,11 +1,11 @@
-//! Mathematics of floats. Infinity comes out where it went in; else what leaves the range is 22003.
+//! Floating-point math functions. An infinite input may yield an infinite result; any other overflow raises 22003.
 
 use super::args::{float, int};
 use super::{Body, Function};
 use crate::operators::checked_float8;
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
 
-/// A result that must be finite, and may be zero.
+/// Checks a result for overflow: it must be finite unless the argument was infinite. Zero is allowed.
 fn real(f: f64, arg: &Datum) -> SqlResult<Datum> {
     checked_float8(f, float(arg).is_infinite(), true)
 }
@@ -14,7 +14,7 @@ fn domain(message: &str) -> SqlError {
     SqlError::new("2201F", message)
 }
 
-/// Takes what an angle or its sine cannot be.
+/// Raises "input is out of range" unless the argument is in the function's domain (`exists`) or is NaN.
 fn within(f: f64, exists: bool) -> SqlResult<f64> {
     let out = || SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, "input is out of range");
     if exists || f.is_nan() { Ok(f) } else { Err(out()) }
@@ -62,18 +62,18 @@ fn power(a: &[Datum]) -> SqlResult<Datum> {
     checked_float8(x.powf(y), infinite, infinite || x == 0.0)
 }
 
-/// Sines and their kin of degrees, exact where the result is.
+/// Trigonometric functions in degrees, which return exact results where the true result is representable.
 mod degrees {
     use std::f64::consts::PI;
 
     const RADIANS: f64 = PI / 180.0;
 
-    /// Up to 30 degrees, where it is half.
+    /// Returns the sine of 0 to 30 degrees, scaled so that sin(30) is exactly 0.5.
     fn low_sin(x: f64) -> f64 {
         (x * RADIANS).sin() / (30.0 * RADIANS).sin() / 2.0
     }
 
-    /// Up to 60 degrees, where it is half.
+    /// Returns the cosine of 0 to 60 degrees, scaled so that cos(60) is exactly 0.5.
     fn low_cos(x: f64) -> f64 {
         1.0 - (1.0 - (x * RADIANS).cos()) / (1.0 - (60.0 * RADIANS).cos()) / 2.0
     }
@@ -86,7 +86,7 @@ mod degrees {
         if x <= 60.0 { low_cos(x) } else { low_sin(90.0 - x) }
     }
 
-    /// The angle in the first quadrant, and the signs of its sine and cosine.
+    /// Reduces an angle to the first quadrant, and returns it with the signs of its sine and cosine.
     fn quadrant(x: f64) -> (f64, f64, f64) {
         let (mut x, mut sin, mut cos) = (x % 360.0, 1.0, 1.0);
         if x < 0.0 {
@@ -114,7 +114,7 @@ mod degrees {
     pub(super) fn tan(x: f64) -> f64 {
         let (x, sin, cos) = quadrant(x);
         let of_45 = sin_of_quadrant(45.0) / cos_of_quadrant(45.0);
-        // Adding zero makes -0 a 0.
+        // Adding zero turns -0 into 0.
         sin * cos * (sin_of_quadrant(x) / cos_of_quadrant(x) / of_45) + 0.0
     }
 
@@ -145,7 +145,7 @@ mod degrees {
     }
 }
 
-/// The part of a range between two bounds that a value is in, from 1; 0 below and `count + 1` above.
+/// Implements `width_bucket`: returns the 1-based bucket of the value, 0 below the range, and `count + 1` above it.
 fn width_bucket(a: &[Datum]) -> SqlResult<Datum> {
     let (value, low, high, count) = (float(&a[0]), float(&a[1]), float(&a[2]), int(&a[3]));
     let refuse = |message: &str| Err(SqlError::new("2201G", message));
@@ -161,7 +161,7 @@ fn width_bucket(a: &[Datum]) -> SqlResult<Datum> {
     if low == high {
         return refuse("lower bound cannot equal upper bound");
     }
-    // Halves cannot overflow.
+    // Halve the operands so that the subtractions cannot overflow.
     let part = (value / 2.0 - low / 2.0) / (high / 2.0 - low / 2.0);
     let bucket = match part {
         part if part < 0.0 => 0,

@@ -1,8 +1,10 @@
-//! Functions and operators of values, as data: each is a line in one of the tables of the files below, with its name, its
-//! arguments' types, its result's and its body. An operator is a function whose name is its symbol. What looks at the clock, the
-//! session or the catalog is declared in the layer above, in the same words.
+//! The built-in functions and operators that depend only on values.
 //!
-//! [`resolve`] chooses among several of one name by PostgreSQL's rules.
+//! Each submodule declares them in tables, one entry per signature: name, argument types, result type and body. An operator is a
+//! function named by its symbol. Functions that need the clock, the session or the catalog are declared the same way in a
+//! higher-level crate.
+//!
+//! [`resolve`] chooses among overloads by PostgreSQL's rules.
 
 mod acl;
 mod args;
@@ -47,46 +49,46 @@ use crate::{Datum, Formatting, RowShape, SqlResult, SqlType};
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
 pub use extensions::{UNACCENT_DICTIONARY, is_of_extension};
 
-/// How far the result depends on the arguments alone (`pg_proc.provolatile`).
+/// The volatility category of a function (`pg_proc.provolatile`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Volatility {
-    /// On nothing else, for ever.
+    /// The result depends only on the arguments.
     Immutable,
-    /// On the session and the catalog, too; it is the same for every row of a statement.
+    /// The result may also depend on the session and the catalog, but it does not change within a statement.
     Stable,
-    /// It may change from one row to the next.
+    /// The result may change from one call to the next.
     Volatile,
 }
 
-/// A function that SQL can call. `Run` is its body.
+/// A built-in SQL function or operator. `Run` is the type of its implementation.
 #[derive(Debug, Clone, Copy)]
 pub struct Function<Run> {
-    /// Its name; an operator's symbol.
+    /// The function name or operator symbol.
     pub name: &'static str,
-    /// Its arguments, which may be of pseudo-types (`anyelement` ...).
+    /// The argument types, which may be pseudo-types such as `anyelement`.
     pub args: &'static [SqlType],
-    /// The last argument may come any number of times.
+    /// Whether the last argument may be repeated.
     pub variadic: bool,
-    /// What it gives.
+    /// The result type.
     pub result: SqlType,
-    /// NULL for any NULL argument, without being called.
+    /// Whether a NULL argument yields NULL without calling the body.
     pub strict: bool,
-    /// Whether its result may be computed once for many rows.
+    /// The volatility, which decides whether one result may be reused for many rows.
     pub volatility: Volatility,
-    /// What it does.
+    /// The implementation.
     pub run: Run,
 }
 
-/// What a function is called with beside its arguments.
+/// The context of a function call, apart from the argument values.
 #[derive(Clone, Copy)]
 pub struct Call<'a> {
-    /// How values are written and read.
+    /// The session settings and catalog for value input and output.
     pub formatting: Formatting<'a>,
-    /// The types of the arguments as they were converted.
+    /// The argument types after coercion.
     pub types: &'a [SqlType],
     /// The type of the result.
     pub result: SqlType,
-    /// The columns that the statement declares, where the result is `record`: `f(x) AS t(a int, b text)`.
+    /// The query's column definition list for a function that returns `record`, as in `f(x) AS t(a int, b text)`.
     pub declared: Option<&'a Arc<RowShape>>,
 }
 
@@ -98,32 +100,34 @@ impl<'a> Deref for Call<'a> {
     }
 }
 
-/// The body of a function of values. It gets as many arguments as were given, of the declared types.
+/// The implementation of a scalar function. It receives the call's arguments, coerced to the declared types.
 pub type Body = fn(&Call<'_>, &[Datum]) -> SqlResult<Datum>;
 
-/// The rows that a function gives, one after the other.
+/// An iterator over the rows of a set-returning function.
 pub type Rows = Box<dyn Iterator<Item = SqlResult<Vec<Datum>>> + Send>;
 
-/// The body of a function that gives rows.
+/// The implementation of a set-returning function.
 pub type RowsBody = fn(&Call<'_>, &[Datum]) -> SqlResult<Rows>;
 
-/// A function that gives rows (`RETURNS SETOF`).
+/// A set-returning function (`RETURNS SETOF`).
 #[derive(Debug, Clone, Copy)]
 pub struct RowsFunction {
-    /// Its result is the type of its column, or record where it has several. A `record` without columns below gets them from
-    /// the statement ([`Call::declared`]); a function that gives one such row is declared here, too.
+    /// The signature and body. The result type is the type of the single column, or `record` if there are several. A `record`
+    /// result with empty `columns` takes its columns from the query ([`Call::declared`]). Functions that return just one such row
+    /// also use this type.
     pub function: Function<RowsBody>,
-    /// Names and types of the columns; without any there is one, which is called as the function is.
+    /// The names and types of the output columns. If empty, there is one column, named after the function.
     pub columns: &'static [(&'static str, SqlType)],
 }
 
-/// A function whose rows are values.
+/// Declares a set-returning function with a single output column.
 const fn one_column(function: Function<RowsBody>) -> RowsFunction {
     RowsFunction { function, columns: &[] }
 }
 
-/// Declares a [`Function`]: name, arguments, result, body. It is immutable and strict; `stable` or `volatile` in front says
-/// otherwise, `nullable` that it is called for NULL, too, as one with `variadic` arguments always is.
+/// Declares a [`Function`] from its name, argument types, result type and body. The default is immutable and strict. A `stable` or
+/// `volatile` prefix changes the volatility, and `nullable` makes it non-strict. Functions with `variadic` arguments are always
+/// non-strict.
 #[macro_export]
 macro_rules! function {
     (stable $($rest:tt)*) => { $crate::function!(@Stable true $($rest)*) };
@@ -149,7 +153,7 @@ macro_rules! function {
     ($($rest:tt)*) => { $crate::function!(@Immutable true $($rest)*) };
 }
 
-/// Every function and operator of values.
+/// Iterates over all built-in scalar functions and operators in this crate.
 pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
     [
         armor::ALL,
@@ -192,7 +196,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<Body>> {
     .flatten()
 }
 
-/// Every function that gives rows.
+/// Iterates over all built-in set-returning functions in this crate.
 pub fn all_rows() -> impl Iterator<Item = &'static RowsFunction> {
     [
         acl::ROWS,
@@ -214,25 +218,25 @@ pub fn all_rows() -> impl Iterator<Item = &'static RowsFunction> {
 }
 
 impl<Run> Function<Run> {
-    /// The same function with another form of its body.
+    /// Returns a copy of the signature with a different implementation.
     pub fn with_body<Other>(&self, run: Other) -> Function<Other> {
         let Function { name, args, variadic, result, strict, volatility, .. } = *self;
         Function { name, args, variadic, result, strict, volatility, run }
     }
 
-    /// True for what is called by a symbol.
+    /// Whether the name is an operator symbol.
     #[must_use]
     pub fn is_operator(&self) -> bool {
         !self.name.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
     }
 
-    /// The declared type of argument `n`, from 0.
+    /// Returns the declared type of argument `n` (0-based), repeating the last type for a variadic function.
     #[must_use]
     pub fn arg(&self, n: usize) -> Option<SqlType> {
         self.args.get(n).or(if self.variadic { self.args.last() } else { None }).copied()
     }
 
-    /// Whether it can be called with so many arguments.
+    /// Whether the function accepts `count` arguments.
     #[must_use]
     pub fn takes_count(&self, count: usize) -> bool {
         count == self.args.len() || (self.variadic && count >= self.args.len())

@@ -1,4 +1,4 @@
-//! money: amounts are added, and multiplied or divided by numbers.
+//! Arithmetic operators for the money type.
 
 use super::args::{count, float, int};
 use super::{Body, Function};
@@ -8,14 +8,14 @@ fn checked(cents: Option<i64>) -> SqlResult<Datum> {
     cents.map(Datum::Money).ok_or_else(|| SqlError::out_of_range("money"))
 }
 
-/// Cents of a float, rounded to the nearest.
+/// Rounds a floating-point number of cents to the nearest money value.
 fn rounded(cents: f64) -> SqlResult<Datum> {
     let cents = cents.round_ties_even();
     let fits = cents >= i64::MIN as f64 && cents < -(i64::MIN as f64);
     checked(fits.then_some(cents as i64))
 }
 
-/// An amount and a number, in any order.
+/// Multiplies money by a number. The operands may be in either order.
 fn product(a: &[Datum]) -> SqlResult<Datum> {
     let (amount, factor) = if matches!(a[0], Datum::Money(_)) { (&a[0], &a[1]) } else { (&a[1], &a[0]) };
     match factor {
@@ -24,7 +24,7 @@ fn product(a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-/// By an integer what is left of a cent is cut, by a float it is rounded.
+/// Divides money by a number. An integer divisor truncates fractional cents, and a float divisor rounds them.
 fn quotient(a: &[Datum]) -> SqlResult<Datum> {
     match &a[1] {
         Datum::Float4(_) | Datum::Float8(_) if float(&a[1]) == 0.0 => Err(SqlError::division_by_zero()),

@@ -1,11 +1,11 @@
-//! Addresses of hosts, networks and devices.
+//! Functions and operators for inet, cidr, macaddr and macaddr8.
 
 use super::{Body, Function};
 use crate::network::{Inet, abbreviated, write};
 use crate::{Datum, SqlError, SqlResult, function};
 
 fn wrong() -> SqlError {
-    SqlError::internal("a function of addresses was given another value")
+    SqlError::internal("network function called with an argument of the wrong type")
 }
 
 fn inet(datum: &Datum) -> SqlResult<Inet> {
@@ -33,7 +33,7 @@ fn number(datum: &Datum) -> i64 {
     datum.as_i64().unwrap_or_default()
 }
 
-/// Each octet of one address, or of two.
+/// Applies a bitwise operator to one or two MAC addresses, octet by octet.
 fn octets(a: &[Datum], join: fn(u8, u8) -> u8) -> SqlResult<Datum> {
     match (&a[0], a.last()) {
         (Datum::MacAddr(x), Some(Datum::MacAddr(y))) => {
@@ -46,7 +46,7 @@ fn octets(a: &[Datum], join: fn(u8, u8) -> u8) -> SqlResult<Datum> {
     }
 }
 
-/// The manufacturer's part of an address.
+/// Implements `trunc(macaddr)`: keeps the manufacturer prefix and zeroes the rest.
 fn maker(a: &[Datum]) -> SqlResult<Datum> {
     match a[0] {
         Datum::MacAddr([a, b, c, ..]) => Ok(Datum::MacAddr([a, b, c, 0, 0, 0])),

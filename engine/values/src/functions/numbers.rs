@@ -1,4 +1,4 @@
-//! numeric, integers, and the operators of bits in them.
+//! Functions for numeric and the integer types, including bitwise operators.
 
 use super::args::{self, int, numeric};
 use super::{Body, Call, Function};
@@ -15,13 +15,13 @@ fn digits(d: &Datum) -> i32 {
     int(d) as i32
 }
 
-/// `1.5 GB` as a number of bytes.
+/// Implements `pg_size_bytes`: parses a size such as `1.5 GB` into bytes.
 fn bytes_of_size(text: &str) -> SqlResult<Datum> {
     const UNITS: [&str; 6] = ["bytes", "kB", "MB", "GB", "TB", "PB"];
     let invalid = || SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("invalid size: \"{text}\""));
     let given = text.trim_matches(|c: char| c.is_ascii_whitespace());
     let is_number = |end: &usize| given.is_char_boundary(*end) && Numeric::parse(&given[..*end]).is_ok();
-    // `1e3` has an exponent.
+    // The number may have an exponent, as in `1e3`.
     let digits = given.find(|c: char| !(c.is_ascii_digit() || "+-.eE".contains(c))).unwrap_or(given.len());
     let end = (1..=digits).rev().find(is_number).ok_or_else(invalid)?;
     let (number, unit) = (Numeric::parse(&given[..end])?, given[end..].trim_start());
@@ -37,7 +37,7 @@ fn bytes_of_size(text: &str) -> SqlResult<Datum> {
     bytes.to_i64().map(Datum::Int8).ok_or_else(|| SqlError::out_of_range("bigint"))
 }
 
-/// An integer of the type that the result has.
+/// Converts `n` to the integer type `ty`, checking its range.
 fn integer(n: i128, ty: SqlType) -> SqlResult<Datum> {
     let range = |_| SqlError::out_of_range(ty.name());
     match ty.oid {
@@ -51,7 +51,7 @@ fn absolute(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     integer(i128::from(int(&a[0])).abs(), cx.result)
 }
 
-/// Bytes that a value takes in a row: those of variable length have a header of one byte, long ones of four.
+/// Implements `pg_column_size`. A variable-length value counts a 1-byte header, or a 4-byte header if it is long.
 fn column_size(value: &Datum, ty: SqlType) -> SqlResult<Datum> {
     if ty.is_fixed() {
         return Ok(Datum::Int4(i32::from(ty.len())));
@@ -60,7 +60,7 @@ fn column_size(value: &Datum, ty: SqlType) -> SqlResult<Datum> {
     args::number(len + if len < 127 { 1 } else { 4 })
 }
 
-/// A sum so far, and what comes to it: NULL adds nothing.
+/// The transition function `int2_sum` and `int4_sum`: adds a value to the running sum, skipping NULLs.
 fn summed(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     match a {
         [before, Datum::Null] => Ok(before.clone()),
@@ -96,7 +96,7 @@ fn invert(_: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     })
 }
 
-/// Shifts by the lowest bits of a number, as processors do.
+/// Shifts an integer. Only the low bits of the shift count are used, as in hardware.
 fn shift(a: &[Datum], left: bool) -> Datum {
     let by = int(&a[1]) as u32;
     match (&a[0], left) {
@@ -109,7 +109,7 @@ fn shift(a: &[Datum], left: bool) -> Datum {
     }
 }
 
-/// The part of a range between two bounds that a number is in, from 1.
+/// Implements `width_bucket` for numeric: returns the 1-based bucket of the value.
 fn width_bucket(a: &[Datum]) -> SqlResult<Datum> {
     let (value, low, high) = (numeric(&a[0])?, numeric(&a[1])?, numeric(&a[2])?);
     let count = int(&a[3]);
@@ -139,7 +139,7 @@ fn width_bucket(a: &[Datum]) -> SqlResult<Datum> {
     integer(bucket.into(), SqlType::INT4)
 }
 
-/// How many of the thresholds, which are in order, a value has reached.
+/// Implements `width_bucket` with a sorted array: returns the number of thresholds that are at most the value.
 fn bucket_of_thresholds(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Datum::Array(thresholds) = &a[1] else { return Ok(Datum::Null) };
     if thresholds.dims.len() > 1 {
@@ -154,13 +154,13 @@ fn bucket_of_thresholds(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     integer(thresholds.items.partition_point(reached) as i128, SqlType::INT4)
 }
 
-/// `pg_size_pretty`: bytes in the largest unit of which there are at least ten.
+/// Implements `pg_size_pretty`: uses the largest unit in which the size is at least 10.
 fn size(bytes: i64) -> String {
     let half = |n: i64| (n + n.signum()) / 2;
     if bytes.unsigned_abs() < 10 << 10 {
         return format!("{bytes} bytes");
     }
-    // One binary digit more than is shown, to be rounded.
+    // Keep one extra bit for rounding.
     let mut twice = bytes / (1 << 9);
     for unit in ["kB", "MB", "GB", "TB"] {
         if twice.unsigned_abs() < (20 << 10) - 1 {

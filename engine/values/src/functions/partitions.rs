@@ -1,4 +1,4 @@
-//! Trees of partitions, as functions that give rows.
+//! The set-returning functions `pg_partition_tree` and `pg_partition_ancestors`.
 
 use super::{Call, Rows, RowsFunction, one_column};
 use crate::{Datum, SqlType, function};

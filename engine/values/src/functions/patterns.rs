@@ -13,7 +13,7 @@ fn of_moment(at: &Moment, pattern: &Datum) -> SqlResult<Datum> {
     }
 }
 
-/// Infinity has no parts.
+/// Implements to_char() for timestamps. An infinite timestamp yields NULL.
 fn of_timestamp(a: &[Datum], zone: Option<&TimeZone>) -> SqlResult<Datum> {
     match count(&a[0]) {
         us if is_infinite(us) => Ok(Datum::Null),

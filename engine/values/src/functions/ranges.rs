@@ -1,4 +1,4 @@
-//! Ranges and multiranges. Most of what one can do with either is asked of a list of ranges, as which both are looked at.
+//! Functions and operators for ranges and multiranges. Most operations treat both as a sorted list of ranges.
 
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
 use crate::range::{
@@ -8,7 +8,7 @@ use crate::range::{
 use crate::{Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 fn wrong() -> SqlError {
-    SqlError::internal("a function of ranges was given another value")
+    SqlError::internal("range function called with an argument of the wrong type")
 }
 
 fn range(datum: &Datum) -> SqlResult<&Range> {
@@ -25,7 +25,7 @@ fn multirange(datum: &Datum) -> SqlResult<&Multirange> {
     }
 }
 
-/// The ranges that a value is made of; an empty one has none.
+/// Returns a range or multirange as a list of non-empty ranges.
 fn parts(datum: &Datum) -> SqlResult<&[Range]> {
     match datum {
         Datum::Range(range) => Ok(range.parts()),
@@ -46,7 +46,7 @@ fn all_of(element: SqlType, ranges: Vec<Range>) -> SqlResult<Datum> {
     Ok(Datum::Multirange(Multirange::new(element, ranges).into()))
 }
 
-/// `int4range(1, 5, '[]')` and its kin.
+/// Implements the range constructors, such as `int4range(1, 5, '[]')`.
 fn construct(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let element = cx.result.range_element().ok_or_else(wrong)?;
     let (low, high) = match a.get(2) {
@@ -69,7 +69,7 @@ fn construct(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     made(Range::new(element, Bound::lower(a[0].clone(), low), Bound::upper(a[1].clone(), high)))
 }
 
-/// `int4multirange(a, b)` and its kin.
+/// Implements the multirange constructors, such as `int4multirange(a, b)`.
 fn collect(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let element = cx.result.multirange_element().ok_or_else(wrong)?;
     if a.iter().any(Datum::is_null) {
@@ -79,7 +79,7 @@ fn collect(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     all_of(element, a.iter().map(|one| range(one).cloned()).collect::<SqlResult<_>>()?)
 }
 
-/// The first lower bound and the last upper one.
+/// Returns the overall lower and upper bound of a range or multirange, or `None` if it is empty.
 fn ends(datum: &Datum) -> SqlResult<Option<(&Bound, &Bound)>> {
     let parts = parts(datum)?;
     let first = parts.first().and_then(|range| range.bounds.as_ref());
@@ -97,7 +97,7 @@ fn upper(a: &[Datum]) -> SqlResult<Datum> {
 
 fn has_value(whole: &Datum, value: &Datum) -> SqlResult<Datum> {
     let parts = parts(whole)?;
-    // The first range that does not end below the value.
+    // Find the first range that does not end below the value.
     let at = parts.partition_point(|range| range.is_below(value));
     truth(parts.get(at).is_some_and(|range| range.has(value)))
 }
@@ -116,7 +116,7 @@ const CONTAINS: Test = contains;
 const IS_CONTAINED: Test = |a, b| contains(b, a);
 const IS_AFTER: Test = |a, b| is_before(b, a);
 
-/// A test of two ranges, two multiranges, or one of each.
+/// Declares a boolean operator for every combination of range and multirange operands.
 macro_rules! tests {
     ($($symbol:literal $test:expr;)*) => {
         &[$(
@@ -139,7 +139,7 @@ pub(super) static TESTS: &[Function<Body>] = tests! {
     "-|-" is_adjacent;
 };
 
-/// The constructors of a range type and its multirange type.
+/// Declares the constructors of a range type and its multirange type.
 macro_rules! constructors {
     ($($name:literal $range:ident $multi_name:literal $multirange:ident $element:ident;)*) => {
         &[$(
@@ -160,7 +160,7 @@ pub(super) static CONSTRUCTORS: &[Function<Body>] = constructors! {
     "tstzrange" TSTZRANGE "tstzmultirange" TSTZMULTIRANGE TIMESTAMPTZ;
 };
 
-/// What is asked of a range and of a multirange in the same way.
+/// Declares accessor functions, such as `lower`, for both ranges and multiranges.
 macro_rules! questions {
     ($($name:literal $result:ident $body:expr;)*) => {
         &[$(

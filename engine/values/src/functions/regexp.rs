@@ -1,16 +1,16 @@
-//! Functions of regular expressions. Positions count characters from 1.
+//! Regular expression functions. Positions are 1-based and count characters.
 
 use super::args::{int, number, text};
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
 use crate::regular::{Flags, Found, Regex, compile, similar_to_regular};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
-/// The flags among the arguments, if they are there.
+/// Parses the optional flags in argument `n`.
 fn flags(a: &[Datum], n: usize) -> SqlResult<Flags> {
     Flags::default().with(a.get(n).map_or("", text))
 }
 
-/// The flags of a function that has no use for `g`.
+/// Parses the flags of a function that does not support the `g` flag.
 fn flags_without_global(a: &[Datum], n: usize, name: &str) -> SqlResult<Flags> {
     let flags = flags(a, n)?;
     if !flags.global {
@@ -21,7 +21,7 @@ fn flags_without_global(a: &[Datum], n: usize, name: &str) -> SqlResult<Flags> {
     Err(if name == "regexp_match" { error.hint("Use the regexp_matches function instead.") } else { error })
 }
 
-/// A number among the arguments, which must not be less than `least`.
+/// Returns the optional integer argument `n`, and checks that it is at least `least`.
 fn parameter(a: &[Datum], n: usize, name: &str, least: i64, default: i64) -> SqlResult<i64> {
     let value = a.get(n).map_or(default, int);
     if value >= least {
@@ -31,14 +31,15 @@ fn parameter(a: &[Datum], n: usize, name: &str, least: i64, default: i64) -> Sql
     Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message))
 }
 
-/// Where a character of a text begins, counted from 1; its end for those behind it, `None` farther on.
+/// Converts a 1-based character position to a byte offset. The position just past the last character maps to the text's length,
+/// and later ones to `None`.
 fn byte_of(text: &str, position: i64) -> Option<usize> {
     let n = usize::try_from(position - 1).ok()?;
     let ends = text.char_indices().map(|(at, _)| at).chain([text.len()]);
     ends.into_iter().nth(n)
 }
 
-/// Every match from a byte on. Behind an empty one the search goes on a character later.
+/// Iterates over all matches from byte offset `start`. After an empty match, the search resumes one character later.
 fn all<'t>(
     regex: &'t Regex,
     text: &'t str,
@@ -55,20 +56,20 @@ fn all<'t>(
     })
 }
 
-/// What the groups matched, or all of it if there are none.
+/// Returns the capture groups as a text array, or the whole match if the pattern has no groups.
 fn groups(found: &Found<'_>) -> Datum {
     let part = |n: usize| found.part(n).map_or(Datum::Null, Datum::text);
     let items = if found.groups() == 0 { vec![part(0)] } else { (1..=found.groups()).map(part).collect() };
     Datum::array(Array::of(SqlType::TEXT, items))
 }
 
-/// A replacement: text, and numbers of groups.
+/// A piece of a replacement string: literal text or a back reference.
 enum Piece {
     Text(String),
     Group(usize),
 }
 
-/// Reads `\1` and `\&`; a backslash before anything else is itself.
+/// Parses a replacement string with `\1` and `\&` references. Any other backslash is literal.
 fn pieces(replacement: &str) -> Vec<Piece> {
     let (mut pieces, mut plain) = (Vec::new(), String::new());
     let mut chars = replacement.chars().peekable();
@@ -95,7 +96,7 @@ fn pieces(replacement: &str) -> Vec<Piece> {
     pieces
 }
 
-/// With the nth match replaced, or with all for 0.
+/// Replaces the `nth` match, or all matches if `nth` is 0.
 fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> {
     let (of, regex, pieces) = (text(&a[0]), compile(text(&a[1]), flags)?, pieces(text(&a[2])));
     let (mut out, mut copied) = (String::with_capacity(of.len()), 0);
@@ -139,12 +140,12 @@ pub(super) fn replace_with_flags(a: &[Datum]) -> SqlResult<Datum> {
 fn replace_nth(a: &[Datum]) -> SqlResult<Datum> {
     let (start, nth) = (parameter(a, 3, "start", 1, 1)?, parameter(a, 4, "n", 0, 1)?);
     let flags = flags(a, 5)?;
-    // Where n is not given, the flag says whether all are meant.
+    // Without an explicit n, the `g` flag selects all matches.
     let nth = if a.len() < 5 && flags.global { 0 } else { nth };
     replace(a, flags, start, nth)
 }
 
-/// The parts between the matches. An empty match at the end of another or of the text divides nothing.
+/// Splits the text at the matches. An empty match directly after another match or at the end of the text is ignored.
 pub(super) fn split(a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags_without_global(a, 2, name)?)?);
     let (mut parts, mut from) = (Vec::new(), 0);
@@ -161,13 +162,13 @@ pub(super) fn split(a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
     Ok(parts)
 }
 
-/// The nth match behind a position.
+/// Returns the `nth` match at or after character position `start`.
 fn nth_match<'t>(regex: &'t Regex, of: &'t str, start: i64, nth: i64) -> SqlResult<Option<Found<'t>>> {
     let mut all = all(regex, of, byte_of(of, start)).zip(1..);
     all.find(|(found, n)| found.is_err() || *n == nth).map(|(found, _)| found).transpose()
 }
 
-/// The group that `subexpr` means: without groups the first one is all of the match.
+/// Returns the capture group that `subexpr` selects. If the pattern has no groups, 1 selects the whole match.
 fn group_meant(found: &Found<'_>, subexpr: i64) -> usize {
     if subexpr == 1 && found.groups() == 0 { 0 } else { subexpr as usize }
 }
@@ -219,7 +220,7 @@ fn is_like(a: &[Datum]) -> SqlResult<Datum> {
     regex.is_match(text(&a[0])).map(Datum::Bool)
 }
 
-/// The part that the first group matched, or all of it.
+/// Returns the text of the first capture group, or the whole match if the pattern has no groups.
 fn substring(of: &str, pattern: &str) -> SqlResult<Datum> {
     let regex = compile(pattern, Flags::default())?;
     let part = regex.find(of, 0)?.and_then(|found| found.part(group_meant(&found, 1)));

@@ -1,22 +1,22 @@
-//! Which function a call means, and the types that its arguments and its result have then (PostgreSQL 15 manual, 10.2 and 10.3;
-//! `func_select_candidate`, `enforce_generic_type_consistency`).
+//! Function and operator overload resolution, including the argument and result types of a call (PostgreSQL 15 manual, 10.2 and
+//! 10.3; `func_select_candidate`, `enforce_generic_type_consistency`).
 
 use super::Function;
 use crate::cast::{Context, common_type, context};
 use crate::{SqlType, TypeClass, oids};
 
-/// What can be chosen among.
+/// The signature of a candidate function or operator in overload resolution.
 pub trait Callable {
-    /// The declared type of argument `n`, from 0.
+    /// Returns the declared type of argument `n` (0-based).
     fn arg(&self, n: usize) -> Option<SqlType>;
 
-    /// Whether it can be called with so many arguments.
+    /// Whether the candidate accepts `count` arguments.
     fn takes_count(&self, count: usize) -> bool;
 
-    /// True for what is called by a symbol.
+    /// Whether the candidate is an operator.
     fn is_operator(&self) -> bool;
 
-    /// The declared type of what it gives.
+    /// Returns the declared result type.
     fn result(&self) -> SqlType;
 }
 
@@ -56,35 +56,35 @@ impl<F: Callable> Callable for &F {
     }
 }
 
-/// What was chosen, with the types of one call.
+/// The result of overload resolution: the selected function and the actual types of the call.
 #[derive(Debug)]
 pub struct Chosen<'f, F> {
-    /// Which.
+    /// The selected function.
     pub function: &'f F,
-    /// What each argument is converted to.
+    /// The type that each argument is coerced to.
     pub types: Vec<SqlType>,
-    /// What it gives.
+    /// The actual result type.
     pub result: SqlType,
 }
 
-/// A function of the system's that was chosen.
+/// A resolved call of a built-in function.
 pub type Resolved<'f, Run> = Chosen<'f, Function<Run>>;
 
-/// Why a call means nothing.
+/// The reason why overload resolution failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unresolved {
-    /// No candidate takes such arguments.
+    /// No candidate accepts the argument types.
     None,
-    /// Several do, and none better than the others.
+    /// Several candidates match equally well.
     Ambiguous,
-    /// Nothing says what `anyelement` or its kin stands for.
+    /// The actual type of a polymorphic argument, such as `anyelement`, cannot be determined.
     Undetermined,
 }
 
-/// Chooses among the functions of one name.
+/// Selects the best match among the overloads of one name.
 ///
 /// # Errors
-/// When none fits, or several equally well.
+/// When no candidate matches, or several match equally well.
 pub fn resolve<'f, F: Callable + 'f>(
     candidates: impl IntoIterator<Item = &'f F>,
     given: &[SqlType],
@@ -96,7 +96,7 @@ pub fn resolve<'f, F: Callable + 'f>(
     }
     let is_operator = all.first().is_some_and(|f| f.is_operator());
     if let (true, Some(same)) = (is_operator, one_type(given)) {
-        // An operator's literal has the type of the other side, if there is such an operator.
+        // An untyped literal operand takes the type of the other operand, if such an operator exists.
         let is_same = |f: &&&F| (0..given.len()).all(|n| declared(f, n).oid == same.oid);
         if let Some(function) = all.iter().find(is_same) {
             return typed(*function, given).ok_or(Unresolved::Undetermined);
@@ -123,14 +123,14 @@ fn declared<F: Callable>(f: &F, n: usize) -> SqlType {
     f.arg(n).unwrap_or(SqlType::ANY)
 }
 
-/// The one type that all arguments have whose type is known.
+/// Returns the type shared by all arguments of known type, or `None` if they differ.
 fn one_type(given: &[SqlType]) -> Option<SqlType> {
     let mut known = given.iter().filter(|ty| ty.oid != oids::UNKNOWN);
     let first = *known.next()?;
     known.all(|ty| ty.oid == first.oid).then_some(first)
 }
 
-/// Whether an argument of a declared type takes values of a type as they come.
+/// Whether a parameter of type `declared` accepts an argument of type `given` without an explicit cast.
 fn takes(declared: SqlType, given: SqlType) -> bool {
     if given.oid == oids::UNKNOWN {
         return true;
@@ -143,13 +143,13 @@ fn takes(declared: SqlType, given: SqlType) -> bool {
         oids::RECORD => given.is_row(),
         oids::ANYRANGE | oids::ANYCOMPATIBLERANGE => given.range_element().is_some(),
         oids::ANYMULTIRANGE | oids::ANYCOMPATIBLEMULTIRANGE => given.multirange_element().is_some(),
-        // What is written as ROW(...).
+        // A ROW(...) constructor matches any composite type.
         _ if given.oid == oids::RECORD && declared.is_composite() => true,
         _ => context(given, declared) == Some(Context::Implicit),
     }
 }
 
-/// The best of those that fit.
+/// Selects the best of the matching candidates, like `func_select_candidate`.
 fn select<'f, F: Callable>(mut left: Vec<&'f F>, given: &[SqlType]) -> Result<&'f F, Unresolved> {
     let known = |n: usize| given[n].oid != oids::UNKNOWN;
     let exact = |f: &F, n: usize| declared(f, n).oid == given[n].oid;
@@ -198,7 +198,7 @@ fn keep_best<T>(left: &mut Vec<T>, score: impl Fn(&T) -> usize) {
     left.retain(|f| score(f) == best);
 }
 
-/// The call with what its pseudo-types stand for; `None` when they contradict each other, or nothing says it.
+/// Resolves the polymorphic types of a call. Returns `None` if the arguments conflict or do not determine them.
 fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<Chosen<'f, F>> {
     let declared: Vec<SqlType> = (0..given.len()).map(|n| declared(function, n)).collect();
     let meaning = Meaning::of(&declared, given)?;
@@ -212,7 +212,7 @@ fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<Chosen<'
     Some(Chosen { function, types, result: stands_for(function.result())? })
 }
 
-/// What the pseudo-types of a declaration stand for in a call.
+/// The actual types that a function's polymorphic pseudo-types resolve to in one call.
 #[derive(Debug, Clone, Copy)]
 pub struct Meaning {
     exact: Option<SqlType>,
@@ -220,14 +220,14 @@ pub struct Meaning {
 }
 
 impl Meaning {
-    /// Of a call with arguments of these types; `None` when they contradict each other, or nothing says it.
+    /// Infers the actual types from the arguments. Returns `None` if the arguments conflict or do not determine them.
     #[must_use]
     pub fn of(declared: &[SqlType], given: &[SqlType]) -> Option<Meaning> {
         let exact = element(declared, given, Family::Same)?;
         Some(Meaning { exact, compatible: element(declared, given, Family::Compatible)? })
     }
 
-    /// What a declared type is then.
+    /// Returns the actual type for a declared type. A non-polymorphic type is returned unchanged.
     #[must_use]
     pub fn of_type(self, ty: SqlType) -> Option<SqlType> {
         match ty.oid {
@@ -244,7 +244,8 @@ impl Meaning {
     }
 }
 
-/// Whether arguments of declared types say what a declared type stands for: a range follows only from ranges.
+/// Whether the polymorphic type `ty` can be inferred from arguments of the `declared` types. A range type can be inferred only
+/// from a range or multirange.
 #[must_use]
 pub fn is_determined(ty: SqlType, declared: &[SqlType]) -> bool {
     let has = |all: &[u32]| declared.iter().any(|input| all.contains(&input.oid));
@@ -263,18 +264,18 @@ pub fn is_determined(ty: SqlType, declared: &[SqlType]) -> bool {
 
 #[derive(Clone, Copy, PartialEq)]
 enum Family {
-    /// anyelement and its kin: one type.
+    /// The anyelement family: all arguments must have the same element type.
     Same,
-    /// anycompatible and its kin: types that become one.
+    /// The anycompatible family: the arguments are coerced to a common type.
     Compatible,
 }
 
-/// What the element of a family of pseudo-types is: inner `None` when no argument is of the family, outer `None` when they do not
-/// agree or nothing is known of any.
+/// Infers the element type of one polymorphic family. Returns `Some(None)` if no argument belongs to the family, and `None` if the
+/// arguments conflict or are all of unknown type.
 fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Option<SqlType>> {
     let mut found = Vec::new();
     let mut is_used = false;
-    // A range is not converted.
+    // Range arguments are never coerced, so a range fixes the element type.
     let mut fixed = None;
     for (declared, given) in declared.iter().zip(given) {
         let itself: fn(SqlType) -> Option<SqlType> = Some;
@@ -311,7 +312,7 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
     match (is_used, &found[..], family) {
         (false, ..) => Some(None),
         (true, [], Family::Same) => None,
-        // As for UNION, literals alone are text.
+        // As in UNION, arguments that are all untyped literals resolve to text.
         (true, [], Family::Compatible) => Some(Some(SqlType::TEXT)),
         (true, all @ [first, ..], Family::Same) => {
             let collated = all.iter().find(|ty| !ty.collation.is_default()).unwrap_or(first);

@@ -1,4 +1,5 @@
-//! Values in their binary form, as bytea. Functions that make ids of the time and of chance are written with these.
+//! The `*send` functions, which return a value's binary form as bytea. Applications use them in SQL functions that build IDs from
+//! a timestamp and random bytes.
 
 use bytes::BytesMut;
 

@@ -1,11 +1,11 @@
-//! generate_series: numbers or timestamps from one to another. What would be past the end of their type ends it.
+//! generate_series for numbers and timestamps. A numeric series ends when the next value would overflow its type.
 
 use super::args::{count, interval};
 use super::{Call, Rows, RowsFunction, one_column};
 use crate::datetime::{self, is_infinite};
 use crate::{Datum, Numeric, SqlError, SqlResult, compare, function, operators, sqlstate};
 
-/// The values from `a[0]` to `a[1]`, `a[2]` apart or else `one`.
+/// Generates the values from `a[0]` to `a[1]`, in steps of `a[2]` or by default `one`.
 fn series(a: &[Datum], one: Datum) -> SqlResult<Rows> {
     for (value, what) in a.iter().zip(["start value", "stop value", "step size"]) {
         if matches!(value, Datum::Numeric(n) if n.is_nan()) {
@@ -52,7 +52,7 @@ fn numeric(a: &[Datum]) -> SqlResult<Rows> {
     series(a, Datum::numeric(Numeric::from(1_i64)))
 }
 
-/// Each a step later than the one before it, by the calendar of the session's zone where they have one.
+/// Generates a timestamp series by repeatedly adding the step. For timestamptz, the addition uses the session's time zone.
 fn timestamps(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let (start, stop, step) = (count(&a[0]), count(&a[1]), interval(&a[2]));
     if step.span() == 0 {

@@ -1,4 +1,4 @@
-//! Snapshots of transactions, by the names of today and by those of `txid_...`.
+//! The `pg_snapshot_*` functions and their legacy `txid_*` equivalents.
 
 use super::args::int;
 use super::{Body, Function, RowsFunction, one_column};

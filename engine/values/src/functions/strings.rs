@@ -1,10 +1,10 @@
-//! Strings. Lengths and positions count characters.
+//! String functions. Lengths and positions count characters.
 
 use super::args::{int, number, text};
 use super::{Body, Call, Function};
 use crate::{Datum, SqlError, SqlResult, function, sqlstate, text_of, trim_blanks};
 
-/// Longest string that a function makes: PostgreSQL's limit of a value.
+/// The maximum size of a string result in bytes, which is PostgreSQL's limit for a value.
 pub(super) const BYTES_MAX: usize = 1 << 30;
 
 fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
@@ -14,7 +14,7 @@ fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
     Datum::text(s)
 }
 
-/// substring(s from start for len): positions before the string count.
+/// Implements substring(s from start for len). Positions before the start of the string count toward `len`.
 fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     let end = match len {
         None => i64::MAX,
@@ -29,7 +29,7 @@ fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     Ok(Datum::text(s.chars().skip(skip).take(take).collect::<String>()))
 }
 
-/// 1-based position, 0 when absent.
+/// Returns the 1-based position of `what` in `s`, or 0 if it does not occur.
 pub(super) fn position(s: &str, what: &str) -> usize {
     s.find(what).map_or(0, |at| s[..at].chars().count() + 1)
 }
@@ -64,7 +64,7 @@ fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
     Ok(Datum::text(if at_left { padding + s } else { s.to_owned() + &padding }))
 }
 
-/// Arguments from the nth on, by the output functions of their types, where boolean is "t". NULL is left out.
+/// Formats the arguments from index `n` with their types' output functions, so a boolean becomes "t" or "f". NULLs are skipped.
 fn shown(cx: &Call<'_>, a: &[Datum], n: usize) -> Vec<String> {
     let there = a.iter().zip(cx.types).skip(n).filter(|(value, _)| !value.is_null());
     there.map(|(value, ty)| text_of(value, *ty, cx)).collect()
@@ -84,7 +84,7 @@ fn initcap(s: &str) -> String {
     out
 }
 
-/// Each character of a set becomes that at the same place of another, or none.
+/// Replaces each character of `from` with the character at the same position in `to`, or deletes it if `to` is shorter.
 pub(super) fn translate(s: &str, from: &str, to: &str) -> String {
     let to: Vec<char> = to.chars().collect();
     let mapped = |c: char| match from.chars().position(|of| of == c) {
@@ -94,7 +94,7 @@ pub(super) fn translate(s: &str, from: &str, to: &str) -> String {
     s.chars().filter_map(mapped).collect()
 }
 
-/// A string with a part replaced that begins at a character, from 1.
+/// Implements `overlay`: replaces a substring that starts at a 1-based character position.
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     let (s, new, start) = (text(&a[0]), text(&a[1]), int(&a[2]));
     let len = a.get(3).map_or(new.chars().count() as i64, int);
@@ -106,7 +106,7 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text([text(&head), new, text(&tail)].concat()))
 }
 
-/// A form of Unicode by its name.
+/// Normalizes a string to the named Unicode normalization form.
 fn normalized(s: &str, form: &str) -> SqlResult<String> {
     use unicode_normalization::UnicodeNormalization;
     Ok(match form.to_ascii_uppercase().as_str() {
@@ -121,7 +121,7 @@ fn normalized(s: &str, form: &str) -> SqlResult<String> {
     })
 }
 
-/// `\0061` and `\+000061` as the characters that they are.
+/// Implements `unistr`: decodes escapes such as `\0061` and `\+000061`.
 fn unescaped(s: &str) -> SqlResult<String> {
     let invalid = || SqlError::syntax("invalid Unicode escape");
     let (mut out, mut rest) = (String::with_capacity(s.len()), s);
@@ -236,7 +236,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     }),
     function!("starts_with", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]).starts_with(text(&a[1]))))),
     function!("^@", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]).starts_with(text(&a[1]))))),
-    // By bytes, whatever the collation is.
+    // The pattern operators compare bytes, regardless of collation.
     function!("~<~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) < text(&a[1])))),
     function!("~<=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) <= text(&a[1])))),
     function!("~>=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) >= text(&a[1])))),
@@ -261,7 +261,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     function!("to_hex", [INT8] -> TEXT, |_, a| Ok(Datum::text(format!("{:x}", int(&a[0]))))),
     function!("num_nulls", variadic [ANY] -> INT4, |_, a| number(a.iter().filter(|one| one.is_null()).count())),
     function!("num_nonnulls", variadic [ANY] -> INT4, |_, a| number(a.iter().filter(|one| !one.is_null()).count())),
-    // These take values of every type, some of which are written as the session likes them.
+    // These functions are stable because the output of some argument types depends on session settings.
     function!(stable "concat", variadic [ANY] -> TEXT, |cx, a| {
         Ok(Datum::text(shown(cx, a, 0).concat()))
     }),

@@ -1,4 +1,4 @@
-//! Text search: documents and queries, their operators, how well they fit, and headlines.
+//! Full-text search functions and operators: tsvector, tsquery, ranking and headlines.
 
 use super::args::text;
 use super::{Body, Call, Function, Rows, RowsFunction, one_column};
@@ -15,7 +15,7 @@ const LETTERS: SqlType = SqlType::of(1002);
 const REALS: SqlType = SqlType::of(1021);
 
 fn wrong() -> SqlError {
-    SqlError::internal("a function of text search was given another value")
+    SqlError::internal("text search function called with an argument of the wrong type")
 }
 
 fn vector(d: &Datum) -> SqlResult<&TsVector> {
@@ -38,7 +38,7 @@ fn of_query(query: TsQuery) -> SqlResult<Datum> {
     Ok(Datum::TsQuery(query.into()))
 }
 
-/// The configuration that a call names, or the session's, and the arguments behind it.
+/// Returns the text search configuration from the first argument or from the session default, with the remaining arguments.
 fn configured<'a>(cx: &Call<'_>, a: &'a [Datum]) -> SqlResult<(&'static Configuration, &'a [Datum])> {
     let (oid, rest) = match a {
         [Datum::Oid(oid), rest @ ..] => (*oid, rest),
@@ -58,7 +58,7 @@ fn to_vector(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     of_vector(TsVector::new(words)?)
 }
 
-/// What of a document in JSON is searched.
+/// The kinds of JSON content that `json_to_tsvector` indexes.
 #[derive(Default)]
 struct Parts {
     keys: bool,
@@ -68,7 +68,7 @@ struct Parts {
 }
 
 impl Parts {
-    /// `"all"`, or a list like `["string", "key"]`.
+    /// Parses the filter argument: `"all"`, or a list such as `["string", "key"]`.
     fn read(filter: Json<'_>) -> SqlResult<Parts> {
         let wrong = |message: &str, hint: &str| {
             Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message).hint(hint))
@@ -99,7 +99,7 @@ impl Parts {
 
 const POSSIBLE: &str = "Possible values are: \"string\", \"numeric\", \"boolean\", \"key\", and \"all\".";
 
-/// Words of a document's parts; no phrase goes from one part to the next.
+/// Collects the lexemes of a JSON document. A position gap between values keeps phrases from spanning them.
 fn words_of_json(
     configuration: &Configuration,
     json: Json<'_>,
@@ -151,7 +151,7 @@ fn json_to_vector(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     of_vector(TsVector::new(words)?)
 }
 
-/// Reads a query in one of the four ways.
+/// Converts text to a tsquery with `how`, one of the four `*to_tsquery` parsers.
 fn read(cx: &Call<'_>, a: &[Datum], how: fn(&Configuration, &str) -> SqlResult<TsQuery>) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     of_query(how(configuration, text(&rest[0]))?)
@@ -162,7 +162,7 @@ fn matches(vector: &Datum, query: &Datum) -> SqlResult<Datum> {
     Ok(Datum::Bool(query.matches(vector)))
 }
 
-/// `text @@ query`, which may be a text, too.
+/// Implements `text @@ tsquery` and `text @@ text`.
 fn text_matches(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let vector = to_vector(cx, &a[..1])?;
     match &a[1] {
@@ -171,7 +171,7 @@ fn text_matches(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }
 }
 
-/// Two queries as one.
+/// Combines two queries with the operator that `pair` builds.
 fn join(a: &[Datum], pair: impl Fn(Wanted, Wanted) -> Wanted) -> SqlResult<Datum> {
     of_query(match (query(&a[0])?.root.clone(), query(&a[1])?.root.clone()) {
         (Some(left), Some(right)) => TsQuery::new(Some(pair(left, right)))?,
@@ -187,7 +187,7 @@ fn phrase(a: &[Datum], distance: i64) -> SqlResult<Datum> {
     join(a, |left, right| Wanted::phrase(left, distance, right))
 }
 
-/// Whether all words of one query are in another.
+/// Whether every lexeme of `part` occurs in `whole`.
 fn contains(whole: &TsQuery, part: &TsQuery) -> Datum {
     let words = |of: &TsQuery| {
         let mut words = Vec::new();
@@ -200,7 +200,7 @@ fn contains(whole: &TsQuery, part: &TsQuery) -> Datum {
     Datum::Bool(words(part).iter().all(|word| whole.contains(word)))
 }
 
-/// A letter for a weight, as its number.
+/// Converts a weight letter to its number, from 0 for D to 3 for A.
 fn weight(letter: &Datum) -> SqlResult<u8> {
     let letter = text(letter);
     match letter.as_bytes().first().map(u8::to_ascii_uppercase) {
@@ -212,7 +212,7 @@ fn weight(letter: &Datum) -> SqlResult<u8> {
     }
 }
 
-/// The texts of an array, none of them NULL.
+/// Returns the strings of a lexeme array, and rejects NULL elements.
 fn texts(array: &Array) -> SqlResult<Vec<&str>> {
     let text = |item: &'_ Datum| match item.is_null() {
         true => Err(SqlError::new("22004", "lexeme array may not contain nulls")),
@@ -261,7 +261,7 @@ fn strings<'a>(words: impl IntoIterator<Item = &'a str>) -> Datum {
     Datum::array(Array::of(SqlType::TEXT, words.into_iter().map(Datum::text).collect()))
 }
 
-/// The part of a query that an index can be asked for.
+/// Returns the indexable part of a query, for `querytree`.
 fn for_index(node: &Wanted) -> Option<Wanted> {
     match node {
         Wanted::Not(_) => None,
@@ -290,7 +290,7 @@ fn query_tree(query: &TsQuery) -> String {
     out
 }
 
-/// `ts_rank` and `ts_rank_cd`, with or without weights in front and what divides the rank behind.
+/// Implements `ts_rank` and `ts_rank_cd`, with optional leading weights and an optional trailing normalization flag.
 fn ranked(a: &[Datum], by: fn(&[f32; 4], &TsVector, &TsQuery, i32) -> f32) -> SqlResult<Datum> {
     let bad = |code, message: &str| Err(SqlError::new(code, message));
     let (mut weights, rest) = match a {
@@ -316,7 +316,7 @@ fn ranked(a: &[Datum], by: fn(&[f32; 4], &TsVector, &TsQuery, i32) -> f32) -> Sq
     if weights.iter().any(|weight| *weight > 1.0) {
         return bad(sqlstate::INVALID_PARAMETER_VALUE, "weight out of range");
     }
-    // Nothing divides by a weight of zero.
+    // Avoid division by a zero weight.
     weights.iter_mut().for_each(|weight| *weight = weight.max(f32::MIN_POSITIVE));
     let divided = rest.get(2).and_then(Datum::as_i64).unwrap_or_default() as i32;
     Ok(Datum::Float4(by(&weights, vector(&rest[0])?, query(&rest[1])?, divided)))
@@ -341,7 +341,7 @@ fn lexize(a: &[Datum]) -> SqlResult<Datum> {
     })
 }
 
-/// Each function with the configuration in front, and without it.
+/// Declares each function with and without a leading `regconfig` argument.
 macro_rules! configured {
     ($($name:literal [$($arg:ident),*] $result:ident $body:expr;)*) => {
         &[$(
@@ -437,7 +437,7 @@ pub(super) static ALL: &[Function<Body>] = &[
     },
 ];
 
-/// A vector's lexemes, a row each.
+/// Implements `unnest(tsvector)`: returns one row per lexeme.
 fn lexemes(vector: &TsVector) -> Rows {
     let row = |lexeme: &Lexeme| {
         let places = || lexeme.places.iter();
@@ -455,7 +455,7 @@ fn lexemes(vector: &TsVector) -> Rows {
     Box::new(vector.lexemes().iter().map(row).collect::<Vec<_>>().into_iter())
 }
 
-/// Refuses a parser that is not the one there is.
+/// Rejects any text search parser other than `default`, the only one available.
 fn only_default(parser: &Datum) -> SqlResult<()> {
     match text(parser) {
         "default" => Ok(()),

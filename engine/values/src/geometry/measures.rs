@@ -1,4 +1,4 @@
-//! Areas, middles and lengths; shapes made of others; moving and turning.
+//! Geometric measurements (area, center, length), conversions between shapes, translation and rotation.
 
 use super::{Point, Shape, same};
 use crate::{SqlError, SqlResult, sqlstate};
@@ -7,7 +7,7 @@ fn out_of_range() -> SqlError {
     SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, "value out of range: overflow")
 }
 
-/// How steep the way from one point to another is; infinite upwards.
+/// Returns the slope of the line through two points, which is infinite for a vertical line.
 pub(crate) fn slope(a: Point, b: Point) -> f64 {
     if same(a.x, b.x) {
         f64::INFINITY
@@ -18,7 +18,7 @@ pub(crate) fn slope(a: Point, b: Point) -> f64 {
     }
 }
 
-/// The same of what stands upright on it.
+/// Returns the slope of a line perpendicular to the line through two points.
 pub(super) fn inverse_slope(a: Point, b: Point) -> f64 {
     if same(a.x, b.x) {
         0.0
@@ -29,14 +29,14 @@ pub(super) fn inverse_slope(a: Point, b: Point) -> f64 {
     }
 }
 
-/// The line with a slope through a point.
+/// Returns the line through `point` with the given slope.
 pub(crate) fn line_through(point: Point, slope: f64) -> Shape {
     if slope.is_infinite() {
         Shape::Line([-1.0, 0.0, point.x])
     } else if slope == 0.0 {
         Shape::Line([0.0, -1.0, point.y])
     } else {
-        // No -0.
+        // Adding zero turns -0 into 0.
         Shape::Line([slope, -1.0, (point.y - slope * point.x) + 0.0])
     }
 }
@@ -54,7 +54,7 @@ impl Point {
         Point::new(self.x - by.x, self.y - by.y)
     }
 
-    /// As complex numbers: it is turned and stretched.
+    /// Multiplies two points as complex numbers, which rotates and scales.
     pub(crate) fn times(self, by: Point) -> Point {
         Point::new(self.x * by.x - self.y * by.y, self.x * by.y + self.y * by.x)
     }
@@ -71,7 +71,7 @@ impl Point {
 }
 
 impl Shape {
-    /// The smallest box around it; `None` for a line.
+    /// Returns the bounding box, or `None` for an infinite line.
     pub(crate) fn bounds(&self) -> Option<[Point; 2]> {
         if let Shape::Circle(center, radius) = self {
             let by = Point::new(*radius, *radius);
@@ -86,7 +86,7 @@ impl Shape {
         Some(points.iter().fold([first, first], wider))
     }
 
-    /// Its area; `None` for an open path and for what has none.
+    /// Returns the area, or `None` for an open path or another shape without an area.
     pub(crate) fn area(&self) -> Option<f64> {
         match self {
             Shape::Box([high, low]) => Some((high.x - low.x) * (high.y - low.y)),
@@ -100,7 +100,7 @@ impl Shape {
         }
     }
 
-    /// The point in its middle.
+    /// Returns the center of a circle, line segment, box or polygon.
     pub(crate) fn center(&self) -> Option<Point> {
         match self {
             Shape::Circle(center, _) => Some(*center),
@@ -114,7 +114,7 @@ impl Shape {
         }
     }
 
-    /// The sides of a path, polygon, box or segment.
+    /// Returns the edges of a path, polygon, box or line segment.
     pub(super) fn sides(&self) -> Vec<[Point; 2]> {
         let (points, closed) = match self {
             Shape::Segment(ends) => return vec![*ends],
@@ -128,23 +128,23 @@ impl Shape {
         };
         let mut sides: Vec<[Point; 2]> = points.windows(2).map(|pair| [pair[0], pair[1]]).collect();
         if closed && let (Some(first), Some(last)) = (points.first(), points.last()) {
-            // Summed up in PostgreSQL's order.
+            // The closing edge comes first, so that lengths are summed in PostgreSQL's order.
             sides.insert(0, [*last, *first]);
         }
         sides
     }
 
-    /// How long its sides are together.
+    /// Returns the total length of the edges.
     pub(crate) fn length(&self) -> f64 {
         self.sides().iter().map(|[a, b]| a.to(*b)).sum()
     }
 
-    /// How many points it has.
+    /// Returns the number of points.
     pub(crate) fn count(&self) -> usize {
         self.points().len()
     }
 
-    /// With every point changed.
+    /// Returns the shape with `f` applied to each of its points.
     pub(crate) fn moved(&self, mut f: impl FnMut(Point) -> SqlResult<Point>) -> SqlResult<Shape> {
         let mut all = |points: &[Point]| points.iter().map(|point| f(*point)).collect::<SqlResult<Vec<_>>>();
         Ok(match self {
@@ -159,7 +159,7 @@ impl Shape {
         })
     }
 
-    /// The polygon of a circle, with so many corners.
+    /// Approximates a circle by a regular polygon with `corners` vertices.
     pub(crate) fn polygon_of_circle(center: Point, radius: f64, corners: usize) -> Shape {
         let step = 2.0 * std::f64::consts::PI / corners as f64;
         let corner = |n: usize| {
@@ -169,7 +169,7 @@ impl Shape {
         Shape::Polygon((0..corners).map(corner).collect())
     }
 
-    /// The circle that a polygon is about.
+    /// Implements `circle(polygon)`: the center is the mean of the vertices, and the radius is their mean distance from it.
     pub(crate) fn circle_about(&self) -> Option<Shape> {
         let center = self.center()?;
         let far = self.points().iter().map(|point| point.to(center)).sum::<f64>();

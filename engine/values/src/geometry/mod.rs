@@ -1,12 +1,12 @@
-//! point, line, lseg, box, path, polygon, circle.
+//! The geometric types: point, line, lseg, box, path, polygon and circle.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `text` | their text form |
-//! | `relations` | where they are to each other: beside, within, across, how far |
-//! | `measures` | areas, middles, lengths; shapes made of others; moving and turning |
+//! | `text` | text input and output |
+//! | `relations` | relative position, containment, intersection and distance |
+//! | `measures` | area, center, length, conversions, translation and rotation |
 //!
-//! Coordinates that differ by a millionth or less are the same, as in PostgreSQL.
+//! As in PostgreSQL, coordinates that differ by at most 1e-6 are equal.
 
 mod measures;
 mod relations;
@@ -17,7 +17,7 @@ pub(crate) use measures::{line_through, slope};
 
 use crate::{SqlType, oids};
 
-/// What two coordinates may differ by and be the same.
+/// The tolerance within which two coordinates are equal.
 const EPSILON: f64 = 1e-6;
 
 fn same(a: f64, b: f64) -> bool {
@@ -32,12 +32,10 @@ fn up_to(a: f64, b: f64) -> bool {
     a <= b + EPSILON
 }
 
-/// A place in the plane.
+/// A point in the plane.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Point {
-    /// To the right.
     pub x: f64,
-    /// Upwards.
     pub y: f64,
 }
 
@@ -59,7 +57,7 @@ impl Point {
     }
 }
 
-/// Of the hypotenuse, with PostgreSQL's last digit: `f64::hypot` rounds better.
+/// Computes the hypotenuse with PostgreSQL's algorithm. `f64::hypot` is more accurate, but can differ in the last digit.
 fn length(x: f64, y: f64) -> f64 {
     let (x, y) = (x.abs(), y.abs());
     if x.is_infinite() || y.is_infinite() {
@@ -73,32 +71,30 @@ fn length(x: f64, y: f64) -> f64 {
     long * (1.0 + ratio * ratio).sqrt()
 }
 
-/// A value of one of these types.
+/// A value of one of the geometric types.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Shape {
-    /// point.
     Point(Point),
-    /// line: Ax + By + C = 0.
+    /// An infinite line, as the coefficients of Ax + By + C = 0.
     Line([f64; 3]),
-    /// lseg.
+    /// An `lseg`, as its two endpoints.
     Segment([Point; 2]),
-    /// box: the upper right corner, and the lower left one.
+    /// A `box`, as its upper right and lower left corners.
     Box([Point; 2]),
-    /// path, which is closed or open.
+    /// A `path`, as its points and whether it is closed.
     Path(Vec<Point>, bool),
-    /// polygon.
     Polygon(Vec<Point>),
-    /// circle.
+    /// A `circle`, as its center and radius.
     Circle(Point, f64),
 }
 
 impl Shape {
-    /// The box with two corners, whichever.
+    /// Creates a box from any two opposite corners.
     pub(crate) fn box_of(a: Point, b: Point) -> Shape {
         Shape::Box([Point::new(a.x.max(b.x), a.y.max(b.y)), Point::new(a.x.min(b.x), a.y.min(b.y))])
     }
 
-    /// Its type.
+    /// Returns the SQL type of the shape.
     #[must_use]
     pub fn ty(&self) -> SqlType {
         match self {
@@ -112,7 +108,7 @@ impl Shape {
         }
     }
 
-    /// The points that it is made of.
+    /// Returns the points that define the shape.
     fn points(&self) -> &[Point] {
         match self {
             Shape::Point(point) | Shape::Circle(point, _) => std::slice::from_ref(point),
@@ -122,13 +118,13 @@ impl Shape {
         }
     }
 
-    /// About as many bytes as it takes.
+    /// Returns the approximate memory usage in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         size_of::<Shape>() + std::mem::size_of_val(self.points())
     }
 
-    /// PostgreSQL's binary format.
+    /// Appends the shape in PostgreSQL's binary format.
     pub fn encode(&self, out: &mut BytesMut) {
         match self {
             Shape::Line(numbers) => numbers.iter().for_each(|n| out.put_f64(*n)),
@@ -148,7 +144,7 @@ impl Shape {
         }
     }
 
-    /// The value of a type in that format; `None` when it is not one.
+    /// Decodes a shape of type `ty` from PostgreSQL's binary format. Returns `None` for invalid input.
     #[must_use]
     pub fn decode(bytes: &[u8], ty: SqlType) -> Option<Shape> {
         let (head, rest) = match ty.oid {

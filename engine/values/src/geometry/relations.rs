@@ -1,11 +1,11 @@
-//! Where shapes are to each other.
+//! Spatial relationships between shapes: position, containment, intersection and distance.
 
 use std::cmp::Ordering;
 
 use super::measures::{inverse_slope, line_through, slope};
 use super::{Point, Shape, length, less, same, up_to};
 
-/// Where two lines meet; `None` for parallel ones.
+/// Returns the intersection of two lines, or `None` if they are parallel.
 fn crossing([a1, b1, c1]: [f64; 3], [a2, b2, c2]: [f64; 3]) -> Option<Point> {
     let point = if !same(b1, 0.0) {
         if same(a2, a1 * (b2 / b1)) {
@@ -22,7 +22,7 @@ fn crossing([a1, b1, c1]: [f64; 3], [a2, b2, c2]: [f64; 3]) -> Option<Point> {
     } else {
         return None;
     };
-    // No -0.
+    // Adding zero turns -0 into 0.
     Some(Point::new(point.x + 0.0, point.y + 0.0))
 }
 
@@ -38,13 +38,13 @@ fn is_on(point: Point, [a, b]: [Point; 2]) -> bool {
     same(point.to(a) + point.to(b), a.to(b))
 }
 
-/// Where two segments meet.
+/// Returns the intersection of two line segments, if any.
 pub(crate) fn meeting(one: [Point; 2], other: [Point; 2]) -> Option<Point> {
     let point = crossing(line_of(one), line_of(other))?;
     (is_on(point, one) && is_on(point, other)).then_some(point)
 }
 
-/// The place of a line that is nearest to a point.
+/// Returns the point on a line that is closest to `point`.
 fn nearest_of_line(point: Point, line: [f64; 3]) -> Point {
     let [a, b, _] = line;
     let upright = if same(a, 0.0) {
@@ -60,7 +60,7 @@ fn nearest_of_line(point: Point, line: [f64; 3]) -> Point {
     }
 }
 
-/// The place of a segment that is nearest to a point.
+/// Returns the point on a line segment that is closest to `point`.
 pub(crate) fn nearest(point: Point, segment: [Point; 2]) -> Point {
     let [a, b] = segment;
     let Shape::Line(upright) = line_through(point, inverse_slope(a, b)) else { return a };
@@ -79,7 +79,7 @@ fn apart(one: [Point; 2], other: [Point; 2]) -> f64 {
     to(one[0], other).min(to(one[1], other)).min(to(other[0], one)).min(to(other[1], one))
 }
 
-/// Whether a point is inside of a polygon, or on its edge: how often a ray from it crosses the sides.
+/// Whether a point is inside a polygon or on its boundary, by the ray casting test.
 fn is_within(point: Point, polygon: &Shape) -> bool {
     let sides = polygon.sides();
     if sides.iter().any(|side| is_on(point, *side)) {
@@ -92,14 +92,14 @@ fn is_within(point: Point, polygon: &Shape) -> bool {
 }
 
 impl Shape {
-    /// `~=`: the same place and form.
+    /// Implements `~=`: whether two shapes have the same position and form.
     pub(crate) fn is_same(&self, other: &Shape) -> bool {
         let all = |a: &[Point], b: &[Point]| a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.is(*b));
         match (self, other) {
             (Shape::Circle(_, a), Shape::Circle(_, b)) if !(same(*a, *b) || a.is_nan() && b.is_nan()) => {
                 false
             }
-            // From any corner on, and around either way.
+            // Polygons may start at any vertex and run in either direction.
             (Shape::Polygon(a), Shape::Polygon(b)) if a.len() == b.len() => {
                 let back: Vec<Point> = b.iter().rev().copied().collect();
                 (0..b.len()).any(|n| {
@@ -107,7 +107,7 @@ impl Shape {
                 })
             }
             (Shape::Line([a, b, c]), Shape::Line([x, y, z])) => {
-                // Its numbers mean the same when all are multiplied.
+                // Lines are equal if their coefficients are proportional.
                 let by = [(a, x), (b, y), (c, z)].into_iter().find(|(_, n)| !same(**n, 0.0));
                 let by = by.map_or(1.0, |(own, other)| own / other);
                 same(*a, by * x) && same(*b, by * y) && same(*c, by * z)
@@ -116,7 +116,7 @@ impl Shape {
         }
     }
 
-    /// How far the nearest of their places are apart; that of boxes is that of their middles.
+    /// Returns the minimum distance between two shapes. For two boxes, it is the distance between their centers.
     pub(crate) fn distance(&self, other: &Shape) -> Option<f64> {
         use Shape as S;
         Some(match (self, other) {
@@ -171,7 +171,7 @@ impl Shape {
         })
     }
 
-    /// `&&` and `?#`: they have a place in common.
+    /// Implements `&&` and `?#`: whether two shapes have a point in common.
     pub(crate) fn overlaps(&self, other: &Shape) -> bool {
         match (self, other) {
             (Shape::Box([high, low]), Shape::Box([top, bottom])) => {
@@ -205,7 +205,7 @@ impl Shape {
         self.sides().iter().any(|one| others.iter().any(|other| meeting(*one, *other).is_some()))
     }
 
-    /// `@>`: every place of the other is one of its own.
+    /// Implements `@>`: whether every point of `other` lies in this shape.
     pub(crate) fn contains(&self, other: &Shape) -> bool {
         match (self, other) {
             (Shape::Box([high, low]), Shape::Box([top, bottom])) => {
@@ -224,7 +224,7 @@ impl Shape {
             (Shape::Circle(center, radius), Shape::Point(point)) => point.to(*center) <= *radius,
             (Shape::Polygon(_), Shape::Point(point)) => is_within(*point, self),
             (Shape::Polygon(_), Shape::Polygon(points)) => {
-                // Corners may touch the sides from within, and sides may not leave it between them.
+                // Vertices may touch the boundary, but edges must not leave the polygon, which is checked at their midpoints.
                 let middle = |[a, b]: &[Point; 2]| Point::new((a.x + b.x) / 2.0, (a.y + b.y) / 2.0);
                 points.iter().all(|point| is_within(*point, self))
                     && other.sides().iter().all(|side| is_within(middle(side), self))
@@ -245,10 +245,10 @@ impl Shape {
         }
     }
 
-    /// `<<`, `&<`, `>>`, `&>`, `<<|`, `&<|`, `|>>` and `|&>`.
+    /// Evaluates the relative-position operators `<<`, `&<`, `>>`, `&>`, `<<|`, `&<|`, `|>>` and `|&>`.
     pub(crate) fn is_beside(&self, symbol: &str, other: &Shape) -> bool {
         let (Some([high, low]), Some([top, bottom])) = (self.bounds(), other.bounds()) else { return false };
-        // Polygons are compared to the digit.
+        // Polygons are compared exactly, without the epsilon tolerance.
         let exact = matches!(self, Shape::Polygon(_));
         let less = |a: f64, b: f64| if exact { a < b } else { less(a, b) };
         let up_to = |a: f64, b: f64| if exact { a <= b } else { up_to(a, b) };
@@ -264,7 +264,7 @@ impl Shape {
         }
     }
 
-    /// How it compares to another by what `<` and `=` are about: area, length, or the number of points.
+    /// Compares shapes for `<` and `=`: by area, by length for line segments, or by point count for paths.
     pub(crate) fn compare_size(&self, other: &Shape) -> Option<Ordering> {
         let size = |shape: &Shape| match shape {
             Shape::Segment([a, b]) => Some(a.to(*b)),
@@ -275,7 +275,7 @@ impl Shape {
         if same(a, b) { Some(Ordering::Equal) } else { a.partial_cmp(&b) }
     }
 
-    /// `?||`, or `?-|` when `upright`.
+    /// Whether two lines or segments are parallel (`?||`), or perpendicular (`?-|`) if `upright` is set.
     pub(crate) fn is_parallel(&self, other: &Shape, upright: bool) -> bool {
         let line = |shape: &Shape| match shape {
             Shape::Line(line) => Some(*line),
@@ -287,7 +287,7 @@ impl Shape {
         same(if upright { a * x + b * y } else { a * y - b * x } / length, 0.0)
     }
 
-    /// `?-`, or `?|` when `upright`: all of its places are level, or on top of each other.
+    /// Whether a line or segment is horizontal (`?-`), or vertical (`?|`) if `upright` is set.
     pub(crate) fn is_level(&self, upright: bool) -> bool {
         match self {
             Shape::Line([a, b, _]) => same(if upright { *b } else { *a }, 0.0),
@@ -297,7 +297,7 @@ impl Shape {
         }
     }
 
-    /// `#`: what two have in common.
+    /// Implements `#`: returns the intersection of two boxes, segments or lines.
     pub(crate) fn common(&self, other: &Shape) -> Option<Shape> {
         match (self, other) {
             (Shape::Box([high, low]), Shape::Box([top, bottom])) if self.overlaps(other) => {
@@ -312,7 +312,7 @@ impl Shape {
         }
     }
 
-    /// `##`: its place that is nearest to a point.
+    /// Implements `##`: returns the point of this shape that is closest to `point`.
     pub(crate) fn nearest_to(&self, point: Point) -> Option<Point> {
         match self {
             Shape::Line(line) => Some(nearest_of_line(point, *line)),

@@ -1,10 +1,10 @@
-//! Reading and writing shapes.
+//! Text input and output for the geometric types.
 
 use super::{Point, Shape, measures, same};
 use crate::text::parse_float8;
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, oids, sqlstate, text_of};
 
-/// What is left to read.
+/// A cursor over the unparsed rest of a geometric literal.
 struct Rest<'t> {
     rest: &'t str,
     ty: SqlType,
@@ -20,7 +20,7 @@ impl<'t> Rest<'t> {
         SqlError::invalid_text(self.ty.name(), self.all)
     }
 
-    /// Takes a sign, and the blanks behind it.
+    /// Consumes the character `sign` and any following whitespace, if it comes next.
     fn takes(&mut self, sign: char) -> bool {
         match self.rest.strip_prefix(sign) {
             Some(rest) => {
@@ -56,7 +56,7 @@ impl<'t> Rest<'t> {
         Ok(Point::new(x, y))
     }
 
-    /// So many points, and whether they stand in brackets, which make a path open.
+    /// Parses `count` points. Also returns whether they were in square brackets, which mark an open path.
     fn points(&mut self, count: usize, may_be_open: bool) -> SqlResult<(Vec<Point>, bool)> {
         let is_open = self.rest.starts_with('[');
         let mut depth = 0;
@@ -67,7 +67,7 @@ impl<'t> Rest<'t> {
             self.takes('[');
             depth = 1;
         } else if let Some(inner) = self.rest.strip_prefix('(') {
-            // One around all of them, and not around the first.
+            // The parenthesis encloses the whole list rather than just the first point.
             if inner.trim_ascii_start().starts_with('(') || !inner.contains('(') {
                 self.takes('(');
                 depth = 1;
@@ -95,10 +95,10 @@ impl<'t> Rest<'t> {
 }
 
 impl Shape {
-    /// Reads a value of a type.
+    /// Parses a literal of the geometric type `ty`.
     ///
     /// # Errors
-    /// 22P02.
+    /// 22P02 for invalid input.
     pub fn parse(text: &str, ty: SqlType) -> SqlResult<Shape> {
         let mut rest = Rest::new(text, ty);
         let commas = text.bytes().filter(|b| *b == b',').count();
@@ -111,7 +111,7 @@ impl Shape {
             }
             oids::LINE => line(&mut rest)?,
             oids::CIRCLE => circle(&mut rest)?,
-            // Each point has a comma, and one is between each two.
+            // A list of n points has 2n - 1 commas, so an even count is invalid.
             _ if commas % 2 == 0 => return Err(rest.bad()),
             oids::POLYGON => Shape::Polygon(rest.points(commas.div_ceil(2), false)?.0),
             _ => {
@@ -123,7 +123,7 @@ impl Shape {
         Ok(shape)
     }
 
-    /// Its text.
+    /// Appends the text form of the shape.
     pub fn write(&self, f: &Formatting<'_>, out: &mut String) {
         let number = |n: f64| text_of(&Datum::Float8(n), SqlType::FLOAT8, f);
         let all = |points: &[Point]| {

@@ -1,4 +1,4 @@
-//! Keys of an array's elements.
+//! GIN keys for array elements (`array_ops`).
 
 use super::{Part, Question, Search, key};
 use crate::key::{KeyOrder, encode};
@@ -13,7 +13,7 @@ fn item_key(item: &Datum, array: &Array, bytes: &mut Vec<u8>) -> u64 {
     key(0, Part::Element, bytes)
 }
 
-/// One for each element, and one that only empty arrays have.
+/// Appends one key per element, or a special key for an empty array.
 pub(super) fn keys(array: &Array, out: &mut Vec<u64>) {
     if array.items.is_empty() {
         out.push(key(0, Part::Empty, &[]));
@@ -31,7 +31,7 @@ pub(super) fn search(question: Question, asked: &Array) -> Search {
     let is_known = |item: &&Datum| !item.is_null();
     let empty = || Search::Key(key(0, Part::Empty, &[]));
     match question {
-        // NULL is equal to no element.
+        // NULL equals no element, so no array can contain it.
         Question::Contains if asked.items.iter().any(Datum::is_null) => Search::Nothing,
         Question::Contains => Search::all(keys(&mut asked.items.iter())),
         Question::IsContained => {

@@ -1,20 +1,20 @@
-//! Keys of what is in a jsonb value.
+//! GIN keys for jsonb (`jsonb_ops` and `jsonb_path_ops`).
 
 use super::{Part, key};
 use crate::json::{Json, Number};
 use crate::key::encode_numeric;
 
-/// Of a name, or of a string among an array's elements.
+/// Returns the index key for an object key or a string array element.
 pub(crate) fn name_key(name: &str) -> u64 {
     key(0, Part::Name, name.as_bytes())
 }
 
-/// Of the names up to this one, behind those before it.
+/// Extends the path hash `behind` with one more object key.
 pub(crate) fn path_key(behind: u64, name: &str) -> u64 {
     key(behind, Part::Name, name.as_bytes())
 }
 
-/// Of a string, number, boolean or null; equal numbers have equal keys, however they are written.
+/// Returns the index key for a JSON scalar under the path hash `behind`. Equal numbers have equal keys, however they are written.
 pub(crate) fn scalar_key(behind: u64, scalar: Json<'_>) -> u64 {
     match scalar {
         Json::String(text) => key(behind, Part::String, text.as_bytes()),
@@ -33,7 +33,7 @@ pub(crate) fn scalar_key(behind: u64, scalar: Json<'_>) -> u64 {
     }
 }
 
-/// Of a scalar that is an element of an array, or a value by itself.
+/// Returns the index key for a scalar that is an array element or the whole document.
 pub(crate) fn element_key(scalar: Json<'_>) -> u64 {
     match scalar {
         Json::String(text) => name_key(text),
@@ -41,7 +41,7 @@ pub(crate) fn element_key(scalar: Json<'_>) -> u64 {
     }
 }
 
-/// Every name, and every scalar.
+/// Appends the `jsonb_ops` keys: one for every object key and every scalar.
 pub(super) fn keys(json: Json<'_>, out: &mut Vec<u64>) {
     match json {
         Json::Object(members) => {
@@ -59,7 +59,7 @@ pub(super) fn keys(json: Json<'_>, out: &mut Vec<u64>) {
     }
 }
 
-/// Every scalar with the names that lead to it.
+/// Appends the `jsonb_path_ops` keys: one for every scalar, hashed with its path.
 pub(super) fn path_keys(json: Json<'_>, out: &mut Vec<u64>) {
     fn inner(behind: u64, json: Json<'_>, out: &mut Vec<u64>) {
         match json {

@@ -1,4 +1,4 @@
-//! Keys of a document's lexemes.
+//! GIN keys for tsvector (`tsvector_ops`).
 
 use super::{Part, Search, key};
 use crate::textsearch::{Node, TsQuery, TsVector};
@@ -7,19 +7,19 @@ fn lexeme_key(word: &str) -> u64 {
     key(0, Part::Lexeme, word.as_bytes())
 }
 
-/// One for each lexeme.
+/// Appends one key per lexeme.
 pub(super) fn keys(vector: &TsVector, out: &mut Vec<u64>) {
     out.extend(vector.lexemes().iter().map(|lexeme| lexeme_key(&lexeme.word)));
 }
 
-/// An empty query matches nothing.
+/// Returns the key condition for a tsquery. An empty query matches nothing.
 pub(super) fn search(query: &TsQuery) -> Search {
     query.root.as_ref().map_or(Search::Nothing, of_node)
 }
 
 fn of_node(node: &Node) -> Search {
     match node {
-        // A hash says nothing of how a word begins.
+        // Keys are hashes, so they cannot serve a prefix search.
         Node::Word(word) if word.prefix => Search::Everything,
         Node::Word(word) => Search::Key(lexeme_key(&word.text)),
         Node::Not(_) => Search::Everything,

@@ -1,10 +1,10 @@
-//! Keys of what is inside of values: of an array's elements, of a document's members. An index that has one entry for each of them
-//! leads from what is asked for to the rows that may have it.
+//! Key extraction for GIN (inverted) indexes, from array elements, jsonb members, lexemes and trigrams. The index has one entry
+//! per key, which leads from a search condition to candidate rows.
 //!
-//! A key is a hash, and says nothing of how the parts of a value belong together. So [`Search`] never leaves out a value that is an
-//! answer, but may let in others: whoever follows a key asks the value again.
+//! A key is a hash and carries no information about the structure of the value. A [`Search`] therefore never misses a matching
+//! value but may return false positives, so the scan must recheck every row.
 //!
-//! What must hold: equal parts have equal keys, in every build, because keys are stored (docs/formats/engine-rows.md).
+//! Invariants: equal components have equal keys in every build, because keys are stored on disk (docs/formats/engine-rows.md).
 
 mod array;
 mod document;
@@ -18,50 +18,50 @@ pub use search::Search;
 
 use crate::{Datum, SqlType, oids, trigrams};
 
-/// How keys are made of values: an operator class of GIN indexes.
+/// A GIN operator class, which defines how keys are extracted from values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum InvertedClass {
-    /// `array_ops`: an array's elements.
+    /// `array_ops`: indexes the elements of an array.
     Array,
-    /// `jsonb_ops`: names and scalars anywhere in a document.
+    /// `jsonb_ops`: indexes the object keys and scalars anywhere in a document.
     Document,
-    /// `jsonb_path_ops`: scalars, each with the names that lead to it.
+    /// `jsonb_path_ops`: indexes each scalar together with its path.
     Paths,
-    /// `tsvector_ops`: a document's lexemes.
+    /// `tsvector_ops`: indexes the lexemes of a tsvector.
     Lexemes,
-    /// `gin_trgm_ops`: the trigrams of a string.
+    /// `gin_trgm_ops`: indexes the trigrams of a string.
     Trigrams,
 }
 
-/// A condition on a value that its keys can decide on.
+/// An operator that a GIN index can serve, with the indexed column as its left operand.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Question {
-    /// `value @> asked`
+    /// The condition `column @> query`.
     Contains,
-    /// `value <@ asked`
+    /// The condition `column <@ query`.
     IsContained,
-    /// `value && asked`
+    /// The condition `column && query`.
     Overlaps,
-    /// `value = asked`
+    /// The condition `column = query`.
     Equals,
-    /// `value ? asked`
+    /// The jsonb condition `column ? key`.
     HasName,
-    /// `value ?| asked`
+    /// The jsonb condition `column ?| keys`.
     HasAnyName,
-    /// `value ?& asked`
+    /// The jsonb condition `column ?& keys`.
     HasAllNames,
-    /// `value @? asked`
+    /// The jsonb condition `column @? jsonpath`.
     FindsPath,
-    /// `value @@ asked`
+    /// The condition `column @@ query`, with a tsquery or a jsonpath.
     Matches,
-    /// `value LIKE asked`, or ILIKE.
+    /// The condition `column LIKE pattern`, or ILIKE.
     IsLike,
-    /// `value % asked`
+    /// The trigram similarity condition `column % text`.
     IsAlike,
 }
 
 impl Question {
-    /// What an operator asks of its left side.
+    /// Looks up an indexable operator by its symbol.
     #[must_use]
     pub fn of_symbol(symbol: &str) -> Option<Question> {
         Some(match symbol {
@@ -80,13 +80,13 @@ impl Question {
         })
     }
 
-    /// What `asked operator value` asks of the value.
+    /// Returns the commutator, for a condition with the indexed column on the right.
     #[must_use]
     pub fn mirrored(self) -> Option<Question> {
         match self {
             Question::Contains => Some(Question::IsContained),
             Question::IsContained => Some(Question::Contains),
-            // A query may stand on either side of a document.
+            // `@@` accepts the tsquery on either side of the tsvector.
             Question::Overlaps | Question::Equals | Question::Matches | Question::IsAlike => Some(self),
             _ => None,
         }
@@ -94,7 +94,7 @@ impl Question {
 }
 
 impl InvertedClass {
-    /// The class that a type has by itself.
+    /// Returns the default GIN operator class of a type.
     #[must_use]
     pub fn of_type(ty: SqlType) -> Option<InvertedClass> {
         match ty {
@@ -105,7 +105,7 @@ impl InvertedClass {
         }
     }
 
-    /// The class of a type that has this name.
+    /// Looks up an operator class by name, and checks that it applies to `ty`.
     #[must_use]
     pub fn named(name: &str, ty: SqlType) -> Option<InvertedClass> {
         if name == InvertedClass::Trigrams.name() {
@@ -116,7 +116,7 @@ impl InvertedClass {
         if is_paths { Some(InvertedClass::Paths) } else { Some(own).filter(|own| own.name() == name) }
     }
 
-    /// Its name.
+    /// Returns the SQL name of the operator class.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -128,7 +128,7 @@ impl InvertedClass {
         }
     }
 
-    /// Whether its keys help with a question.
+    /// Whether the operator class supports the operator.
     #[must_use]
     pub fn helps(self, question: Question) -> bool {
         use Question as Q;
@@ -146,7 +146,7 @@ impl InvertedClass {
         }
     }
 
-    /// Appends the keys of a value, in no order and some perhaps more than once. NULL has none.
+    /// Appends the index keys of a value, unordered and possibly with duplicates. NULL has no keys.
     pub fn keys(self, value: &Datum, out: &mut Vec<u64>) {
         match (self, value) {
             (InvertedClass::Array, Datum::Array(array)) => array::keys(array, out),
@@ -160,7 +160,7 @@ impl InvertedClass {
         }
     }
 
-    /// Which keys a value must have for the answer to be yes.
+    /// Returns the keys that a value must have to satisfy the operator with the operand `asked`.
     #[must_use]
     pub fn search(self, question: Question, asked: &Datum) -> Search {
         if asked.is_null() {
@@ -193,11 +193,11 @@ impl InvertedClass {
     }
 }
 
-/// What a key is made of.
+/// The kind of component that a key is derived from. It seeds the hash.
 #[derive(Clone, Copy)]
 #[repr(u8)]
 enum Part {
-    /// An object's name, or a string among an array's elements: what `?` asks for.
+    /// An object key or a string array element, which is what `?` searches for.
     Name = 1,
     String = 2,
     Integer = 3,
@@ -205,13 +205,13 @@ enum Part {
     Bool = 5,
     Null = 6,
     Element = 7,
-    /// For an array without elements.
+    /// The marker for an empty array.
     Empty = 8,
     Lexeme = 9,
     Trigram = 10,
 }
 
-/// The key of a part behind the names that led to it, which are a key themselves; 0 for none.
+/// Hashes a component into an index key. `behind` is the hash of the component's path, or 0 for none.
 fn key(behind: u64, part: Part, bytes: &[u8]) -> u64 {
     SipHasher13::new_with_keys(behind, part as u64).hash(bytes)
 }
@@ -230,7 +230,7 @@ mod tests {
         Datum::Jsonb(Node::parse(text).unwrap())
     }
 
-    /// Whether an index would lead from a question to a value.
+    /// Whether an index scan for the condition would return the value.
     fn leads(class: InvertedClass, question: Question, asked: &Datum, value: &Datum) -> bool {
         let mut keys = Vec::new();
         class.keys(value, &mut keys);
@@ -272,10 +272,10 @@ mod tests {
             {
                 assert!(!leads(class, Question::Contains, &json(part), &document), "{class:?} {part}");
             }
-            // An array contains a scalar.
+            // A top-level array contains its scalar elements.
             assert!(leads(class, Question::Contains, &json("\"x\""), &json(r#"["x", 1]"#)));
         }
-        // Only paths tell where a value is.
+        // Only `jsonb_path_ops` distinguishes where in the document a value is.
         let elsewhere = json(r#"{"e": 2.5, "d": true}"#);
         assert!(leads(InvertedClass::Document, Question::Contains, &elsewhere, &document));
         assert!(!leads(InvertedClass::Paths, Question::Contains, &elsewhere, &document));
@@ -314,7 +314,7 @@ mod tests {
                 "$.n.m.datetime() ? (@ > \"2020-01-01\".datetime())",
                 "$.a ? (exists(@.b ? (@ == 7)) || @.b == 1)",
                 "$.a ? (!(@.b == 7))",
-                // It finds false.
+                // This path returns the item `false`, so `@?` is true.
                 "$.a == 9",
             ] {
                 assert!(leads(class, Question::FindsPath, &path(text), &document), "{class:?} {text}");

@@ -1,27 +1,27 @@
-//! Which keys are looked for.
+//! Boolean conditions on GIN index keys.
 
-/// So many keys of which a value must have all are looked for; more would not leave fewer rows.
+/// The maximum number of ANDed keys to look up. More keys would hardly filter out more rows.
 const ALL_MAX: usize = 32;
-/// So many ways are tried; for more all rows are read.
+/// The maximum number of ORed alternatives. Above it, all rows are scanned.
 const WAYS_MAX: usize = 1000;
 
-/// The keys that a value must have.
+/// A boolean condition on the index keys that a matching value must have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Search<K = u64> {
-    /// Any value may fit: keys do not help.
+    /// Any value may match, so the keys cannot narrow the search.
     Everything,
-    /// No value fits.
+    /// No value can match.
     Nothing,
-    /// This one.
+    /// The value must have this key.
     Key(K),
-    /// What all of these ask for; two or more, none of them [`Search::Everything`] or [`Search::Nothing`].
+    /// A conjunction of two or more conditions, none of which is [`Search::Everything`] or [`Search::Nothing`].
     All(Vec<Search<K>>),
-    /// What one of these asks for; likewise.
+    /// A disjunction of two or more conditions, none of which is [`Search::Everything`] or [`Search::Nothing`].
     Any(Vec<Search<K>>),
 }
 
 impl<K: PartialEq> Search<K> {
-    /// All of them.
+    /// Builds the simplified conjunction of `parts`.
     #[must_use]
     pub fn all(parts: impl IntoIterator<Item = Search<K>>) -> Search<K> {
         let mut all = Vec::new();
@@ -44,7 +44,7 @@ impl<K: PartialEq> Search<K> {
         }
     }
 
-    /// One of them.
+    /// Builds the simplified disjunction of `ways`.
     #[must_use]
     pub fn any(ways: impl IntoIterator<Item = Search<K>>) -> Search<K> {
         let mut any = Vec::new();
@@ -66,7 +66,7 @@ impl<K: PartialEq> Search<K> {
         }
     }
 
-    /// The same with other keys.
+    /// Converts every key in the condition with `key`.
     #[must_use]
     pub fn map<T>(self, key: &dyn Fn(K) -> T) -> Search<T> {
         match self {
@@ -81,7 +81,7 @@ impl<K: PartialEq> Search<K> {
 
 #[cfg(test)]
 impl Search {
-    /// Whether keys of which `has` tells whether they are there are enough.
+    /// Evaluates the condition, where `has` reports whether a key is present.
     pub(super) fn fits(&self, has: &dyn Fn(u64) -> bool) -> bool {
         match self {
             Search::Everything => true,

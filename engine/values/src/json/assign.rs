@@ -1,14 +1,14 @@
-//! `j['a'][0] = value`: a new value at the end of a path, which is made as far as it is not there.
+//! jsonb subscript assignment, such as `j['a'][0] = value`, which creates any missing part of the path.
 
 use super::edit::index;
 use super::{Json, Node};
 use crate::{Datum, SqlError, SqlResult, sqlstate};
 
-/// So many elements at most are put in front of a new one that lies behind the end.
+/// The maximum number of null elements used as padding when assigning past the end of an array.
 const GAP_MAX: usize = 1_000_000;
 
-/// What `j` is after `j[...] = new`. A `j` that is NULL begins as an array if the path begins with a number, else as an object. A new value that
-/// is NULL is null.
+/// Returns the value of `j` after `j[...] = new`. A NULL `j` starts as an array if the path begins with a number, and as an object
+/// otherwise. A SQL NULL `new` is stored as JSON null.
 pub fn assigned(
     j: &Datum,
     path: &[Option<String>],
@@ -48,7 +48,7 @@ fn at<'a>(json: Json<'a>, path: &[&'a str], level: usize, new: Json<'a>) -> SqlR
                 None => made(&path[level + 1..], new)?,
             };
             let others = members.iter().map(|(key, value)| (key.into(), value.into()));
-            // Of two members with a key the last counts.
+            // The new member replaces the old one, because the last duplicate key wins.
             Ok(Node::Object(others.chain([((*step).into(), inner)]).collect()))
         }
         Json::Array(items) => {
@@ -70,7 +70,7 @@ fn at<'a>(json: Json<'a>, path: &[&'a str], level: usize, new: Json<'a>) -> SqlR
     }
 }
 
-/// An array with a new element behind its end.
+/// Assigns to an index past the end of an array.
 fn in_array<'a>(
     mut items: Vec<Node<'a>>,
     path: &[&'a str],
@@ -86,7 +86,7 @@ fn in_array<'a>(
     Ok(Node::Array(items))
 }
 
-/// What a path leads to where nothing was: numbers name elements, all else members.
+/// Builds the missing containers along `path`: an array for each integer step and an object for any other.
 fn made<'a>(path: &[&'a str], new: Json<'a>) -> SqlResult<Node<'a>> {
     path.iter().rev().try_fold(Node::from(new), |inner, step| match step.parse::<i32>() {
         Ok(n) => {
@@ -98,11 +98,11 @@ fn made<'a>(path: &[&'a str], new: Json<'a>) -> SqlResult<Node<'a>> {
     })
 }
 
-/// Elements up to there are null.
+/// Pads the array with nulls up to index `place`, then appends `new`.
 fn put_behind<'a>(items: &mut Vec<Node<'a>>, place: usize, new: Node<'a>) -> SqlResult<()> {
     let gap = place.saturating_sub(items.len());
     if gap > GAP_MAX {
-        let message = format!("jsonb subscript {place} lies more than {GAP_MAX} elements behind the end");
+        let message = format!("jsonb subscript {place} is more than {GAP_MAX} elements past the end of the array");
         return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
     }
     items.extend((0..gap).map(|_| Node::from(Json::Null)));
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
     use crate::{Formatting, SqlType, decode_text, oids};
 
-    /// PostgreSQL 15's answers.
+    /// The expected results come from PostgreSQL 15.
     #[test]
     fn what_is_missing_on_the_way_is_made() {
         let json =

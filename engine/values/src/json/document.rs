@@ -1,4 +1,4 @@
-//! What json and jsonb answer in the same way: json from its text as it was written, jsonb from its bytes.
+//! A common read interface for json, which is parsed from its original text, and jsonb, which is read from its binary form.
 
 use std::borrow::Cow;
 
@@ -8,32 +8,32 @@ use crate::{Datum, SqlError, SqlResult};
 /// A json or jsonb value, or a part of one.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Document<'a> {
-    /// json.
+    /// A json value, as its original text.
     Written(&'a str),
-    /// jsonb.
+    /// A jsonb value.
     Encoded(Json<'a>),
 }
 
-/// What is in a document.
+/// The top-level contents of a JSON value.
 #[derive(Debug, Clone)]
 pub(crate) enum Opened<'a> {
-    /// Neither of the others; its type's name.
+    /// A scalar, with its JSON type name.
     Scalar(&'static str),
     Array(Vec<Document<'a>>),
     Object(Vec<(Cow<'a, str>, Document<'a>)>),
 }
 
 impl<'a> Document<'a> {
-    /// The value of a function's argument.
+    /// Wraps a json or jsonb function argument.
     pub(crate) fn of(datum: &'a Datum) -> SqlResult<Document<'a>> {
         match datum {
             Datum::Text(text) => Ok(Document::Written(text)),
             Datum::Jsonb(json) => Ok(Document::Encoded(json.root())),
-            _ => Err(SqlError::internal("a function of json was given another value")),
+            _ => Err(SqlError::internal("JSON function called with a non-JSON argument")),
         }
     }
 
-    /// It as a value of the type that it is a part of.
+    /// Converts the value to a json or jsonb datum, matching its source type.
     pub(crate) fn datum(self) -> SqlResult<Datum> {
         Ok(match self {
             Document::Written(text) => Datum::text(text),
@@ -41,7 +41,7 @@ impl<'a> Document<'a> {
         })
     }
 
-    /// It as text.
+    /// Returns the value as JSON text.
     pub(crate) fn written(self) -> Cow<'a, str> {
         match self {
             Document::Written(text) => Cow::Borrowed(text),
@@ -53,7 +53,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// What `->>` gives: a string's characters, `None` for null.
+    /// Returns the value as `->>` does: a string is unquoted, and JSON null is `None`.
     pub(crate) fn shown(self) -> SqlResult<Option<Cow<'a, str>>> {
         match self {
             Document::Encoded(Json::Null) => Ok(None),
@@ -70,7 +70,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// What is in it.
+    /// Returns the top-level elements or members.
     pub(crate) fn open(self) -> SqlResult<Opened<'a>> {
         Ok(match self {
             Document::Written(text) => return opened(text),
@@ -85,7 +85,7 @@ impl<'a> Document<'a> {
         })
     }
 
-    /// The value of an object's member.
+    /// Returns the value of an object member, or `None` if it is absent or this is not an object.
     pub(crate) fn member(self, key: &str) -> SqlResult<Option<Document<'a>>> {
         match self {
             Document::Encoded(Json::Object(members)) => Ok(members.get(key).map(Document::Encoded)),
@@ -99,7 +99,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// An array's element, counted from 0, or from the end if `n` is below.
+    /// Returns the array element at the 0-based index `n`. A negative index counts from the end.
     pub(crate) fn element(self, n: i64) -> SqlResult<Option<Document<'a>>> {
         let place = |len: usize| usize::try_from(if n < 0 { n + len as i64 } else { n }).ok();
         match self {
@@ -114,7 +114,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// What is at the end of a path of keys and places.
+    /// Returns the value at a path of object keys and array indexes.
     pub(crate) fn at_path(self, path: &[&str]) -> SqlResult<Option<Document<'a>>> {
         let mut at = self;
         for step in path {
@@ -134,7 +134,7 @@ impl<'a> Document<'a> {
     }
 }
 
-/// What is in a text, one level deep.
+/// Splits JSON text into its top-level elements or members.
 fn opened(text: &str) -> SqlResult<Opened<'_>> {
     let mut scanner = Scanner::new(text);
     let (mut keys, mut values) = (Vec::new(), Vec::new());
@@ -175,10 +175,10 @@ fn opened(text: &str) -> SqlResult<Opened<'_>> {
     })
 }
 
-/// json without members that are null.
+/// Implements `json_strip_nulls`: removes object members whose value is null.
 pub(super) fn text_without_nulls(text: &str) -> SqlResult<String> {
     let (mut scanner, mut out) = (Scanner::new(text), String::new());
-    // A key is written once its value is known not to be null.
+    // Hold each key back until its value is known not to be null.
     let (mut key, mut is_first) = (None, true);
     while let Some(event) = scanner.event()? {
         if let Event::Key(raw) = event {

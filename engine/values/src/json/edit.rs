@@ -1,22 +1,22 @@
-//! Changes of jsonb: at a path (`setPath`), and as a whole.
+//! jsonb modification: changes at a path (`setPath`), concatenation and null stripping.
 
 use super::document::text_without_nulls;
 use super::{Document, Json, Jsonb, Node};
 use crate::{Datum, SqlError, SqlResult, sqlstate};
 
-/// What is done at the end of a path.
+/// The operation to apply at the end of a path.
 #[derive(Clone, Copy)]
 pub(crate) enum Change<'a> {
-    /// Another value for what is there, or, if asked for, a new member or element.
+    /// Replaces the existing value. With `or_create`, also adds a missing member or element.
     Replace { by: Json<'a>, or_create: bool },
-    /// A new element in front of what is there, or behind it; a new member.
+    /// Inserts an array element before the target, or after it if `behind` is set. In an object, adds a new member.
     Insert { new: Json<'a>, behind: bool },
-    /// Nothing is there any more.
+    /// Removes the target.
     Delete,
 }
 
 impl<'a> Change<'a> {
-    /// What is put where nothing was.
+    /// Returns the value to add if the target does not exist.
     fn created(self) -> Option<Json<'a>> {
         match self {
             Change::Replace { by, or_create: true } => Some(by),
@@ -26,10 +26,10 @@ impl<'a> Change<'a> {
     }
 }
 
-/// A step of a path, `None` for NULL.
+/// One step of a path. `None` is a NULL path element.
 pub(crate) type Step<'p> = Option<&'p str>;
 
-/// A value with a change at the end of a path.
+/// Returns a copy of `json` with `change` applied at `path`.
 pub(crate) fn set(json: Json<'_>, path: &[Step<'_>], change: Change<'_>) -> SqlResult<Jsonb> {
     if !json.is_container() {
         let what = if matches!(change, Change::Delete) { "delete" } else { "set" };
@@ -42,7 +42,7 @@ fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
 }
 
-/// The element that a step names.
+/// Parses a path step as an array index.
 pub(super) fn index(step: &str, level: usize) -> SqlResult<i32> {
     step.trim_start().parse().map_err(|_| {
         let message = format!("path element at position {} is not an integer: \"{step}\"", level + 1);
@@ -97,7 +97,7 @@ fn at<'a>(json: Json<'a>, path: &[Step<'_>], level: usize, change: Change<'a>) -
                     Change::Insert { new, behind } => kept.insert(place + usize::from(behind), new.into()),
                     Change::Delete => drop(kept.remove(place)),
                 },
-                // In front of the first, or behind the last.
+                // An out-of-range index prepends if it is negative, and appends otherwise.
                 None if is_last => {
                     let end = if place < 0 { 0 } else { kept.len() };
                     if let Some(new) = change.created() {
@@ -112,7 +112,7 @@ fn at<'a>(json: Json<'a>, path: &[Step<'_>], level: usize, change: Change<'a>) -
     }
 }
 
-/// `a || b`: the members of both objects, or the elements of both, for which anything else is an array of one.
+/// Implements `a || b`: merges two objects, or otherwise concatenates as arrays, treating a non-array as a one-element array.
 pub(crate) fn concatenated(a: Json<'_>, b: Json<'_>) -> SqlResult<Jsonb> {
     if let (Json::Object(a), Json::Object(b)) = (a, b) {
         let members = a.iter().chain(b.iter()).map(|(key, value)| (key.into(), value.into()));
@@ -128,7 +128,7 @@ pub(crate) fn concatenated(a: Json<'_>, b: Json<'_>) -> SqlResult<Jsonb> {
     Node::Array(all).encode()
 }
 
-/// A document without members that are null.
+/// Implements `json_strip_nulls` and `jsonb_strip_nulls`.
 pub(crate) fn without_nulls(document: Document<'_>) -> SqlResult<Datum> {
     match document {
         Document::Written(text) => text_without_nulls(text).map(Datum::text),

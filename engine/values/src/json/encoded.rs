@@ -1,17 +1,17 @@
-//! jsonb as bytes, in memory as in rows. A member or an element is found by its place in a table, so that of a large document
-//! only what is asked for is looked at.
+//! The binary encoding of jsonb, used both in memory and in rows. Members and elements are located through an offset table, so an
+//! access reads only the part of a large document that it needs.
 //!
 //! ```text
 //! value    u8 kind, then
 //!   0..2   null, false, true: nothing
 //!   3      an integer: 1, 2, 4 or 8 bytes
-//!   4      another number: numeric as rows have it
+//!   4      another number: numeric as stored in rows
 //!   5      a string: UTF-8
 //!   6      an array: u16 depth, u32 length, u32 end of each element, the elements
 //!   7      an object: u16 depth, u32 length, u32 end of each key, u32 end of each value, the keys, the values
 //! ```
-//! Numbers are little-endian; ends count from behind the table. Keys are in order of length, then of bytes, each once. Depth is
-//! 1 for what has no objects or arrays inside.
+//! Numbers are little-endian. End offsets are relative to the end of the offset table. Keys are unique and sorted by length, then
+//! bytewise. A container without nested containers has depth 1.
 
 use std::fmt;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub(super) const NUMERIC: u8 = 4;
 pub(super) const STRING: u8 = 5;
 pub(super) const ARRAY: u8 = 6;
 pub(super) const OBJECT: u8 = 7;
-/// Kind, depth and length.
+/// The size of a container header in bytes: kind, depth and length.
 pub(super) const HEAD: usize = 7;
 
 /// A jsonb value.
@@ -39,17 +39,17 @@ impl Jsonb {
         Jsonb(bytes.into())
     }
 
-    /// As a row has it; `None` for bytes that are no jsonb.
+    /// Validates and wraps the bytes stored in a row. Returns `None` if they are not valid jsonb.
     pub(crate) fn from_stored(bytes: &[u8]) -> Option<Jsonb> {
         is_sound(bytes, DEPTH_MAX).then(|| Jsonb(bytes.into()))
     }
 
-    /// Its bytes.
+    /// Returns the binary encoding.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.0
     }
 
-    /// What it is.
+    /// Returns a view of the top-level value.
     #[must_use]
     pub fn root(&self) -> Json<'_> {
         Json::of(&self.0)
@@ -70,34 +70,28 @@ impl fmt::Debug for Jsonb {
     }
 }
 
-/// A part of a jsonb value, or all of it.
+/// A borrowed view of a jsonb value or of a value nested in one.
 #[derive(Debug, Clone, Copy)]
 pub enum Json<'a> {
-    /// null.
     Null,
-    /// true or false.
     Bool(bool),
-    /// A number.
     Number(Number<'a>),
-    /// A string.
     String(&'a str),
-    /// An array.
     Array(Elements<'a>),
-    /// An object.
     Object(Members<'a>),
 }
 
-/// A number.
+/// A number inside a jsonb value.
 #[derive(Debug, Clone, Copy)]
 pub enum Number<'a> {
-    /// One without a fraction.
+    /// An integer that fits in 64 bits.
     Integer(i64),
-    /// Another one.
+    /// Any other number, in the binary format of numeric.
     Numeric(&'a [u8]),
 }
 
 impl Number<'_> {
-    /// It as a numeric.
+    /// Converts the number to a `Numeric`.
     pub(crate) fn numeric(self) -> Numeric {
         match self {
             Number::Integer(n) => n.into(),
@@ -110,7 +104,7 @@ impl Number<'_> {
 }
 
 impl<'a> Json<'a> {
-    /// Bytes that were made here, or checked.
+    /// Creates a view of bytes that this module encoded or has validated.
     pub(super) fn of(bytes: &'a [u8]) -> Json<'a> {
         let Some((kind, rest)) = bytes.split_first() else { return Json::Null };
         match *kind {
@@ -124,12 +118,12 @@ impl<'a> Json<'a> {
         }
     }
 
-    /// True for objects and arrays.
+    /// Whether the value is an object or an array.
     pub(crate) fn is_container(self) -> bool {
         matches!(self, Json::Array(_) | Json::Object(_))
     }
 
-    /// As jsonb_typeof() says it.
+    /// Returns the type name, as jsonb_typeof() does.
     pub(crate) fn type_name(self) -> &'static str {
         match self {
             Json::Null => "null",
@@ -141,7 +135,7 @@ impl<'a> Json<'a> {
         }
     }
 
-    /// How many objects and arrays are within each other.
+    /// Returns the nesting depth of objects and arrays, which is 0 for a scalar.
     pub(super) fn depth(self) -> usize {
         match self {
             Json::Array(Elements(table)) | Json::Object(Members(table)) => table.depth(),
@@ -150,7 +144,7 @@ impl<'a> Json<'a> {
     }
 }
 
-/// 1, 2, 4 or 8 bytes.
+/// Decodes a little-endian integer of 1, 2, 4 or 8 bytes.
 fn integer(bytes: &[u8]) -> Option<i64> {
     Some(match bytes.len() {
         1 => i64::from(i8::from_le_bytes(bytes.try_into().ok()?)),
@@ -161,7 +155,7 @@ fn integer(bytes: &[u8]) -> Option<i64> {
     })
 }
 
-/// The bytes of an object or an array.
+/// An encoded object or array, with its header and offset table.
 #[derive(Clone, Copy)]
 struct Table<'a>(&'a [u8]);
 
@@ -183,14 +177,14 @@ impl<'a> Table<'a> {
         self.word(3)
     }
 
-    /// Part `n` of `parts`.
+    /// Returns the bytes of entry `n` in a table of `parts` entries.
     fn part(self, n: usize, parts: usize) -> &'a [u8] {
         let start = if n == 0 { 0 } else { self.word(HEAD + 4 * (n - 1)) };
         let (end, data) = (self.word(HEAD + 4 * n), HEAD + 4 * parts);
         self.0.get(data + start..data + end).unwrap_or_default()
     }
 
-    /// Whether the table describes the bytes behind it.
+    /// Whether the offset table is consistent with the data that follows it.
     fn is_sound(self, parts: usize) -> bool {
         let table = parts.checked_mul(4).and_then(|table| table.checked_add(HEAD));
         let Some(data) = table.and_then(|table| self.0.len().checked_sub(table)) else { return false };
@@ -199,21 +193,20 @@ impl<'a> Table<'a> {
     }
 }
 
-/// An array's elements.
+/// A view of the elements of a jsonb array.
 #[derive(Clone, Copy)]
 pub struct Elements<'a>(Table<'a>);
 
-/// An object's members, in the order of their keys.
+/// A view of the members of a jsonb object, in key order.
 #[derive(Clone, Copy)]
 pub struct Members<'a>(Table<'a>);
 
 impl<'a> Elements<'a> {
-    /// How many.
     pub(crate) fn len(self) -> usize {
         self.0.len()
     }
 
-    /// Element `n`, from 0.
+    /// Returns element `n` (0-based).
     pub(crate) fn get(self, n: usize) -> Option<Json<'a>> {
         (n < self.len()).then(|| Json::of(self.0.part(n, self.len())))
     }
@@ -229,7 +222,6 @@ impl<'a> Elements<'a> {
 }
 
 impl<'a> Members<'a> {
-    /// How many.
     pub(crate) fn len(self) -> usize {
         self.0.len()
     }
@@ -238,7 +230,7 @@ impl<'a> Members<'a> {
         self.0.part(n, 2 * self.len())
     }
 
-    /// The value of a member.
+    /// Looks up a member's value by binary search on the keys.
     pub(crate) fn get(self, key: &str) -> Option<Json<'a>> {
         let wanted = (key.len(), key.as_bytes());
         let (mut low, mut high) = (0, self.len());
@@ -268,7 +260,7 @@ impl<'a> Members<'a> {
         self.0.0
     }
 
-    /// Where in the bytes of a value it is; 0 for the value itself, and for what is elsewhere.
+    /// Returns the byte offset of this object within `whole`, or 0 if it is `whole` itself or lies outside it.
     pub(crate) fn place_in(self, whole: Json<'_>) -> i64 {
         let bytes = match whole {
             Json::Array(items) => items.bytes(),
@@ -292,7 +284,7 @@ impl fmt::Debug for Members<'_> {
     }
 }
 
-/// Whether bytes are a value that nests no deeper than `depth`.
+/// Whether the bytes are a valid jsonb value that nests no deeper than `depth`.
 fn is_sound(bytes: &[u8], depth: usize) -> bool {
     let Some((kind, rest)) = bytes.split_first() else { return false };
     let table = Table(bytes);

@@ -1,4 +1,4 @@
-//! SQL values as JSON (`datum_to_json`, `datum_to_jsonb`).
+//! Conversion of SQL values to JSON (`datum_to_json`, `datum_to_jsonb`).
 
 use std::borrow::Cow;
 
@@ -7,12 +7,12 @@ use crate::{
     Array, Datum, Formatting, Record, SqlError, SqlResult, SqlType, Styles, hstore, oids, sqlstate, text_of,
 };
 
-/// Appends a value as JSON text, as to_json() gives it. NULL is null.
+/// Appends a value as JSON text, like to_json(). SQL NULL becomes JSON null.
 pub fn append_json(datum: &Datum, ty: SqlType, f: &Formatting<'_>, out: &mut String) -> SqlResult<()> {
     append_lines(datum, ty, f, false, out)
 }
 
-/// The same, with a line for each element or field of `datum` if asked for.
+/// Like [`append_json`], but if `lines` is set, puts each top-level element or field on its own line.
 pub(crate) fn append_lines(
     datum: &Datum,
     ty: SqlType,
@@ -39,7 +39,7 @@ pub(crate) fn append_lines(
     Ok(())
 }
 
-/// The elements of a dimension, and those within them.
+/// Appends one array dimension as a JSON array, recursing into the inner dimensions.
 fn append_array(
     array: &Array,
     items: &[Datum],
@@ -74,7 +74,7 @@ fn append_record(record: &Record, f: &Formatting<'_>, comma: &str, out: &mut Str
     Ok(())
 }
 
-/// The numbers that JSON has, too.
+/// Whether the datum is a number whose text is also a valid JSON number.
 fn is_number(datum: &Datum, text: &str) -> bool {
     let is_numeric = matches!(
         datum,
@@ -85,11 +85,11 @@ fn is_number(datum: &Datum, text: &str) -> bool {
             | Datum::Float8(_)
             | Datum::Numeric(_)
     );
-    // Neither NaN nor an infinity, nor a place in a table or the log.
+    // Exclude NaN and infinities, as well as tid and pg_lsn values, which are held as integers.
     is_numeric && !text.contains(['/', '(']) && text.ends_with(|c: char| c.is_ascii_digit())
 }
 
-/// A scalar's text: dates and times as ISO 8601 has them, whatever the session's style is.
+/// Returns the text of a scalar. Dates and timestamps use ISO 8601, regardless of `DateStyle`.
 fn scalar_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
     if !matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ) {
         return text_of(datum, ty, f);
@@ -104,7 +104,7 @@ fn scalar_text(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> String {
     format!("{date}T{time}{minutes}{blank}{era}")
 }
 
-/// A value as a part of jsonb, as to_jsonb() gives it.
+/// Converts a SQL value to a jsonb tree node, like to_jsonb().
 pub(crate) fn node_of<'a>(datum: &'a Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Node<'a>> {
     Ok(match datum {
         Datum::Null => Node::Null,
@@ -153,24 +153,24 @@ fn array_node<'a>(
 }
 
 impl Jsonb {
-    /// A value as to_jsonb() gives it. NULL is null.
+    /// Converts a SQL value to jsonb, like to_jsonb(). SQL NULL becomes JSON null.
     pub fn of(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<Jsonb> {
         node_of(datum, ty, f)?.encode()
     }
 
-    /// An array of these.
+    /// Builds a jsonb array from its elements.
     pub fn array(items: &[Jsonb]) -> SqlResult<Jsonb> {
         Node::Array(items.iter().map(|item| item.root().into()).collect()).encode()
     }
 
-    /// An object of these members; of those with the same key the last counts.
+    /// Builds a jsonb object from its members. The last duplicate key wins.
     pub fn object(members: &[(String, Jsonb)]) -> SqlResult<Jsonb> {
         let members = members.iter().map(|(key, value)| (key.as_str().into(), value.root().into()));
         Node::Object(members.collect()).encode()
     }
 }
 
-/// A value as the key of an object. Only scalars can be one.
+/// Converts a SQL value to a JSON object key. Only scalars are allowed.
 pub fn json_key(datum: &Datum, ty: SqlType, f: &Formatting<'_>) -> SqlResult<String> {
     match datum {
         Datum::Array(_) | Datum::Record(_) | Datum::Jsonb(_) => Err(not_scalar()),

@@ -1,17 +1,17 @@
-//! json and jsonb.
+//! The json and jsonb types.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `scan`, `string` | JSON text, piece by piece, and what is wrong with it |
-//! | `encoded` | jsonb: bytes in which a member or an element is found without reading the others |
-//! | `node` | jsonb that is being made |
-//! | `write`, `order` | its text, and its order, also as bytes |
+//! | `scan`, `string` | the streaming JSON parser and its errors |
+//! | `encoded` | the binary jsonb format, with random access to members and elements |
+//! | `node` | a tree for building jsonb values |
+//! | `write`, `order` | jsonb output, comparison and sort keys |
 //! | `edit` | changes at a path |
-//! | `assign` | the same by subscripts, where the path is made as it is needed |
-//! | `document` | what both types answer in the same way |
-//! | `from_sql`, `to_sql` | SQL values as JSON, and JSON as SQL values |
+//! | `assign` | subscript assignment, which creates missing parts of the path |
+//! | `document` | a common read interface for both types |
+//! | `from_sql`, `to_sql` | conversion between SQL values and JSON |
 //!
-//! What must hold: no value nests deeper than [`DEPTH_MAX`], so functions may call themselves for what is inside.
+//! Invariants: no value nests deeper than [`DEPTH_MAX`], so functions may safely recurse into values.
 
 mod assign;
 mod document;
@@ -40,14 +40,14 @@ pub(crate) use string::quote;
 pub(crate) use to_sql::populated;
 pub(crate) use write::{pretty, write};
 
-/// Objects and arrays within each other.
+/// The maximum nesting depth of JSON objects and arrays.
 pub const DEPTH_MAX: usize = 1000;
 
-/// `54001` for what nests deeper.
+/// Raises `54001` if `depth` exceeds the nesting limit.
 fn check_depth(depth: usize) -> SqlResult<()> {
     if depth <= DEPTH_MAX {
         return Ok(());
     }
-    let detail = format!("JSON may have {DEPTH_MAX} objects and arrays within each other.");
+    let detail = format!("JSON objects and arrays can be nested at most {DEPTH_MAX} levels deep.");
     Err(SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded").detail(detail))
 }

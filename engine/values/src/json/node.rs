@@ -1,4 +1,4 @@
-//! jsonb that is being made.
+//! An in-memory tree for building and encoding jsonb values.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use super::encoded::{ARRAY, FALSE, HEAD, INTEGER, NULL, NUMERIC, OBJECT, STRING,
 use super::{Event, Json, Jsonb, Number, Scanner, check_depth};
 use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, encode_binary, large, sqlstate};
 
-/// A value with what is inside, which may be parts of others.
+/// A node of a jsonb value under construction. It may borrow parts of existing values.
 #[derive(Debug, Clone)]
 pub(crate) enum Node<'a> {
     Null,
@@ -17,9 +17,9 @@ pub(crate) enum Node<'a> {
     Number(Numeric),
     String(Cow<'a, str>),
     Array(Vec<Node<'a>>),
-    /// In any order; of members with the same key the last counts.
+    /// Object members in any order. The last duplicate key wins.
     Object(Vec<(Cow<'a, str>, Node<'a>)>),
-    /// A value that is there already.
+    /// An already encoded value, which is copied as is.
     Encoded(Json<'a>),
 }
 
@@ -30,15 +30,15 @@ impl<'a> From<Json<'a>> for Node<'a> {
 }
 
 impl<'a> Node<'a> {
-    /// Reads a text.
+    /// Parses JSON text into jsonb.
     pub(crate) fn parse(text: &str) -> SqlResult<Jsonb> {
         Node::read(text)?.encode()
     }
 
-    /// Reads a text as what can still become a part of something.
+    /// Parses JSON text into a tree that can be embedded in another value.
     pub(crate) fn read(text: &'a str) -> SqlResult<Node<'a>> {
         let mut scanner = Scanner::new(text);
-        // What is open, and the key of the member that is being read in each open object.
+        // The stack of open containers, and the pending member key of each open object.
         let (mut open, mut keys, mut whole): (Vec<Node<'a>>, Vec<_>, _) =
             (Vec::new(), Vec::new(), Node::Null);
         while let Some(event) = scanner.event()? {
@@ -70,7 +70,7 @@ impl<'a> Node<'a> {
         Ok(whole)
     }
 
-    /// A number from its digits.
+    /// Parses a JSON number.
     pub(crate) fn number(digits: &str) -> SqlResult<Node<'a>> {
         match digits.parse() {
             Ok(n) => Ok(Node::Integer(n)),
@@ -78,14 +78,14 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Makes it.
+    /// Encodes the tree as a jsonb value.
     pub(crate) fn encode(&self) -> SqlResult<Jsonb> {
         let mut bytes = Vec::new();
         self.put(&mut bytes)?;
         Ok(Jsonb::new(bytes))
     }
 
-    /// Appends it, and says how deep it is.
+    /// Appends the encoded node and returns its nesting depth.
     fn put(&self, out: &mut Vec<u8>) -> SqlResult<usize> {
         match self {
             Node::Null => out.push(NULL),
@@ -132,7 +132,7 @@ fn put_bytes(kind: u8, bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-/// As few bytes as it takes.
+/// Appends an integer in the smallest width that holds it.
 fn put_integer(n: i64, out: &mut Vec<u8>) {
     if let Ok(n) = i8::try_from(n) {
         put_bytes(INTEGER, &n.to_le_bytes(), out);
@@ -148,7 +148,7 @@ fn put_integer(n: i64, out: &mut Vec<u8>) {
 fn put_object(members: &[(Cow<'_, str>, Node<'_>)], out: &mut Vec<u8>) -> SqlResult<usize> {
     let by_key = |n: &usize| (members[*n].0.len(), members[*n].0.as_bytes());
     let mut order: Vec<usize> = (0..members.len()).collect();
-    // Greatest first, so that of those with one key the last stays.
+    // Sort in descending order so that deduplication keeps the last of equal keys.
     order.sort_by(|a, b| by_key(b).cmp(&by_key(a)).then(b.cmp(a)));
     order.dedup_by(|a, b| members[*a].0 == members[*b].0);
     order.reverse();
@@ -166,7 +166,7 @@ fn put_object(members: &[(Cow<'_, str>, Node<'_>)], out: &mut Vec<u8>) -> SqlRes
     finish(start, depth, out)
 }
 
-/// The head and an empty table; where they start.
+/// Appends a container header and a zeroed offset table, and returns their start offset.
 fn put_head(kind: u8, len: usize, parts: usize, out: &mut Vec<u8>) -> usize {
     let start = out.len();
     out.extend_from_slice(&[kind, 0, 0]);
@@ -175,7 +175,7 @@ fn put_head(kind: u8, len: usize, parts: usize, out: &mut Vec<u8>) -> usize {
     start
 }
 
-/// Notes that part `n` ends here.
+/// Records the current end of `out` as the end offset of entry `n`.
 fn end_part(start: usize, n: usize, parts: usize, out: &mut [u8]) -> SqlResult<()> {
     let end = out.len() - (start + HEAD + 4 * parts);
     if out.len() > large::MAX_VALUE {

@@ -1,4 +1,4 @@
-//! How jsonb values are ordered (`compareJsonbContainers`), and whether one contains another (`JsonbDeepContains`).
+//! jsonb ordering (`compareJsonbContainers`) and containment (`JsonbDeepContains`).
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -7,10 +7,10 @@ use super::{Elements, Json, Number};
 use crate::TextOrder;
 use crate::key::encode_numeric;
 
-/// From so many scalars on that are looked for in an array, it is put in order first.
+/// If more than this many scalars are looked up in an array, its elements are first put into a sorted set.
 const MANY: usize = 16;
 
-/// Object > array > boolean > number > string > null.
+/// Returns the sort rank of a JSON type: object > array > boolean > number > string > null.
 fn rank(json: Json<'_>) -> u8 {
     match json {
         Json::Null => 1,
@@ -22,12 +22,12 @@ fn rank(json: Json<'_>) -> u8 {
     }
 }
 
-/// An empty array is less than everything else, unless it is inside of something.
+/// Whether the value is an empty array, which at the top level sorts before everything else.
 fn is_least(json: Json<'_>) -> bool {
     matches!(json, Json::Array(items) if items.len() == 0)
 }
 
-/// The order of two values. Strings and keys are compared in the order `text`.
+/// Compares two jsonb values. Strings and keys are compared in the order `text`.
 pub(crate) fn compare(a: Json<'_>, b: Json<'_>, text: TextOrder) -> Ordering {
     is_least(b).cmp(&is_least(a)).then_with(|| compare_inner(a, b, text))
 }
@@ -66,7 +66,7 @@ pub(crate) fn compare_numbers(a: Number<'_>, b: Number<'_>) -> Ordering {
     }
 }
 
-/// Appends bytes whose order is that of [`compare`].
+/// Appends a sort key whose byte order matches [`compare`].
 pub(crate) fn encode_key(json: Json<'_>, text: TextOrder, out: &mut Vec<u8>) {
     if is_least(json) {
         out.push(0);
@@ -96,7 +96,7 @@ fn encode_inner(json: Json<'_>, text: TextOrder, out: &mut Vec<u8>) {
     }
 }
 
-/// `whole @> part`. An array contains a scalar that is an element of it, unless it is inside of something.
+/// Implements `whole @> part`. As a special case, a top-level array contains its scalar elements.
 pub(crate) fn contains(whole: Json<'_>, part: Json<'_>) -> bool {
     match whole {
         Json::Array(items) if !part.is_container() => {

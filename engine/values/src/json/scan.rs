@@ -1,5 +1,4 @@
-//! JSON text, piece by piece, with PostgreSQL's words for what is wrong with it. What is open is kept in a list, not on the
-//! stack.
+//! A streaming JSON parser with PostgreSQL's error messages. It tracks open containers in a vector instead of recursing.
 
 use std::borrow::Cow;
 
@@ -7,17 +6,17 @@ use super::check_depth;
 use super::string::{Fault, unescape};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Bytes of a line that an error shows.
+/// The maximum number of input bytes shown in an error's context line.
 const SHOWN: usize = 50;
 
-/// What comes next in a text. Strings are as they were written between their quotes.
+/// A parser event. Strings are the raw text between the quotes, with escapes intact.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Event<'t> {
     ObjectStart,
     ObjectEnd,
     ArrayStart,
     ArrayEnd,
-    /// A member's name; its value follows.
+    /// An object key. The member's value is the next event.
     Key(&'t str),
     String(&'t str),
     Number(&'t str),
@@ -40,29 +39,29 @@ enum Token<'t> {
     End,
 }
 
-/// What may stand at a place.
+/// The parser state: which tokens are valid next.
 #[derive(Clone, Copy, PartialEq)]
 enum Expected {
     Value,
     FirstElement,
     FirstKey,
     Key,
-    /// A comma, or the end of what is open.
+    /// A comma, or the end of the current container.
     Next,
 }
 
-/// Reads one value; what is behind it is an error.
+/// A pull parser for exactly one JSON value. Trailing input is an error.
 pub(crate) struct Scanner<'t> {
     text: &'t str,
-    /// Where the last token starts and ends.
+    /// The byte range of the last token.
     start: usize,
     end: usize,
-    /// What is open: true for an object.
+    /// The stack of open containers: true for an object, false for an array.
     open: Vec<bool>,
     expected: Expected,
 }
 
-/// Whether a text is JSON.
+/// Checks that the text is valid JSON.
 pub(crate) fn check(text: &str) -> SqlResult<()> {
     let mut scanner = Scanner::new(text);
     while scanner.event()?.is_some() {}
@@ -74,17 +73,17 @@ impl<'t> Scanner<'t> {
         Scanner { text, start: 0, end: 0, open: Vec::new(), expected: Expected::Value }
     }
 
-    /// Where the last event's text starts.
+    /// Returns the byte offset at which the last event's token starts.
     pub(crate) fn start(&self) -> usize {
         self.start
     }
 
-    /// Where it ends.
+    /// Returns the byte offset at which the last event's token ends.
     pub(crate) fn end(&self) -> usize {
         self.end
     }
 
-    /// The next event; `None` behind the value.
+    /// Returns the next event, or `None` after the end of the value.
     pub(crate) fn event(&mut self) -> SqlResult<Option<Event<'t>>> {
         loop {
             let token = self.token()?;
@@ -113,7 +112,7 @@ impl<'t> Scanner<'t> {
         }
     }
 
-    /// The characters of a string of this text.
+    /// Decodes the escapes of a raw string that this scanner returned.
     pub(crate) fn unescaped(&self, raw: &'t str) -> SqlResult<Cow<'t, str>> {
         if !raw.contains('\\') {
             return Ok(Cow::Borrowed(raw));
@@ -212,10 +211,10 @@ impl<'t> Scanner<'t> {
         }
     }
 
-    /// Where the escape ends that starts here.
+    /// Validates the escape sequence at `at` and returns the offset after it.
     fn escape(&mut self, at: usize) -> SqlResult<usize> {
         let bytes = self.text.as_bytes();
-        // What is in front is ASCII, so a character starts here.
+        // The preceding byte is ASCII, so the offset is a character boundary.
         let behind = |at: usize| at + self.text[at..].chars().next().map_or(0, char::len_utf8);
         match bytes.get(at + 1) {
             None => Err(self.invalid_token(at + 1)),
@@ -308,7 +307,7 @@ impl<'t> Scanner<'t> {
         SqlError::new(sqlstate::INVALID_TEXT, INVALID).detail(detail).context(self.context(self.end))
     }
 
-    /// The line up to a place, or its end if it is long.
+    /// Builds the error context: the current line up to `end`, with its start elided if it is long.
     fn context(&self, end: usize) -> String {
         let end = end.min(self.text.len());
         let before = &self.text[..end];

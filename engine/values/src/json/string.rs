@@ -1,8 +1,8 @@
-//! JSON's strings.
+//! Quoting and unescaping of JSON strings.
 
 use std::fmt::Write;
 
-/// Appends a string in quotes.
+/// Appends `text` as a quoted and escaped JSON string.
 pub(crate) fn quote(text: &str, out: &mut String) {
     out.push('"');
     let mut rest = text;
@@ -25,18 +25,19 @@ pub(crate) fn quote(text: &str, out: &mut String) {
     out.push('"');
 }
 
-/// Why an escape means no character.
+/// The reason why a Unicode escape is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
-    /// `\u0000`.
+    /// The escape `\u0000`, which text cannot hold.
     Zero,
-    /// One high surrogate behind another.
+    /// A high surrogate that follows another high surrogate.
     HighSurrogate,
-    /// Half of a pair of surrogates.
+    /// An unpaired surrogate.
     LoneSurrogate,
 }
 
-/// The characters of what stood between the quotes, whose escapes are well formed. A fault comes with the place behind it.
+/// Decodes the raw contents of a string whose escapes are syntactically valid. An error includes the byte offset after the invalid
+/// escape.
 pub(super) fn unescape(raw: &str) -> Result<String, (usize, Fault)> {
     let mut out = String::with_capacity(raw.len());
     let mut high = None;

@@ -1,4 +1,4 @@
-//! JSON as SQL values (`populate_record`).
+//! Conversion of JSON to SQL values (`populate_record`).
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::{
     Array, Datum, Formatting, Record, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate,
 };
 
-/// An object as a row: what it has no member for is as in `base`, or NULL.
+/// Converts a JSON object to a record. A field without a matching key takes its value from `base`, or is NULL.
 pub(crate) fn populated(
     document: Document<'_>,
     shape: &Arc<RowShape>,
@@ -23,14 +23,14 @@ pub(crate) fn populated(
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
     };
-    // Of members with the same key the last counts.
+    // The last duplicate key wins.
     members.reverse();
     members.sort_by(|(a, _), (b, _)| a.cmp(b));
     let value = |(n, field): (usize, &crate::RowField)| {
         let at = members.partition_point(|(key, _)| key.as_ref() < field.name.as_str());
         let before = base.and_then(|base| base.values.get(n));
         match members.get(at).filter(|(key, _)| *key == field.name) {
-            // So it is for the fields of a row in the row.
+            // A nested record also takes its missing fields from the base value.
             Some((_, value))
                 if let Some(row) = before.and_then(Datum::as_record)
                     && matches!(value.open()?, Opened::Object(_)) =>
@@ -45,7 +45,7 @@ pub(crate) fn populated(
     Ok(Datum::record(Arc::clone(shape), values))
 }
 
-/// A value of a type. `key` says in errors which one it is.
+/// Converts a JSON value to the SQL type `ty`. `key` identifies the value in error messages.
 pub(crate) fn value_as(
     document: Document<'_>,
     ty: SqlType,
@@ -70,7 +70,7 @@ fn array_as(document: Document<'_>, element: SqlType, f: &Formatting<'_>, key: &
         let error = SqlError::new(sqlstate::INVALID_TEXT, "expected JSON array");
         return Err(error.hint(format!("See the value of key \"{key}\".")));
     };
-    // An element that is an array itself is one of an inner dimension, unless it is one of JSON.
+    // A nested JSON array is an inner dimension, unless the element type is json or jsonb.
     let is_inner = |item: &Document<'_>| match item {
         Document::Encoded(json) => matches!(json, Json::Array(_)),
         Document::Written(text) => text.starts_with('['),

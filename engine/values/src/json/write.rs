@@ -1,10 +1,10 @@
-//! jsonb as text.
+//! Text output for jsonb.
 
 use std::fmt::Write;
 
 use super::{Json, Number, quote};
 
-/// Appends it in one line, with a blank behind colons and commas.
+/// Appends the value on one line, with a space after each colon and comma.
 pub(crate) fn write(json: Json<'_>, out: &mut String) {
     match json {
         Json::Array(items) => {
@@ -40,7 +40,7 @@ fn write_scalar(json: Json<'_>, out: &mut String) {
     }
 }
 
-/// Appends it as jsonb_pretty() shows it: a line for each value, `level` steps from the left.
+/// Appends the value as jsonb_pretty() does: one item per line, starting at indentation `level`.
 pub(crate) fn pretty(json: Json<'_>, level: usize, out: &mut String) {
     let line = |n: usize, level: usize, out: &mut String| {
         out.push_str(if n > 0 { ",\n" } else { "\n" });

@@ -1,11 +1,11 @@
-//! Numbers in a path.
+//! jsonpath arithmetic.
 
 use super::eval::{Fault, Outcome, Run, Scope, Value};
 use super::{Expr, Operator};
 use crate::json::Json;
 use crate::{Numeric, SqlResult};
 
-/// On which side of an operator something stands.
+/// The side of a binary operator that an operand is on.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Operand {
     Left,
@@ -25,7 +25,7 @@ impl Operator {
 }
 
 impl<'a> Run<'a> {
-    /// The one number that an operand has to be.
+    /// Evaluates an operand, which must yield exactly one number.
     pub(super) fn operand(
         &self,
         expr: &'a Expr,
@@ -43,7 +43,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// `-x` and `+x`.
+    /// Applies unary minus or plus.
     pub(super) fn signed(
         &self,
         is_minus: bool,
@@ -60,7 +60,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// A quiet misfit makes a condition unknown; an error stays one.
+/// Maps a suppressed error to `None`, which makes a predicate unknown. Other errors propagate.
 pub(super) fn known<T>(outcome: Outcome<T>) -> Outcome<Option<T>> {
     match outcome {
         Ok(value) => Ok(Some(value)),

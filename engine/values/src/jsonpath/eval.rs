@@ -1,5 +1,5 @@
-//! What a path finds (`jsonpath_exec.c`). An accessor hands what it finds to the next one, so that the first thing found ends the
-//! search where one is enough.
+//! jsonpath evaluation (`jsonpath_exec.c`). Each accessor passes its items directly to the next, so an existence check can stop at
+//! the first result.
 
 use super::arithmetic::Operand;
 use super::method::Moment;
@@ -7,29 +7,29 @@ use super::{Accessor, Expr, JsonPath};
 use crate::json::{Json, Jsonb, Node, Number};
 use crate::{Formatting, Numeric, SqlError, SqlResult};
 
-/// A search of one value.
+/// One evaluation of a jsonpath against a jsonb value.
 pub(crate) struct Run<'a> {
     pub(crate) path: &'a JsonPath,
     pub(crate) root: Json<'a>,
-    /// An object of the variables' values.
+    /// The `vars` object, which holds the values of the path's variables.
     pub(crate) variables: Json<'a>,
-    /// What does not fit the path is no error.
+    /// Whether to suppress structural, type, numeric and datetime errors (the `silent` argument).
     pub(crate) silent: bool,
-    /// Times with and without a zone may be compared, by the session's zone.
+    /// Whether values with and without a time zone may be compared, using the session's zone (the `_tz` functions).
     pub(crate) zoned: bool,
     pub(crate) formatting: Formatting<'a>,
 }
 
-/// What is asked for.
+/// How much of the result the caller needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wanted {
-    /// Whether there is anything.
+    /// Only whether any item matches.
     Any,
-    /// All of it.
+    /// All matching items.
     All,
 }
 
-/// Something found, or computed.
+/// A SQL/JSON item: part of the input, a computed value, or a datetime.
 #[derive(Debug, Clone)]
 pub(super) enum Value<'a> {
     Part(Json<'a>),
@@ -46,7 +46,7 @@ impl<'a> Value<'a> {
         Node::String(text.into()).encode().map(Value::Made)
     }
 
-    /// It as JSON; a time is none.
+    /// Returns the item as JSON, or `None` for a datetime.
     pub(super) fn json(&self) -> Option<Json<'_>> {
         match self {
             Value::Part(json) => Some(*json),
@@ -64,10 +64,10 @@ impl<'a> Value<'a> {
     }
 }
 
-/// Why a search ends.
+/// The reason why evaluation stopped early.
 #[derive(Debug)]
 pub(super) enum Fault {
-    /// Something does not fit the path, and that is no error here.
+    /// A suppressed error: the data does not match the path, in a context that does not raise errors.
     Misfit,
     Error(SqlError),
 }
@@ -78,34 +78,34 @@ impl From<SqlError> for Fault {
     }
 }
 
-/// Whether something was found.
+/// The result of an evaluation step. The default payload is whether any item was found.
 pub(super) type Outcome<T = bool> = Result<T, Fault>;
 
-/// What was found, if it is asked for.
+/// The collected result items, or `None` if only their existence matters.
 pub(super) struct Found<'a>(Option<Vec<Value<'a>>>);
 
 impl Found<'_> {
-    /// Whether the first thing ends the search.
+    /// Whether evaluation can stop, because an item was found and only existence matters.
     fn is_enough(&self, found: bool) -> bool {
         found && self.0.is_none()
     }
 }
 
-/// Where in a path the search is.
+/// The evaluation context at one point in the path.
 #[derive(Clone, Copy)]
 pub(super) struct Scope<'s, 'a> {
-    /// `@`
+    /// The current item, `@`.
     current: &'s Value<'a>,
-    /// The length of the array whose subscripts are computed.
+    /// The length of the array being subscripted, which defines `last`.
     len: Option<usize>,
-    /// Members and elements that are not there are no errors.
+    /// Whether missing members and elements are ignored rather than treated as errors.
     lenient: bool,
-    /// What does not fit the path is an error of the statement.
+    /// Whether a mismatch between the data and the path raises a SQL error.
     pub(super) throws: bool,
 }
 
 impl<'s, 'a> Scope<'s, 'a> {
-    /// What does not fit the path makes a condition unknown.
+    /// Returns a scope that suppresses errors, so that a mismatch makes a predicate unknown.
     pub(super) fn quiet(self) -> Scope<'s, 'a> {
         Scope { throws: false, ..self }
     }
@@ -118,15 +118,15 @@ impl<'s, 'a> Scope<'s, 'a> {
         if self.throws { Fault::Error(SqlError::new(sqlstate, message())) } else { Fault::Misfit }
     }
 
-    /// The same for an error that there is already.
+    /// Raises or suppresses an existing error, depending on `throws`.
     pub(super) fn failed(&self, error: SqlError) -> Fault {
         if self.throws { Fault::Error(error) } else { Fault::Misfit }
     }
 }
 
 impl<'a> Run<'a> {
-    /// Everything that is found; with [`Wanted::Any`] it may be less, but not nothing. When something does not fit it is what was found
-    /// before, and `None` for whether that is anything.
+    /// Evaluates the path, and returns whether any item matched along with the items. With [`Wanted::Any`], the list may be
+    /// incomplete. After a suppressed error, the flag is `None` and the list holds the items found so far.
     pub(crate) fn search(&self, wanted: Wanted) -> SqlResult<(Option<bool>, Vec<Jsonb>)> {
         if !matches!(self.variables, Json::Object(_)) {
             let detail = "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.";
@@ -134,7 +134,7 @@ impl<'a> Run<'a> {
         }
         let whole = Value::Part(self.root);
         let scope = Scope { current: &whole, len: None, lenient: !self.path.strict, throws: !self.silent };
-        // A strict path is followed to its end, as there may be an error.
+        // A strict path must be evaluated completely, because a later item may raise an error.
         let all = wanted == Wanted::All || self.path.strict;
         let mut found = Found(all.then(Vec::new));
         let any = match self.run(&self.path.root, &[], scope, &mut found) {
@@ -151,7 +151,7 @@ impl<'a> Run<'a> {
         !self.path.strict
     }
 
-    /// What an expression gives, and the accessors behind it.
+    /// Evaluates `expr` and applies the accessors in `rest` to each resulting item.
     pub(super) fn run(
         &self,
         expr: &'a Expr,
@@ -178,7 +178,7 @@ impl<'a> Run<'a> {
                 let mut any = false;
                 for value in self.values(of, true, scope)? {
                     let signed = match self.signed(*is_minus, value, scope) {
-                        // It is enough to know that there is a number.
+                        // An existence check skips non-numeric items, because one number is enough.
                         Err(_) if rest.is_empty() && out.0.is_none() => continue,
                         signed => signed?,
                     };
@@ -203,7 +203,7 @@ impl<'a> Run<'a> {
         self.next(value, rest, scope, out)
     }
 
-    /// All that an expression gives; in a lax path arrays are opened if asked for.
+    /// Collects all items of an expression. With `opened`, arrays are unwrapped in lax mode.
     pub(super) fn values(
         &self,
         expr: &'a Expr,
@@ -235,7 +235,7 @@ impl<'a> Run<'a> {
         Ok(all)
     }
 
-    /// Whether an expression gives anything.
+    /// Whether an expression yields any item.
     pub(super) fn gives_any(&self, expr: &'a Expr, scope: Scope<'_, 'a>) -> Outcome {
         if self.is_lax() {
             return self.run(expr, &[], scope, &mut Found(None));
@@ -243,7 +243,7 @@ impl<'a> Run<'a> {
         self.values(expr, false, scope).map(|values| !values.is_empty())
     }
 
-    /// A value for the accessors that are left, or for the result.
+    /// Passes an item to the remaining accessors, or adds it to the result if there are none.
     pub(super) fn next(
         &self,
         value: Value<'a>,
@@ -262,7 +262,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// The same for each of several.
+    /// Calls `next` for each of several items.
     fn each(
         &self,
         values: impl Iterator<Item = Json<'a>>,
@@ -280,7 +280,7 @@ impl<'a> Run<'a> {
         Ok(any)
     }
 
-    /// What an accessor finds in a value. `opens`: an array stands for its elements.
+    /// Applies one accessor to an item. With `opens`, an array is unwrapped and the accessor applies to its elements.
     fn step(
         &self,
         step: &'a Accessor,
@@ -361,7 +361,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// What is inside of a value, between two levels below it.
+    /// Implements `.**`: visits the descendants whose depth is between `first` and `last`.
     fn below(
         &self,
         json: Json<'a>,
@@ -405,7 +405,7 @@ impl<'a> Run<'a> {
         Ok(any)
     }
 
-    /// `[1, 2 to last]`
+    /// Applies an array accessor such as `[1, 2 to last]`.
     fn elements(
         &self,
         subscripts: &'a [(Expr, Option<Expr>)],
@@ -423,7 +423,7 @@ impl<'a> Run<'a> {
                 return Err(scope.misfit("22039", || message.to_owned()));
             }
         };
-        // In a lax path anything else is an array of one.
+        // In lax mode, a non-array is treated as a one-element array.
         let len = items.map_or(1, |items| items.len());
         let inner = Scope { len: Some(len), ..scope };
         let mut any = false;
@@ -461,7 +461,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// What the rest of a path finds in a value that was made on the way.
+    /// Applies the remaining accessors to a value that was computed during evaluation.
     pub(super) fn next_in_made(
         &self,
         made: Jsonb,
@@ -476,7 +476,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// Finds in a value of a shorter life than the search's, and copies what it finds.
+/// Evaluates accessors on a temporary value, and copies the results so that they outlive it.
 fn search_made<'m, 'a: 'm>(
     run: &Run<'a>,
     made: &'m Jsonb,

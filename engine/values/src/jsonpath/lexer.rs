@@ -1,8 +1,8 @@
-//! The words of a path.
+//! The jsonpath lexer.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// A word and what an error shows of it.
+/// A token, with the text that a syntax error shows for it.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Token<'t> {
     pub(super) kind: Kind,
@@ -16,20 +16,20 @@ pub(super) enum Kind {
     /// A name or a keyword.
     Word(String),
     String(String),
-    /// `$name`
+    /// A variable reference, `$name`.
     Variable(String),
-    /// As it was written.
+    /// A numeric literal, as written.
     Number(String),
     End,
 }
 
-/// The longer ones first.
+/// The operator and punctuation symbols, longest first so that the longest match wins.
 const SYMBOLS: [&str; 32] = [
     "**", "&&", "||", "==", "!=", "<>", "<=", ">=", "<", ">", "!", "$", "@", "?", "*", "+", "-", "/", "%",
     "(", ")", "[", "]", "{", "}", ",", ".", "&", "|", "=", "#", ":",
 ];
 
-/// An error at a word; nothing is shown at the end.
+/// Returns a syntax error at the token text `shown`, which is empty at the end of input.
 pub(super) fn error(message: &str, shown: &str) -> SqlError {
     SqlError::syntax(match shown {
         "" => format!("{message} at end of jsonpath input"),
@@ -41,12 +41,12 @@ fn is_blank(c: char) -> bool {
     matches!(c, ' ' | '\t' | '\n' | '\r' | '\u{c}')
 }
 
-/// Whether it may stand in a name.
+/// Whether the character may appear in an unquoted name.
 fn is_plain(c: char) -> bool {
     !is_blank(c) && !"?%$.[]{}()|&!=<>@#,*:-+/\\\"".contains(c)
 }
 
-/// Cuts a text into words.
+/// Splits a jsonpath into tokens.
 pub(super) fn tokens(text: &str) -> SqlResult<Vec<Token<'_>>> {
     let (mut rest, mut tokens) = (text, Vec::new());
     loop {
@@ -86,7 +86,7 @@ pub(super) fn tokens(text: &str) -> SqlResult<Vec<Token<'_>>> {
             },
         };
         let shown = match kind {
-            // Of a name PostgreSQL shows the blank that ended it.
+            // For a name, PostgreSQL's error shows the whitespace that ended it.
             Kind::Word(_) => &rest[..usize::from(rest.starts_with(is_blank))],
             Kind::String(_) => "\"",
             _ => &start[..start.len() - rest.len()],
@@ -95,7 +95,7 @@ pub(super) fn tokens(text: &str) -> SqlResult<Vec<Token<'_>>> {
     }
 }
 
-/// The number at the start, if there is one. What goes on as a name is one.
+/// Returns the numeric literal at the start of `text`, if any. Digits that continue as a name are lexed as a name instead.
 fn number(text: &str) -> SqlResult<Option<&str>> {
     let bytes = text.as_bytes();
     let digits = |mut at: usize| {
@@ -130,7 +130,7 @@ fn number(text: &str) -> SqlResult<Option<&str>> {
     }
 }
 
-/// A name, up to what cannot stand in one.
+/// Consumes an unquoted name, decoding its escapes.
 fn word(rest: &mut &str) -> SqlResult<String> {
     let (mut name, mut halves) = (String::new(), Halves::default());
     while let Some(c) = rest.chars().next() {
@@ -147,7 +147,7 @@ fn word(rest: &mut &str) -> SqlResult<String> {
     Ok(name)
 }
 
-/// A string in quotes.
+/// Consumes a double-quoted string, decoding its escapes.
 fn quoted(rest: &mut &str) -> SqlResult<String> {
     let (mut text, mut halves) = (String::new(), Halves::default());
     *rest = &rest[1..];
@@ -167,7 +167,7 @@ fn quoted(rest: &mut &str) -> SqlResult<String> {
     Ok(text)
 }
 
-/// The code of what a backslash starts.
+/// Consumes a backslash escape and returns its code point.
 fn escape(rest: &mut &str) -> SqlResult<u32> {
     let text = *rest;
     let Some(c) = text[1..].chars().next() else { return Err(error("unexpected end after backslash", "")) };
@@ -205,7 +205,7 @@ fn escape(rest: &mut &str) -> SqlResult<u32> {
     Ok(code)
 }
 
-/// A character that was written as two.
+/// Combines UTF-16 surrogate pairs. It holds the pending high surrogate, if any.
 #[derive(Default)]
 struct Halves(Option<u32>);
 
@@ -236,7 +236,7 @@ impl Halves {
         Ok(())
     }
 
-    /// At the end no half may be left.
+    /// Checks that no unpaired high surrogate remains.
     fn finish(mut self) -> SqlResult<()> {
         if self.0.is_some() { self.put('x'.into(), &mut String::new()) } else { Ok(()) }
     }

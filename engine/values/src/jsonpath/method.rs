@@ -1,4 +1,4 @@
-//! Methods of a path: `.size()`, `.datetime()` and their kin.
+//! jsonpath item methods, such as `.size()` and `.datetime()`.
 
 use std::cmp::Ordering;
 
@@ -12,20 +12,20 @@ use crate::{
     Datum, Numeric, SqlError, SqlResult, SqlType, TimeTz, compare, decode_text, oids, sqlstate, text_of,
 };
 
-/// time and time with time zone.
+/// The OIDs of `time` and `time with time zone`.
 const TIMES: [u32; 2] = [1083, 1266];
 
-/// What `.datetime()` gives.
+/// A datetime item, as returned by `.datetime()`.
 #[derive(Debug, Clone)]
 pub(super) struct Moment {
     datum: Datum,
     ty: SqlType,
-    /// As ISO 8601 has it.
+    /// The value in ISO 8601 format.
     pub(super) text: String,
 }
 
 impl<'a> Run<'a> {
-    /// A method that makes one value of another.
+    /// Applies an item method that maps one item to one item.
     pub(super) fn method(
         &self,
         method: Method,
@@ -65,7 +65,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// `.keyvalue()`: an object for each member.
+    /// Implements `.keyvalue()`, which yields one object per member.
     pub(super) fn key_values(
         &self,
         value: &Value<'a>,
@@ -90,7 +90,7 @@ impl<'a> Run<'a> {
         Ok(any)
     }
 
-    /// `.datetime()`
+    /// Implements `.datetime()`, with an optional template.
     pub(super) fn datetime(
         &self,
         template: Option<&str>,
@@ -117,7 +117,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// The order of two times; `None` when there is none, as between a date and a time of day.
+    /// Compares two datetime items. Returns `None` if they are not comparable, such as a date and a time of day.
     pub(super) fn compare_times(&self, a: &Moment, b: &Moment) -> SqlResult<Option<Ordering>> {
         if a.ty.oid == b.ty.oid {
             return Ok(compare(&a.datum, &b.datum, a.ty));
@@ -126,7 +126,7 @@ impl<'a> Run<'a> {
         if is_time(a) != is_time(b) {
             return Ok(None);
         }
-        // The later type in this list has the other's values, too.
+        // Of two comparable types, cast to the one that comes later in this list.
         let order = [oids::DATE, oids::TIMESTAMP, oids::TIMESTAMPTZ, TIMES[0], TIMES[1]];
         let rank = |ty: SqlType| order.iter().position(|oid| *oid == ty.oid);
         let (to, other) = if rank(a.ty) > rank(b.ty) { (a.ty, b.ty) } else { (b.ty, a.ty) };
@@ -144,7 +144,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// `.double()`
+/// Implements `.double()`.
 fn double(json: Option<Json<'_>>, scope: Scope<'_, '_>) -> Outcome<Numeric> {
     let (text, complaint) = match json {
         Some(Json::Number(n)) => (
@@ -166,10 +166,10 @@ fn double(json: Option<Json<'_>>, scope: Scope<'_, '_>) -> Outcome<Numeric> {
     }
 }
 
-/// Reads a date or time as a template of `to_timestamp` says; its type is what the template has fields for.
+/// Parses a datetime with a `to_timestamp` template. The fields in the template determine the result type.
 fn by_template(text: &str, template: &str) -> SqlResult<Moment> {
     let parsed = read_date(text, template)?;
-    // What is quoted is no field.
+    // Double-quoted parts of the template are literal text, not fields.
     let fields: String = template.to_uppercase().split('"').step_by(2).collect();
     let has = |names: &[&str]| names.iter().any(|name| fields.contains(name));
     let has_zone = has(&["TZ"]);
@@ -214,7 +214,7 @@ fn by_template(text: &str, template: &str) -> SqlResult<Moment> {
     })
 }
 
-/// The type of a date or time in ISO 8601, and it as PostgreSQL writes it in JSON; `None` for anything else.
+/// Recognizes an ISO 8601 date or time, and returns its type and PostgreSQL's JSON form of it. Returns `None` for other input.
 fn iso(text: &str) -> Option<(SqlType, String)> {
     let is_like = |text: &str, shape: &str| {
         let fits = |(c, wanted): (char, char)| if wanted == '0' { c.is_ascii_digit() } else { c == wanted };

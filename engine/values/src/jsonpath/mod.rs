@@ -1,14 +1,14 @@
-//! jsonpath: SQL/JSON's language for places in jsonb.
+//! The jsonpath type: the SQL/JSON path language for querying jsonb.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `lexer`, `parse` | from text to a tree |
-//! | `write` | back, as PostgreSQL writes it |
-//! | `eval` | what a path finds in a value |
-//! | `predicate`, `arithmetic`, `method` | conditions, operators and methods in it |
-//! | `narrow` | what an index must have for it |
+//! | `lexer`, `parse` | parsing text into a syntax tree |
+//! | `write` | output in PostgreSQL's format |
+//! | `eval` | evaluation against a jsonb value |
+//! | `predicate`, `arithmetic`, `method` | predicates, arithmetic operators and item methods |
+//! | `index_condition` | deriving GIN index conditions from a path |
 //!
-//! What must hold: a tree is no deeper than `parse` allows, so functions may call themselves for what is inside.
+//! Invariants: `parse` limits the depth of the tree, so functions may safely recurse into it.
 
 mod arithmetic;
 mod eval;
@@ -26,34 +26,34 @@ use crate::{Comparison, Jsonb};
 
 pub(crate) use eval::{Run, Wanted};
 
-/// A path.
+/// A parsed jsonpath value.
 #[derive(Debug, Clone, PartialEq)]
 pub struct JsonPath {
-    /// What does not fit the path is an error, and arrays are not opened by themselves.
+    /// Whether the path is in strict mode: structural mismatches are errors, and arrays are not unwrapped automatically.
     pub(crate) strict: bool,
     root: Expr,
 }
 
-/// An expression, or a condition.
+/// A jsonpath expression or predicate.
 #[derive(Debug, Clone, PartialEq)]
 enum Expr {
-    /// `$`
+    /// The root item, `$`.
     Root,
-    /// `@`
+    /// The current item in a filter, `@`.
     Current,
-    /// `last`
+    /// The last array index, `last`.
     Last,
-    /// `$name`
+    /// A variable reference, `$name`.
     Variable(String),
-    /// null, a boolean, a number or a string.
+    /// A null, boolean, number or string literal.
     Literal(Jsonb),
-    /// `-x`, or `+x`.
+    /// Unary minus if the flag is true, otherwise unary plus.
     Sign(bool, Box<Expr>),
     Arithmetic(Operator, Box<(Expr, Expr)>),
-    /// What accessors find, one after the other.
+    /// An expression followed by a chain of accessors.
     Path(Box<Expr>, Vec<Accessor>),
     Compare(Comparison, Box<(Expr, Expr)>),
-    /// Two or more; those behind the first two were added to what is in front.
+    /// A left-associative conjunction of two or more predicates.
     And(Vec<Expr>),
     Or(Vec<Expr>),
     Not(Box<Expr>),
@@ -64,7 +64,7 @@ enum Expr {
 }
 
 impl Expr {
-    /// Whether it is a condition: true, false or unknown.
+    /// Whether the expression is a predicate, which evaluates to true, false or unknown.
     fn is_condition(&self) -> bool {
         use Expr as E;
         matches!(
@@ -103,21 +103,21 @@ impl Operator {
 
 #[derive(Debug, Clone, PartialEq)]
 enum Accessor {
-    /// `.name`
+    /// The member accessor `.name`.
     Key(String),
-    /// `.*`
+    /// The wildcard member accessor `.*`.
     AnyKey,
-    /// `.**`, with the levels that count; `None` is the last one.
+    /// The recursive wildcard `.**`, with its first and last level. `None` means `last`.
     Any(Option<u32>, Option<u32>),
-    /// `[*]`
+    /// The wildcard array accessor `[*]`.
     AnyElement,
-    /// `[1, 2 to last]`
+    /// An array accessor, such as `[1, 2 to last]`.
     Elements(Vec<(Expr, Option<Expr>)>),
-    /// `?(condition)`
+    /// A filter expression, `?(condition)`.
     Filter(Expr),
-    /// `.size()`
+    /// An item method, such as `.size()`.
     Method(Method),
-    /// `.datetime("template")`
+    /// The `.datetime("template")` method, whose template is optional.
     Datetime(Option<String>),
 }
 
@@ -160,7 +160,7 @@ impl Method {
 #[derive(Debug, Clone)]
 struct Pattern {
     text: String,
-    /// In the order `ismq`.
+    /// The flag letters, in the order `ismq`.
     flags: String,
     regex: Arc<Regex>,
 }

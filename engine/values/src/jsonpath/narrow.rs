@@ -1,33 +1,33 @@
-//! Which keys of an index a document must have for a path to find something in it, or to be true of it.
+//! Derives the GIN keys that a document must have to satisfy a jsonpath under `@?` or `@@`.
 //!
-//! Arrays count for nothing in keys, so it does not matter how a path opens them, nor whether it is strict.
+//! Keys ignore array nesting, so neither array unwrapping nor strict mode affects the result.
 
 use super::{Accessor, Expr, JsonPath};
 use crate::Comparison;
 use crate::inverted::{InvertedClass, Search, element_key, name_key, path_key, scalar_key};
 
-/// Where in a document something is.
+/// What is statically known about the document location that a path expression selects.
 #[derive(Clone)]
 struct Place {
-    /// The key of the names that lead there; `None` when they are not known.
+    /// The hash of the object keys on the path, or `None` if a wildcard makes them unknown.
     path: Option<u64>,
-    /// What is there is a part of the document, not made of one.
+    /// Whether the item is part of the document, rather than computed by a method.
     is_part: bool,
-    /// What must be there for the place to be.
+    /// The index conditions that must hold for the location to exist.
     needed: Vec<Search>,
 }
 
 impl JsonPath {
-    /// For `@?`.
+    /// Returns the index condition for the `@?` operator.
     pub(crate) fn to_find(&self, class: InvertedClass) -> Search {
         found(class, &self.root, &Place::root())
     }
 
-    /// For `@@`.
+    /// Returns the index condition for the `@@` operator.
     pub(crate) fn to_match(&self, class: InvertedClass) -> Search {
         match self.root.is_condition() {
             true => holds(class, &self.root, &Place::root()),
-            // It finds true.
+            // A path that is not a predicate matches only if it finds the item `true`.
             false => self.to_find(class),
         }
     }
@@ -46,7 +46,7 @@ impl Place {
             InvertedClass::Paths => {
                 self.path.map_or(Search::Everything, |path| Search::Key(scalar_key(path, value)))
             }
-            // It may be an element where an array is opened.
+            // Lax mode unwraps arrays, so the value may also be indexed as an array element.
             _ if element_key(value) != scalar_key(0, value) => {
                 Search::any([Search::Key(element_key(value)), Search::Key(scalar_key(0, value))])
             }
@@ -55,7 +55,7 @@ impl Place {
     }
 }
 
-/// The place that an expression speaks of, if it is one.
+/// Returns the location that an expression selects, or `None` if it is not a path.
 fn place(class: InvertedClass, expr: &Expr, current: &Place) -> Option<Place> {
     let (base, accessors) = match expr {
         Expr::Root => return Some(Place::root()),
@@ -66,7 +66,7 @@ fn place(class: InvertedClass, expr: &Expr, current: &Place) -> Option<Place> {
     let mut place = place(class, base, current)?;
     for accessor in accessors {
         match accessor {
-            // What a method gives has members of its own.
+            // Accessors after a method apply to its result, not to the document.
             _ if !place.is_part => break,
             Accessor::Key(name) => {
                 if class == InvertedClass::Document {
@@ -86,12 +86,12 @@ fn place(class: InvertedClass, expr: &Expr, current: &Place) -> Option<Place> {
     Some(place)
 }
 
-/// What must be there for an expression to give anything.
+/// Returns the index condition for an expression to yield any item.
 fn found(class: InvertedClass, expr: &Expr, current: &Place) -> Search {
     place(class, expr, current).map_or(Search::Everything, |place| Search::all(place.needed))
 }
 
-/// What must be there for a condition to be true.
+/// Returns the index condition for a predicate to be true.
 fn holds(class: InvertedClass, condition: &Expr, current: &Place) -> Search {
     match condition {
         Expr::And(parts) => Search::all(parts.iter().map(|part| holds(class, part, current))),

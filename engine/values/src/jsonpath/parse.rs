@@ -1,4 +1,4 @@
-//! From words to a tree.
+//! The jsonpath parser, which builds a syntax tree from tokens.
 
 use super::lexer::{Kind, Token, error, tokens};
 use super::{Accessor, Expr, JsonPath, Method, Operator, Pattern};
@@ -6,13 +6,13 @@ use crate::json::Node;
 use crate::regular::{self, Flags};
 use crate::{Comparison, Numeric, SqlError, SqlResult, sqlstate};
 
-/// Parentheses, filters and subscripts within each other.
+/// The maximum nesting depth of parentheses, filters and subscripts.
 const NESTED_MAX: usize = 200;
-/// Signs and arithmetic operators of a path. Conditions joined by `&&` and `||` have no limit.
+/// The maximum number of unary and binary arithmetic operators in a path. Chains of `&&` and `||` have no limit.
 const OPERATORS_MAX: usize = 1000;
 
 impl JsonPath {
-    /// Reads a path.
+    /// Parses a jsonpath literal.
     pub(crate) fn parse(text: &str) -> SqlResult<JsonPath> {
         let mut parser = Parser { tokens: tokens(text)?, at: 0, nested: 0, operators: 0 };
         if parser.tokens.len() == 1 {
@@ -39,13 +39,13 @@ struct Parser<'t> {
 }
 
 fn too_complex(what: &str, max: usize) -> SqlError {
-    let detail = format!("A jsonpath may have {max} {what}.");
+    let detail = format!("A jsonpath can have at most {max} {what}.");
     SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded").detail(detail)
 }
 
 impl Parser<'_> {
     fn peek(&self) -> &Token<'_> {
-        // The last word is the end, which is never passed.
+        // The last token is `End`, and the cursor is clamped to it.
         &self.tokens[self.at.min(self.tokens.len() - 1)]
     }
 
@@ -59,7 +59,7 @@ impl Parser<'_> {
         kind
     }
 
-    /// Passes a symbol if it is there.
+    /// Consumes the symbol if it comes next.
     fn symbol(&mut self, symbol: &str) -> bool {
         let is_it = matches!(self.peek().kind, Kind::Symbol(own) if own == symbol);
         self.at += usize::from(is_it);
@@ -74,7 +74,7 @@ impl Parser<'_> {
         matches!(&self.peek().kind, Kind::Word(own) if own.eq_ignore_ascii_case(word))
     }
 
-    /// Passes a keyword if it is there.
+    /// Consumes the keyword if it comes next.
     fn word(&mut self, word: &str) -> bool {
         let is_it = self.is_word(word);
         self.at += usize::from(is_it);
@@ -89,7 +89,7 @@ impl Parser<'_> {
         if expr.is_condition() { Err(self.unexpected()) } else { Ok(expr) }
     }
 
-    /// One more operator, which makes the tree deeper.
+    /// Counts one more operator against the limit, because each one deepens the tree.
     fn operator(&mut self) -> SqlResult<()> {
         self.operators += 1;
         if self.operators > OPERATORS_MAX {
@@ -101,7 +101,7 @@ impl Parser<'_> {
     fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         self.nested += 1;
         if self.nested > NESTED_MAX {
-            return Err(too_complex("parentheses within each other", NESTED_MAX));
+            return Err(too_complex("levels of nested parentheses", NESTED_MAX));
         }
         let inner = read(self);
         self.nested -= 1;
@@ -234,7 +234,7 @@ impl Parser<'_> {
         self.at += 1;
         self.operator()?;
         let of = self.signed()?;
-        // A literal has its sign in it.
+        // Fold the sign into a numeric literal.
         if let Expr::Literal(json) = &of
             && let crate::json::Json::Number(n) = json.root()
         {
@@ -266,7 +266,7 @@ impl Parser<'_> {
         }
         Ok(match start {
             start if steps.is_empty() => start,
-            // Parentheses around the start of a path change nothing.
+            // Parentheses around a path prefix have no effect, so merge the accessor lists.
             Expr::Path(start, mut first) => {
                 first.append(&mut steps);
                 Expr::Path(start, first)
@@ -376,7 +376,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `{1 to last}` behind `.**`.
+    /// Parses the optional level range after `.**`, such as `{1 to last}`.
     fn levels(&mut self) -> SqlResult<Accessor> {
         if !self.symbol("{") {
             return Ok(Accessor::Any(Some(0), None));
@@ -400,7 +400,7 @@ impl Parser<'_> {
     }
 }
 
-/// A regular expression as XQuery has them: `.` is no line's end without the flag `s`.
+/// Compiles a `like_regex` pattern with XQuery flags: `.` matches a newline only with the flag `s`.
 fn pattern(text: String, flags: &str) -> SqlResult<Pattern> {
     if let Some(unknown) = flags.chars().find(|flag| !"ismxq".contains(*flag)) {
         let detail = format!("Unrecognized flag character \"{unknown}\" in LIKE_REGEX predicate.");
@@ -411,7 +411,8 @@ fn pattern(text: String, flags: &str) -> SqlResult<Pattern> {
         let message = "XQuery \"x\" flag (expanded regular expressions) is not implemented";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
     }
-    // As PostgreSQL's letters have it: whether `.` is a line's end, and whether `^` and `$` are those of lines.
+    // Translate to PostgreSQL's newline flags, which control whether `.` matches a newline and whether `^` and `$` match at line
+    // boundaries.
     let lines = match (has('s'), has('m')) {
         (true, true) => 'w',
         (true, false) => 's',
@@ -424,7 +425,7 @@ fn pattern(text: String, flags: &str) -> SqlResult<Pattern> {
     Ok(Pattern { text, flags, regex })
 }
 
-/// `@` stands in filters alone, and `last` in subscripts.
+/// Checks that `@` appears only in filters and `last` only in subscripts.
 fn check(expr: &Expr, in_filter: bool, in_subscript: bool) -> SqlResult<()> {
     let inner = |expr: &Expr| check(expr, in_filter, in_subscript);
     match expr {

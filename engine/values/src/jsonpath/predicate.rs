@@ -1,4 +1,4 @@
-//! Conditions: true, false, or unknown when something does not fit.
+//! jsonpath predicates, which evaluate to true or false, or to unknown after a suppressed error.
 
 use super::Expr;
 use super::arithmetic::known;
@@ -7,7 +7,7 @@ use crate::Comparison;
 use crate::json::{Json, compare_numbers};
 
 impl<'a> Run<'a> {
-    /// `None` is unknown.
+    /// Evaluates a predicate. `None` means unknown.
     pub(super) fn truth(&self, condition: &'a Expr, scope: Scope<'_, 'a>) -> Outcome<Option<bool>> {
         match condition {
             Expr::And(all) => self.joined(all, false, scope),
@@ -39,12 +39,12 @@ impl<'a> Run<'a> {
                     })
                 })
             }
-            // The parser makes a condition of nothing else.
+            // Unreachable: the parser accepts no other expression as a predicate.
             _ => Ok(None),
         }
     }
 
-    /// `&&` and `||`: one part that is `decisive` decides.
+    /// Evaluates `&&` (`decisive` is false) or `||` (`decisive` is true), stopping at the first operand that equals `decisive`.
     fn joined(&self, all: &'a [Expr], decisive: bool, scope: Scope<'_, 'a>) -> Outcome<Option<bool>> {
         let mut result = Some(!decisive);
         for part in all {
@@ -57,7 +57,7 @@ impl<'a> Run<'a> {
         Ok(result)
     }
 
-    /// Whether a test holds for any pair of values (`executePredicate`). A strict path has to look at all of them.
+    /// Whether `test` holds for any pair of items (`executePredicate`). Strict mode must examine all pairs.
     fn any_of(
         &self,
         lefts: &'a Expr,

@@ -1,4 +1,4 @@
-//! A path as text, as PostgreSQL writes it.
+//! Text output for jsonpath, in PostgreSQL's format.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ impl fmt::Display for JsonPath {
     }
 }
 
-/// How tightly it holds together what is in it.
+/// Returns the operator precedence of an expression. Higher values bind more tightly.
 fn priority(expr: &Expr) -> u8 {
     match expr {
         Expr::Or(_) => 0,
@@ -30,7 +30,7 @@ fn put_string(text: &str, out: &mut String) {
     quote(text, out);
 }
 
-/// Appends an expression, in parentheses if asked for and if it is made of others.
+/// Appends an expression. With `enclosed`, an operator expression is parenthesized.
 fn put(expr: &Expr, enclosed: bool, out: &mut String) {
     let part = |inner: &Expr, out: &mut String| put(inner, priority(inner) <= priority(expr), out);
     let pair = |a: &Expr, symbol: &str, b: &Expr, out: &mut String| {
@@ -75,7 +75,7 @@ fn put(expr: &Expr, enclosed: bool, out: &mut String) {
         Expr::StartsWith(ab) => pair(&ab.0, "starts with", &ab.1, out),
         Expr::And(all) | Expr::Or(all) => {
             let symbol = if matches!(expr, Expr::And(_)) { " && " } else { " || " };
-            // Each but the last joins all in front of it.
+            // The operator is left-associative, so every application but the last is parenthesized.
             out.extend(std::iter::repeat_n('(', all.len().saturating_sub(2)));
             for (n, one) in all.iter().enumerate() {
                 if n > 0 {

@@ -1,8 +1,8 @@
-//! macaddr and macaddr8.
+//! Input, output and conversion for macaddr and macaddr8.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Reads a macaddr.
+/// Parses a macaddr literal.
 pub(crate) fn parse_six(text: &str) -> SqlResult<[u8; 6]> {
     let invalid = || SqlError::invalid_text("macaddr", text);
     let trimmed = text.trim();
@@ -12,7 +12,7 @@ pub(crate) fn parse_six(text: &str) -> SqlResult<[u8; 6]> {
         if parts.len() != 6 || !parts.iter().all(is_octet) {
             continue;
         }
-        // Each octet may have one digit.
+        // In this form, an octet may be written with a single digit.
         let mut address = [0; 6];
         for (octet, digits) in address.iter_mut().zip(parts) {
             let value = u32::from_str_radix(digits, 16).map_err(|_| invalid())?;
@@ -27,7 +27,7 @@ pub(crate) fn parse_six(text: &str) -> SqlResult<[u8; 6]> {
     octets.try_into().map_err(|_| invalid())
 }
 
-/// Octets in groups of so many digits with one of these separators between them, or without any.
+/// Parses hexadecimal octets that are ungrouped, or grouped by one of the (group length, allowed separators) pairs in `groups`.
 fn grouped(text: &str, groups: &[(usize, &str)]) -> Option<Vec<u8>> {
     let separator = text.chars().find(|c| !c.is_ascii_hexdigit());
     let digits: String = match separator {
@@ -50,7 +50,7 @@ fn grouped(text: &str, groups: &[(usize, &str)]) -> Option<Vec<u8>> {
     (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(&digits[at..at + 2], 16).ok()).collect()
 }
 
-/// Reads a macaddr8; six octets become eight.
+/// Parses a macaddr8 literal. A 6-octet address is widened to 8 octets.
 pub(crate) fn parse_eight(text: &str) -> SqlResult<[u8; 8]> {
     let invalid = || SqlError::invalid_text("macaddr8", text);
     let octets =
@@ -61,12 +61,12 @@ pub(crate) fn parse_eight(text: &str) -> SqlResult<[u8; 8]> {
     }
 }
 
-/// The eight octets of a device with six.
+/// Converts a macaddr to a macaddr8 by inserting `FF:FE` in the middle.
 pub(crate) fn to_eight([a, b, c, d, e, f]: [u8; 6]) -> [u8; 8] {
     [a, b, c, 0xff, 0xfe, d, e, f]
 }
 
-/// The six octets that became eight.
+/// Converts a macaddr8 back to a macaddr. Fails unless its middle octets are `FF:FE`.
 pub(crate) fn from_eight(address: [u8; 8]) -> SqlResult<[u8; 6]> {
     match address {
         [a, b, c, 0xff, 0xfe, d, e, f] => Ok([a, b, c, d, e, f]),
@@ -79,7 +79,7 @@ pub(crate) fn from_eight(address: [u8; 8]) -> SqlResult<[u8; 6]> {
     }
 }
 
-/// Appends it with colons.
+/// Appends a MAC address as colon-separated hexadecimal octets.
 pub(crate) fn write(address: &[u8], out: &mut String) {
     for (n, octet) in address.iter().enumerate() {
         out.push_str(if n > 0 { ":" } else { "" });

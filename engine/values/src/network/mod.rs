@@ -1,4 +1,4 @@
-//! inet and cidr: addresses of hosts and networks. `text` reads and writes them, `mac` is macaddr and macaddr8.
+//! The inet and cidr types. `text` has their input and output, and `mac` has macaddr and macaddr8.
 
 mod mac;
 mod text;
@@ -10,12 +10,12 @@ use crate::{SqlError, SqlResult, sqlstate};
 pub(crate) use mac::{from_eight, parse_eight, parse_six, to_eight, write as write_mac};
 pub(crate) use text::{abbreviated, parse_cidr, parse_inet, write};
 
-/// An address and how many of its bits name the network. A cidr has no other bits set.
+/// An IP address with its netmask length. For cidr, all host bits are zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Inet {
     is_v6: bool,
     bits: u8,
-    /// Of an IPv4 address the first four.
+    /// The address in network byte order. IPv4 uses the first four bytes.
     bytes: [u8; 16],
 }
 
@@ -24,7 +24,7 @@ fn invalid(message: impl Into<String>) -> SqlError {
 }
 
 impl Inet {
-    /// An IPv4 address.
+    /// Creates an IPv4 address with the netmask length `bits`.
     #[must_use]
     pub fn v4(address: [u8; 4], bits: u8) -> Inet {
         let mut bytes = [0; 16];
@@ -32,13 +32,13 @@ impl Inet {
         Inet { is_v6: false, bits: bits.min(32), bytes }
     }
 
-    /// An IPv6 address.
+    /// Creates an IPv6 address with the netmask length `bits`.
     #[must_use]
     pub fn v6(bytes: [u8; 16], bits: u8) -> Inet {
         Inet { is_v6: true, bits: bits.min(128), bytes }
     }
 
-    /// An address of 4 or 16 bytes.
+    /// Creates an address from 4 or 16 bytes. Returns `None` if the length or the netmask length is invalid.
     pub(crate) fn of(bytes: &[u8], bits: u8) -> Option<Inet> {
         match bytes.len() {
             4 if bits <= 32 => Some(Inet::v4(bytes.try_into().ok()?, bits)),
@@ -47,7 +47,7 @@ impl Inet {
         }
     }
 
-    /// 4 or 6.
+    /// Returns the IP version: 4 or 6.
     pub(crate) fn family(self) -> i32 {
         if self.is_v6 { 6 } else { 4 }
     }
@@ -56,7 +56,7 @@ impl Inet {
         self.bits
     }
 
-    /// How many bits an address has.
+    /// Returns the address width in bits: 32 or 128.
     pub(crate) fn bits_max(self) -> u8 {
         if self.is_v6 { 128 } else { 32 }
     }
@@ -65,7 +65,7 @@ impl Inet {
         &self.bytes[..usize::from(self.bits_max() / 8)]
     }
 
-    /// The address as a number; that of IPv4 has its bits at the top, too.
+    /// Returns the address as an integer. An IPv4 address occupies the top 32 bits.
     fn number(self) -> u128 {
         u128::from_be_bytes(self.bytes)
     }
@@ -75,7 +75,7 @@ impl Inet {
         Inet { bytes, ..self }
     }
 
-    /// The same address with other network bits; -1 for all.
+    /// Returns the address with a different netmask length, where -1 means the full width.
     pub(crate) fn with_bits(self, bits: i64) -> SqlResult<Inet> {
         match u8::try_from(if bits == -1 { i64::from(self.bits_max()) } else { bits }) {
             Ok(bits) if bits <= self.bits_max() => Ok(Inet { bits, ..self }),
@@ -83,32 +83,32 @@ impl Inet {
         }
     }
 
-    /// With all of its bits naming it.
+    /// Returns the address with a full-width netmask.
     pub(crate) fn as_host(self) -> Inet {
         Inet { bits: self.bits_max(), ..self }
     }
 
-    /// The network that it is in.
+    /// Returns the network address, with the host bits cleared.
     pub(crate) fn network(self) -> Inet {
         self.with_number(self.number() & mask(self.bits))
     }
 
-    /// The last address of its network.
+    /// Returns the broadcast address, with all host bits set.
     pub(crate) fn broadcast(self) -> Inet {
         self.with_number(self.number() | !mask(self.bits))
     }
 
-    /// A one for each bit of the network.
+    /// Returns the netmask as an address.
     pub(crate) fn netmask(self) -> Inet {
         self.with_number(mask(self.bits)).as_host()
     }
 
-    /// A one for each other bit.
+    /// Returns the host mask, which is the complement of the netmask.
     pub(crate) fn hostmask(self) -> Inet {
         self.with_number(!mask(self.bits)).as_host()
     }
 
-    /// By network, then by its length, then by address (`network_cmp`).
+    /// Compares by network prefix, then netmask length, then full address (`network_cmp`).
     #[must_use]
     pub fn compare(&self, other: &Inet) -> Ordering {
         let common = mask(self.bits.min(other.bits));
@@ -118,14 +118,14 @@ impl Inet {
             .then_with(|| self.number().cmp(&other.number()))
     }
 
-    /// Whether `other`'s network is this one, or a part of it.
+    /// Whether the network of `other` equals this network or is a subnet of it.
     pub(crate) fn contains(self, other: Inet) -> bool {
         self.is_v6 == other.is_v6
             && self.bits <= other.bits
             && (self.number() ^ other.number()) & mask(self.bits) == 0
     }
 
-    /// The smallest network that has both.
+    /// Returns the smallest network that contains both, like `inet_merge`.
     pub(crate) fn merged(self, other: Inet) -> SqlResult<Inet> {
         if self.is_v6 != other.is_v6 {
             return Err(invalid("cannot merge addresses from different families"));
@@ -134,12 +134,12 @@ impl Inet {
         Ok(Inet { bits: common.min(self.bits).min(other.bits), ..self }.network())
     }
 
-    /// `~a`
+    /// Implements the bitwise NOT operator, `~a`.
     pub(crate) fn complement(self) -> Inet {
         self.with_number(!self.number())
     }
 
-    /// `a & b` and `a | b`
+    /// Implements `a & b` and `a | b`. `word` names the operator in the error message.
     pub(crate) fn joined(self, other: Inet, word: &str, join: fn(u128, u128) -> u128) -> SqlResult<Inet> {
         if self.is_v6 != other.is_v6 {
             return Err(invalid(format!("cannot {word} inet values of different sizes")));
@@ -148,7 +148,7 @@ impl Inet {
         Ok(Inet { bits, ..self }.with_number(join(self.number(), other.number())))
     }
 
-    /// `a + n`
+    /// Implements `a + n`, which offsets the address.
     pub(crate) fn plus(self, n: i64) -> SqlResult<Inet> {
         let unused = 128 - u32::from(self.bits_max());
         let step = Some(u128::from(n.unsigned_abs())).filter(|step| step.leading_zeros() >= unused);
@@ -159,7 +159,7 @@ impl Inet {
         sum.map(|sum| self.with_number(sum)).ok_or_else(out_of_range)
     }
 
-    /// `a - b`
+    /// Implements `a - b`, the difference between two addresses.
     pub(crate) fn minus(self, other: Inet) -> SqlResult<i64> {
         if self.is_v6 != other.is_v6 {
             return Err(invalid("cannot subtract inet values of different sizes"));
@@ -170,8 +170,8 @@ impl Inet {
         Ok(if a < b { -distance } else { distance })
     }
 
-    /// Appends bytes whose order is that of [`Inet::compare`]: a digit for each bit of the network and one for its end, five a
-    /// byte, then the address.
+    /// Appends a sort key whose byte order matches [`Inet::compare`]. It has one base-3 digit per network bit plus a terminator,
+    /// packed five to a byte, followed by the address.
     pub(crate) fn encode_key(self, out: &mut Vec<u8>) {
         out.push(self.family() as u8);
         let digit = |n: u8| match n < self.bits {
@@ -189,7 +189,7 @@ fn out_of_range() -> SqlError {
     SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, "result is out of range")
 }
 
-/// So many ones at the top.
+/// Returns a mask with the top `bits` bits set.
 fn mask(bits: u8) -> u128 {
     u128::MAX.checked_shl(128 - u32::from(bits)).unwrap_or(0)
 }

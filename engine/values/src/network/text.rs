@@ -1,16 +1,16 @@
-//! Addresses as text.
+//! Text input and output for inet and cidr.
 
 use std::fmt::Write;
 
 use super::Inet;
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Reads an inet.
+/// Parses an inet literal.
 pub(crate) fn parse_inet(text: &str) -> SqlResult<Inet> {
     read(text, false).ok_or_else(|| SqlError::invalid_text("inet", text))
 }
 
-/// Reads a cidr: octets at the end may be left out, and only bits of the network may be set.
+/// Parses a cidr literal. Trailing octets may be omitted, and all host bits must be zero.
 pub(crate) fn parse_cidr(text: &str) -> SqlResult<Inet> {
     let network = read(text, true).ok_or_else(|| SqlError::invalid_text("cidr", text))?;
     if network.network() == network {
@@ -56,7 +56,7 @@ fn hex_octets(digits: &str) -> Option<Vec<u8>> {
     Some(pairs.collect()).filter(|octets: &Vec<u8>| !octets.is_empty())
 }
 
-/// The bits of a network that says none: those of its class, and at least those of the octets that are there.
+/// Returns the netmask length of a cidr that specifies none: the length of its address class, widened to cover the given octets.
 fn implied_bits(octets: &[u8]) -> u8 {
     let of_class = match octets[0] {
         240.. => 32,
@@ -71,7 +71,7 @@ fn implied_bits(octets: &[u8]) -> u8 {
     }
 }
 
-/// Appends an address. Its bits follow if they are not all, or if `full`.
+/// Appends an address. The `/length` suffix is omitted for a single host unless `full` is set.
 pub(crate) fn write(inet: Inet, full: bool, out: &mut String) {
     match inet.bytes() {
         [a, b, c, d] => drop(write!(out, "{a}.{b}.{c}.{d}")),
@@ -82,7 +82,7 @@ pub(crate) fn write(inet: Inet, full: bool, out: &mut String) {
     }
 }
 
-/// The longest run of zeros, of at least two words: where it starts, and its length.
+/// Returns the start and length of the longest run of at least two zero words.
 fn zeros(words: &[u16]) -> (usize, usize) {
     let (mut best, mut start) = ((0, 0), 0);
     for (n, word) in words.iter().enumerate() {
@@ -102,7 +102,7 @@ fn words(bytes: &[u8]) -> Vec<u16> {
 fn write_v6(bytes: &[u8], out: &mut String) {
     let words = words(bytes);
     let (start, len) = zeros(&words);
-    // What may be an IPv4 address ends like one.
+    // IPv4-compatible and IPv4-mapped addresses end in dotted decimal notation.
     let is_v4 = start == 0 && (len == 6 || (len == 5 && words[5] == 0xffff));
     write_words(if is_v4 { &words[..6] } else { &words }, (start, len), out);
     if is_v4 {
@@ -125,7 +125,7 @@ fn write_words(words: &[u16], (start, len): (usize, usize), out: &mut String) {
     }
 }
 
-/// A cidr without what its bits leave out: `10.1/16`.
+/// Implements `abbrev(cidr)`, which omits the octets outside the netmask, as in `10.1/16`.
 pub(crate) fn abbreviated(cidr: Inet) -> String {
     let (mut out, bits) = (String::new(), usize::from(cidr.bits()));
     if cidr.bytes().len() == 4 {

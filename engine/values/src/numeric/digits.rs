@@ -1,14 +1,16 @@
-//! Numerics as PostgreSQL stores and sends them: digits of base 10,000. Most fit a machine word, and are converted there.
+//! Conversion to and from the base-10000 digits in which PostgreSQL stores and sends numerics. Values that fit in 64 bits take a
+//! fast path.
 
 use num_bigint::{BigInt, BigUint};
 
 use super::{Numeric, Repr, pow10};
 
 const BASE: u16 = 10_000;
-/// Decimal digits of one of these.
+/// The number of decimal digits in one base-10000 digit.
 const WIDTH: u32 = 4;
 
-/// Most significant first, with leading and trailing zeros removed; the first has the value `groups[0] * 10000^weight`.
+/// The base-10000 digits of a number, most significant first, without leading or trailing zeros. The first digit has the value
+/// `groups[0] * 10000^weight`.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Digits {
     pub(crate) weight: i32,
@@ -16,7 +18,7 @@ pub(crate) struct Digits {
 }
 
 impl Numeric {
-    /// Its digits; none for zero, infinity and NaN.
+    /// Returns the base-10000 digits. Zero, infinity and NaN have none.
     #[must_use]
     pub(crate) fn digits(&self) -> Digits {
         let Repr::Finite { unscaled, scale } = &self.0 else {
@@ -25,7 +27,7 @@ impl Numeric {
         if self.is_zero() {
             return Digits::default();
         }
-        // The point must fall between groups.
+        // Pad with zeros so that the decimal point falls on a group boundary.
         let (magnitude, after) = (unscaled.magnitude(), scale.div_ceil(WIDTH));
         let zeros = after * WIDTH - scale;
         let mut groups = small_groups(magnitude, zeros).unwrap_or_else(|| large_groups(magnitude, zeros));
@@ -34,16 +36,16 @@ impl Numeric {
         Digits { weight, groups }
     }
 
-    /// The reverse of [`Numeric::digits`].
+    /// Builds a number from base-10000 digits, the inverse of [`Numeric::digits`].
     pub(crate) fn from_digits(negative: bool, weight: i32, groups: &[u16], scale: u32) -> Numeric {
-        // The value is that of the groups * 10000^(weight + 1 - groups).
+        // The value is the groups, read as an integer, times 10000^(weight + 1 - group count).
         let shift = (i64::from(weight) + 1 - groups.len() as i64) * i64::from(WIDTH) + i64::from(scale);
         let unscaled = small_value(groups, shift).map_or_else(|| large_value(groups, shift), BigInt::from);
         Numeric::finite(if negative { -unscaled } else { unscaled }, scale)
     }
 }
 
-/// The groups of a number above zero with so many decimal zeros behind it, if that fits a word.
+/// Returns the base-10000 digits of the positive number `magnitude * 10^zeros`, if it fits in a `u64`.
 fn small_groups(magnitude: &BigUint, zeros: u32) -> Option<Vec<u16>> {
     let (mut rest, base) = (u64::try_from(magnitude).ok()?.checked_mul(10u64.pow(zeros))?, u64::from(BASE));
     let mut groups = vec![0; (rest.checked_ilog10()? / WIDTH + 1) as usize];
@@ -59,7 +61,7 @@ fn large_groups(magnitude: &BigUint, zeros: u32) -> Vec<u16> {
     text.as_bytes().rchunks(WIDTH as usize).rev().map(group).collect()
 }
 
-/// The value of groups times 10^shift, cut to an integer, if all of that fits a word.
+/// Returns the value of `groups` times 10^shift, truncated to an integer, if the computation fits in a `u64`.
 fn small_value(groups: &[u16], shift: i64) -> Option<u64> {
     let more = |n: u64, group: &u16| n.checked_mul(BASE.into())?.checked_add((*group).into());
     let value = groups.iter().try_fold(0, more)?;

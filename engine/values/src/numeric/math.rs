@@ -1,13 +1,14 @@
-//! Roots, powers and logarithms of numeric, exact to the last digit that is shown, with the scales that PostgreSQL 15 gives them.
+//! Roots, powers and logarithms for numeric. Results are exact to the last displayed digit and have the same scale as in
+//! PostgreSQL 15.
 
 use num_bigint::{BigInt, Sign};
 
 use super::{MIN_SIGNIFICANT, Numeric, Repr, divide_rounded, overflow, pow10, series};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The most digits behind the point of a result.
+/// The maximum scale of a result.
 const MAX_RESULT_SCALE: i64 = 1000;
-/// Digits beyond which exp() gives no result.
+/// The argument magnitude at which exp() overflows, or underflows to zero.
 const MAX_EXPONENT: f64 = 6000.0;
 const LOG10_E: f64 = std::f64::consts::LOG10_E;
 
@@ -15,18 +16,18 @@ fn refused(code: &'static str, message: &str) -> SqlError {
     SqlError::new(code, message)
 }
 
-/// A scale for a result of about 10^weight that shows 16 digits and no fewer than the arguments.
+/// Chooses the scale for a result of about 10^weight: 16 significant digits, and no less than any argument's scale.
 fn scale_for(weight: i64, arguments: &[&Numeric]) -> i64 {
     let scales = arguments.iter().map(|n| i64::from(n.scale()));
     scales.fold(MIN_SIGNIFICANT - weight, i64::max).clamp(0, MAX_RESULT_SCALE)
 }
 
-/// Binary digits that so many decimal digits take, and some to spare for what rounding loses.
+/// Returns the number of bits needed for `digits` decimal digits, plus guard bits for rounding errors.
 fn bits_for(digits: i64) -> u64 {
     (digits.max(0) as u64 + 10) * 10 / 3 + 64
 }
 
-/// A fixed-point number as a numeric with so many digits behind the point.
+/// Converts a binary fixed-point number to a numeric with the given scale.
 fn from_fixed(n: &BigInt, bits: u64, scale: i64) -> Numeric {
     let rounded = divide_rounded(&(n * pow10(scale as u32)), &(BigInt::from(1) << bits));
     Numeric::finite(rounded, scale as u32)
@@ -48,7 +49,7 @@ impl Numeric {
         !self.is_infinite() && self.trunc(0).compare(self).is_eq()
     }
 
-    /// -1, 0 or 1; NaN of NaN.
+    /// Returns the sign as -1, 0 or 1, or NaN for NaN.
     #[must_use]
     pub fn signum(&self) -> Numeric {
         match (self.is_nan(), self.is_zero(), self.is_negative()) {
@@ -58,7 +59,7 @@ impl Numeric {
         }
     }
 
-    /// The integer part of a quotient.
+    /// Returns the quotient truncated to an integer, like SQL's `div`.
     pub fn div_whole(&self, other: &Numeric) -> SqlResult<Numeric> {
         let (Some((a, s)), Some((b, t))) = (self.parts(), other.parts()) else { return self.div(other) };
         if b.sign() == Sign::NoSign {
@@ -68,16 +69,15 @@ impl Numeric {
         Ok(Numeric::finite((a * pow10(scale - s)) / (b * pow10(scale - t)), 0))
     }
 
-    /// The square root.
     pub fn sqrt(&self) -> SqlResult<Numeric> {
         if self.is_negative() {
             return Err(refused("2201F", "cannot take square root of a negative number"));
         }
         let Some((unscaled, scale)) = self.parts() else { return Ok(self.clone()) };
-        // The weight of the root's first digit, from that of the number's base-10000 digits.
+        // Estimate the decimal weight of the root from the base-10000 weight of the argument.
         let weight = (i64::from(self.digits().weight) + 1) * 4 / 2 - 1;
         let result = scale_for(weight, &[self]);
-        // One digit more is found and cut, so that the last one is rounded.
+        // Compute one extra digit so that the last digit is rounded correctly.
         let digits = result as u32 + 1;
         let square = match i64::from(2 * digits) - i64::from(scale) {
             up @ 0.. => unscaled * pow10(up as u32),
@@ -86,12 +86,12 @@ impl Numeric {
         Ok(Numeric::finite(square.sqrt(), digits).round(result as i32))
     }
 
-    /// The weight of the first decimal digit of the logarithm, about.
+    /// Estimates the weight of the first decimal digit of the natural logarithm.
     fn ln_weight(&self) -> i64 {
         let (Some((unscaled, _)), false) = (self.parts(), self.is_negative()) else { return 0 };
         let tenth = |n: i64| Numeric::finite(BigInt::from(n), 1);
         if self.compare(&tenth(9)).is_ge() && self.compare(&tenth(11)).is_le() {
-            // There the logarithm is about the distance from one.
+            // Near 1, ln(x) is approximately x - 1.
             let distance = self.sub(&Numeric::from(1i64));
             let digits = distance.digits();
             return digits
@@ -105,7 +105,7 @@ impl Numeric {
         self.ln_estimate().abs().log10() as i64
     }
 
-    /// The natural logarithm to a few digits, whatever the size.
+    /// Estimates the natural logarithm to a few digits, for a value of any magnitude.
     fn ln_estimate(&self) -> f64 {
         let digits = self.digits();
         let head = digits.groups.iter().take(4);
@@ -127,7 +127,7 @@ impl Numeric {
         series::ln(&unscaled, &pow10(scale), bits)
     }
 
-    /// The natural logarithm.
+    /// Returns the natural logarithm.
     pub fn ln(&self) -> SqlResult<Numeric> {
         self.check_ln()?;
         if self.parts().is_none() {
@@ -138,7 +138,7 @@ impl Numeric {
         Ok(from_fixed(&self.ln_fixed(bits), bits, scale))
     }
 
-    /// The logarithm to a base.
+    /// Returns the logarithm to the given base.
     pub fn log(&self, base: &Numeric) -> SqlResult<Numeric> {
         if self.is_nan() || base.is_nan() {
             return Ok(Numeric::NAN);
@@ -161,7 +161,7 @@ impl Numeric {
         Ok(Numeric::finite(divide_rounded(&(number * pow10(scale as u32)), &base), scale as u32))
     }
 
-    /// e to the power of a fixed-point number.
+    /// Returns e raised to a binary fixed-point exponent.
     fn exp_fixed(x: &BigInt, bits: u64, scale: i64) -> SqlResult<Numeric> {
         let (mantissa, shift) = series::exp(x, bits);
         let scaled = mantissa * pow10(scale as u32);
@@ -172,7 +172,7 @@ impl Numeric {
         Numeric::finite(unscaled, scale as u32).checked()
     }
 
-    /// e to the power of it.
+    /// Returns e raised to this number.
     pub fn exp(&self) -> SqlResult<Numeric> {
         let Some((unscaled, numerator_scale)) = self.parts() else {
             return Ok(if self.is_negative() { Numeric::from(0i64) } else { self.clone() });
@@ -192,7 +192,7 @@ impl Numeric {
         Numeric::exp_fixed(&x, bits, scale)
     }
 
-    /// To the power of another.
+    /// Raises this number to the power `exponent`.
     pub fn power(&self, exponent: &Numeric) -> SqlResult<Numeric> {
         let (Some(_), Some((_, exponent_scale))) = (self.parts(), exponent.parts()) else {
             return self.power_of_infinity(exponent);
@@ -218,7 +218,7 @@ impl Numeric {
         if over_one.is_zero() {
             return Ok(signed(Numeric::from(1i64).round(scale_for(0, &[exponent]) as i32)));
         }
-        // So near to 1 a double does not tell them apart; there the logarithm is the difference.
+        // A double cannot distinguish the base from 1 here, so approximate ln(x) by x - 1.
         let estimate = match over_one.to_f64() {
             near if near.abs() < 1e-10 => over_one.mul(exponent)?.to_f64(),
             _ => magnitude.ln_estimate() * exponent.to_f64(),
@@ -258,7 +258,7 @@ impl Numeric {
             return Ok(rounded(Numeric::from(0i64)));
         }
         let n = exponent.unsigned_abs();
-        // As many digits as the result shows are enough of each product.
+        // Intermediate products need only as many digits as the result shows, plus guard digits.
         let keep = weight.abs() as i64 + i64::from(scale) + 20;
         let (mut base, mut base_scale) = (unscaled.clone(), i64::from(base_scale));
         let (mut power, mut power_scale) = (BigInt::from(1), 0i64);
@@ -301,11 +301,11 @@ impl Numeric {
         Numeric::finite(unscaled, scale as u32).checked()
     }
 
-    /// Where one of both is no finite number, as POSIX has it for pow().
+    /// Computes a power in which an operand is NaN or infinite, following POSIX pow().
     fn power_of_infinity(&self, exponent: &Numeric) -> SqlResult<Numeric> {
         let (zero, one) = (Numeric::from(0i64), Numeric::from(1i64));
         if self.is_nan() || exponent.is_nan() {
-            // 1 to any power and anything to the power of 0 are 1.
+            // 1 raised to any power, and anything raised to 0, is 1 even if the other operand is NaN.
             let known = (self.is_one() && !self.is_nan()) || exponent.is_zero();
             return Ok(if known { one } else { Numeric::NAN });
         }
@@ -334,14 +334,14 @@ impl Numeric {
         Ok(if self.is_negative() && is_odd { Numeric::MINUS_INFINITY } else { Numeric::INFINITY })
     }
 
-    /// The fewest digits behind the point that say it; `None` for what is no finite number.
+    /// Returns the smallest scale that represents the value exactly, or `None` for NaN and infinity.
     #[must_use]
     pub fn min_scale(&self) -> Option<u32> {
         self.parts()?;
         Some(self.clone().trimmed().scale())
     }
 
-    /// The greatest common divisor.
+    /// Returns the greatest common divisor.
     #[must_use]
     pub fn gcd(&self, other: &Numeric) -> Numeric {
         self.aligned(other, |a, b| {
@@ -353,7 +353,7 @@ impl Numeric {
         })
     }
 
-    /// The least common multiple.
+    /// Returns the least common multiple.
     pub fn lcm(&self, other: &Numeric) -> SqlResult<Numeric> {
         if self.parts().is_none() || other.parts().is_none() {
             return Ok(Numeric::NAN);
@@ -365,7 +365,6 @@ impl Numeric {
         Ok(multiple.round(self.scale().max(other.scale()) as i32))
     }
 
-    /// n!
     pub fn factorial(n: i64) -> SqlResult<Numeric> {
         if n < 0 {
             let message = "factorial of a negative number is undefined";

@@ -1,8 +1,8 @@
-//! Logarithms and powers of e to any number of digits, in binary fixed point: an integer stands for itself / 2^bits.
+//! Arbitrary-precision `ln` and `exp` in binary fixed point, where the integer n represents n / 2^bits.
 
 use num_bigint::{BigInt, Sign};
 
-/// Twice the inverse hyperbolic tangent of a small fraction: the logarithm of (1 + z) / (1 - z).
+/// Computes 2 * artanh(z), which equals ln((1 + z) / (1 - z)), for a small fraction `z`.
 fn twice_artanh(z: &BigInt, bits: u64) -> BigInt {
     let square: BigInt = (z * z) >> bits;
     let (mut power, mut sum, mut n) = (z.clone(), z.clone(), 1u64);
@@ -10,7 +10,7 @@ fn twice_artanh(z: &BigInt, bits: u64) -> BigInt {
         power = (&power * &square) >> bits;
         n += 2;
         sum += &power / n;
-        // The shift rounds down, so what is below zero would never come to an end.
+        // The shift rounds toward negative infinity, so a negative term would never reach zero.
         if power == BigInt::from(-1) {
             break;
         }
@@ -18,14 +18,14 @@ fn twice_artanh(z: &BigInt, bits: u64) -> BigInt {
     sum * 2
 }
 
-/// The logarithm of 2.
+/// Computes the natural logarithm of 2.
 fn ln_2(bits: u64) -> BigInt {
     twice_artanh(&((BigInt::from(1) << bits) / 3), bits)
 }
 
-/// The natural logarithm of `n / d`, both above zero.
+/// Computes the natural logarithm of `n / d`. Both must be positive.
 pub(super) fn ln(n: &BigInt, d: &BigInt, bits: u64) -> BigInt {
-    // The quotient is 2^shift times something between 2/3 and 4/3, where the series is short.
+    // Write the quotient as 2^shift times a factor between 2/3 and 4/3, where the series converges quickly.
     let mut shift = n.bits() as i64 - d.bits() as i64;
     let scaled = |shift: i64| -> BigInt {
         let up = bits as i64 - shift;
@@ -44,7 +44,7 @@ pub(super) fn ln(n: &BigInt, d: &BigInt, bits: u64) -> BigInt {
     twice_artanh(&z, bits) + ln_2(bits) * shift
 }
 
-/// e to the power of `x`, as a fixed-point number between about 0.7 and 1.5 and the power of 2 that it has to be multiplied by.
+/// Computes e^x as a fixed-point mantissa between about 0.7 and 1.5, and a binary exponent.
 pub(super) fn exp(x: &BigInt, bits: u64) -> (BigInt, i64) {
     const HALVINGS: u64 = 8;
     let ln_2 = ln_2(bits);

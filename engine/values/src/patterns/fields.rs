@@ -1,11 +1,11 @@
-//! What a pattern of a date can name: `YYYY`, `Month`, `HH24` ...
+//! The template patterns for date/time formatting, such as `YYYY`, `Month` and `HH24`.
 
 use super::Node;
 
-/// A part of a date or time.
+/// The date/time field that a template pattern denotes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Part {
-    /// AD and BC, with dots or without.
+    /// The era indicator AD or BC, with or without periods.
     Era {
         dots: bool,
     },
@@ -13,11 +13,11 @@ pub(super) enum Part {
         dots: bool,
     },
     Century,
-    /// A year of so many digits.
+    /// The last `digits` digits of the year.
     Year {
         digits: u8,
     },
-    /// `2,024`
+    /// `Y,YYY`: the year with a thousands comma, such as `2,024`.
     YearWithComma,
     IsoYear {
         digits: u8,
@@ -27,7 +27,7 @@ pub(super) enum Part {
     Month,
     MonthRoman,
     Quarter,
-    /// From January 1.
+    /// `WW`: the week of the year, counted from January 1.
     Week,
     IsoWeek,
     WeekOfMonth,
@@ -46,7 +46,7 @@ pub(super) enum Part {
     SecondOfDay,
     Milliseconds,
     Microseconds,
-    /// So many digits of a second.
+    /// `FF1` to `FF6`: fractional seconds with the given number of digits.
     Fraction {
         digits: u8,
     },
@@ -54,11 +54,11 @@ pub(super) enum Part {
     ZoneHour,
     ZoneMinute,
     Offset,
-    /// What follows has exactly the length that the pattern says.
+    /// `FX`: fixed format, in which the rest of the input must match the template's widths exactly.
     Fixed,
 }
 
-/// How letters are written.
+/// The capitalization of a template pattern, which determines that of the output.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Case {
     Upper,
@@ -66,22 +66,22 @@ pub(super) enum Case {
     Lower,
 }
 
-/// A part with what the pattern says about it.
+/// A template pattern with its modifiers.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Field {
     pub(super) part: Part,
-    /// As it stands in the pattern.
+    /// The pattern as it is spelled in the template.
     pub(super) name: String,
     pub(super) case: Case,
-    /// FM: without blanks and zeros that fill it.
+    /// The `FM` (fill mode) prefix, which suppresses padding spaces and leading zeros.
     pub(super) unfilled: bool,
-    /// TM: in the language of the session, which is English.
+    /// The `TM` (translation mode) prefix. The session language is always English.
     pub(super) local: bool,
-    /// TH or th behind it; true for capitals.
+    /// The ordinal suffix: `Some(true)` for `TH`, `Some(false)` for `th`.
     pub(super) ordinal: Option<bool>,
 }
 
-/// Longer names come before those that they begin with.
+/// The template patterns. Each name precedes its own prefixes, so that the longest match wins.
 const NAMES: &[(&str, Part)] = &[
     ("A.D.", Part::Era { dots: true }),
     ("B.C.", Part::Era { dots: true }),
@@ -140,12 +140,12 @@ const NAMES: &[(&str, Part)] = &[
 ];
 
 impl Part {
-    /// True for a name, which can be written `Monday`.
+    /// Whether the field is a day or month name, which may be capitalized as in `Monday`.
     fn is_name(self) -> bool {
         matches!(self, Part::DayName | Part::DayShort | Part::MonthName | Part::MonthShort)
     }
 
-    /// True for what begins with a digit when it is read.
+    /// Whether the field's input starts with a digit.
     pub(super) fn is_number(self) -> bool {
         let words = matches!(
             self,
@@ -154,12 +154,12 @@ impl Part {
         !words && !self.is_name() && !matches!(self, Part::Zone | Part::ZoneHour)
     }
 
-    /// True for the parts of ISO 8601's years of whole weeks.
+    /// Whether the field belongs to the ISO 8601 week-numbering calendar.
     pub(super) fn is_iso(self) -> bool {
         matches!(self, Part::IsoYear { .. } | Part::IsoWeek | Part::IsoDayOfYear | Part::IsoDayOfWeek)
     }
 
-    /// True for the parts of the calendar that ISO 8601 counts otherwise.
+    /// Whether the field belongs to the Gregorian calendar, and so cannot be mixed with ISO week fields.
     pub(super) fn is_gregorian(self) -> bool {
         let year = matches!(self, Part::Year { .. } | Part::YearWithComma | Part::Century);
         let month = matches!(self, Part::Month | Part::MonthName | Part::MonthShort | Part::MonthRoman);
@@ -168,7 +168,7 @@ impl Part {
     }
 }
 
-/// How the text begins with a name, if it does.
+/// Returns the capitalization with which `text` starts with the pattern `name`, or `None` if it does not.
 fn case_of(text: &str, name: &str, part: Part) -> Option<Case> {
     let head = text.get(..name.len()).filter(|head| head.eq_ignore_ascii_case(name))?;
     if head == name {
@@ -199,7 +199,7 @@ fn keyword(text: &str) -> Option<(Field, usize)> {
     Some((field, start + len + suffix))
 }
 
-/// The elements of a pattern.
+/// Parses a date/time template into nodes.
 pub(super) fn read(pattern: &str) -> Vec<Node<Field>> {
     super::read(pattern, keyword)
 }

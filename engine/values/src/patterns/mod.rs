@@ -1,11 +1,12 @@
-//! The patterns of to_char(), to_date(), to_timestamp() and to_number(): one reader for both kinds, of dates and of numbers.
+//! The format templates of to_char(), to_date(), to_timestamp() and to_number(). Date/time and numeric templates share one
+//! tokenizer.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `fields` | what a pattern of a date can name |
-//! | `write_date`, `read_date` | dates, times and intervals by such a pattern |
-//! | `picture` | what a pattern of a number says as a whole |
-//! | `write_number`, `read_number` | numbers by such a pattern |
+//! | `fields` | the date/time template patterns |
+//! | `write_date`, `read_date` | formatting and parsing of dates, times and intervals |
+//! | `picture` | the analysis of a numeric template |
+//! | `write_number`, `read_number` | formatting and parsing of numbers |
 
 mod fields;
 mod picture;
@@ -21,20 +22,20 @@ pub(crate) use read_number::read_number;
 pub(crate) use write_date::{Moment, write_date};
 pub(crate) use write_number::{Figure, write_number};
 
-/// An element of a pattern.
+/// An element of a format template.
 #[derive(Debug, Clone, PartialEq)]
 enum Node<Key> {
-    /// What the pattern names.
+    /// A template pattern, such as `YYYY` or `9`.
     Field(Key),
-    /// A character that stands for itself.
+    /// A literal character.
     Text(char),
-    /// A blank.
+    /// A whitespace character.
     Space(char),
-    /// Punctuation, which in a date stands for any other.
+    /// A punctuation character, which in date input matches any separator.
     Separator(char),
 }
 
-/// Splits a pattern into its elements. `keyword` reads one at the start of a text and says how long it is.
+/// Splits a template into nodes. `keyword` recognizes a pattern at the start of a string and returns it with its length.
 fn read<Key>(pattern: &str, keyword: impl Fn(&str) -> Option<(Key, usize)>) -> Vec<Node<Key>> {
     let (mut nodes, mut rest) = (Vec::new(), pattern);
     while let Some(c) = rest.chars().next() {
@@ -48,7 +49,7 @@ fn read<Key>(pattern: &str, keyword: impl Fn(&str) -> Option<(Key, usize)>) -> V
             rest = quoted(rest, &mut nodes);
             continue;
         }
-        // Here a backslash is special only in front of a quotation mark.
+        // Outside quotes, a backslash is special only before a double quote.
         let c = match rest.strip_prefix('"') {
             Some(behind) if c == '\\' => {
                 rest = behind;
@@ -65,7 +66,7 @@ fn read<Key>(pattern: &str, keyword: impl Fn(&str) -> Option<(Key, usize)>) -> V
     nodes
 }
 
-/// Text in quotation marks; gives what stands behind it.
+/// Adds double-quoted text as literal nodes, and returns the rest of the template.
 fn quoted<'p, Key>(text: &'p str, nodes: &mut Vec<Node<Key>>) -> &'p str {
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
@@ -78,7 +79,7 @@ fn quoted<'p, Key>(text: &'p str, nodes: &mut Vec<Node<Key>>) -> &'p str {
     chars.as_str()
 }
 
-/// `th`, `st`, `nd` or `rd`, as it stands behind a number.
+/// Returns the ordinal suffix for a number: `th`, `st`, `nd` or `rd`.
 fn ordinal(digits: &str, upper: bool) -> &'static str {
     let bytes = digits.as_bytes();
     let is_teen = bytes.len() > 1 && bytes[bytes.len() - 2] == b'1';

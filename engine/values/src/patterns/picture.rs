@@ -1,40 +1,40 @@
-//! What a pattern of a number says as a whole: how many digits, where the sign is.
+//! Analyzes a numeric format template: its digit counts, sign position and modifiers.
 
 use super::Node;
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// An element of a pattern of numbers.
+/// A template pattern for numeric formatting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Key {
-    /// A digit, or nothing for a zero in front.
+    /// `9`: a digit position, which is left blank for a leading zero.
     Nine,
-    /// A digit.
+    /// `0`: a digit position, which is printed even for a leading zero.
     Zero,
     Point,
     Comma,
-    /// Where the currency stands; that of locale C is a blank.
+    /// `L`: the currency symbol, which is a space in the C locale.
     Currency,
-    /// S: the sign, next to the number.
+    /// `S`: a sign anchored to the number.
     Sign,
-    /// MI
+    /// `MI`: a minus sign at this position if the number is negative.
     Minus,
-    /// PL
+    /// `PL`: a plus sign at this position if the number is not negative.
     Plus,
-    /// SG
+    /// `SG`: a plus or minus sign at this position.
     PlusMinus,
-    /// PR: what is below zero stands between `<` and `>`.
+    /// `PR`: encloses a negative value in angle brackets.
     Brackets,
-    /// TH; true for capitals.
+    /// `TH`: an ordinal suffix, in uppercase if the flag is true.
     Ordinal(bool),
-    /// RN; true for capitals.
+    /// `RN`: a Roman numeral, in uppercase if the flag is true.
     Roman(bool),
-    /// V: times ten for each digit behind it.
+    /// `V`: multiplies the value by ten for each digit position after it.
     Shift,
     Exponent,
-    /// FM: without blanks and zeros that fill it.
+    /// `FM`: fill mode, which suppresses padding spaces and zeros.
     Unfilled,
     Blank,
-    /// What changes nothing.
+    /// A pattern that is accepted but has no effect.
     Ignored,
 }
 
@@ -74,26 +74,26 @@ fn keyword(text: &str) -> Option<(Key, usize)> {
     })
 }
 
-/// Where S stands.
+/// The position of `S` relative to the number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum SignPlace {
     Before,
     After,
 }
 
-/// A pattern and what follows from all of it.
+/// A parsed numeric template with its derived properties, like PostgreSQL's `NUMDesc`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Picture {
     pub(super) nodes: Vec<Node<Key>>,
-    /// Digits before the point.
+    /// The number of digit positions before the decimal point.
     pub(super) whole: usize,
-    /// Digits behind it.
+    /// The number of digit positions after the decimal point.
     pub(super) decimals: usize,
-    /// Digits behind V.
+    /// The number of digit positions after `V`.
     pub(super) shifted: usize,
-    /// The digit before the point from which on zeros are written, from 0.
+    /// The 0-based index of the first `0` before the decimal point, where leading zeros start to be printed.
     pub(super) first_zero: Option<usize>,
-    /// Digits up to the last 0.
+    /// The number of digit positions up to and including the last `0`.
     pub(super) last_zero: usize,
     pub(super) has_point: bool,
     pub(super) shift: bool,
@@ -105,7 +105,7 @@ pub(super) struct Picture {
     pub(super) exponent: bool,
     blank: bool,
     pub(super) sign: Option<SignPlace>,
-    /// Digits before the point that stand in front of S.
+    /// The number of integer digit positions that precede `S`.
     pub(super) digits_before_sign: usize,
 }
 

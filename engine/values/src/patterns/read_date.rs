@@ -1,4 +1,4 @@
-//! to_date() and to_timestamp(): text to a point in time by a pattern.
+//! to_date() and to_timestamp(): parsing text with a format template.
 
 use super::Node;
 use super::fields::{Field, Part, read};
@@ -7,13 +7,13 @@ use crate::datetime::output::{DAYS, MONTHS};
 use crate::datetime::round_to_precision;
 use crate::{SqlError, SqlResult, USECS_PER_DAY, make_date, sqlstate};
 
-/// What a text says.
+/// The date, time and zone offset parsed from the input.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Parsed {
     pub(crate) date: i32,
-    /// Microseconds since midnight.
+    /// The time of day, in microseconds since midnight.
     pub(crate) time: i64,
-    /// Seconds east of UTC, where the text names them.
+    /// The zone offset in seconds east of UTC, if the input has one.
     pub(crate) offset: Option<i32>,
 }
 
@@ -21,18 +21,18 @@ fn invalid(message: String) -> SqlError {
     SqlError::new(sqlstate::INVALID_DATETIME, message)
 }
 
-/// Numbers that were read, by what they are; 0 for none.
+/// The field values parsed so far. Zero means that a field is not set.
 #[derive(Debug, Default)]
 struct Values {
     century: i64,
     year: i64,
-    /// Digits that the pattern has for the year.
+    /// The number of year digits in the template.
     year_digits: u8,
     before_christ: i64,
     month: i64,
     day: i64,
     day_of_year: i64,
-    /// From Sunday, which is 1; in ISO 8601's weeks, too.
+    /// The day of the week, where Sunday is 1. ISO weekdays are converted to this numbering.
     weekday: i64,
     week: i64,
     iso_week: i64,
@@ -44,22 +44,22 @@ struct Values {
     second_of_day: i64,
     millis: i64,
     micros: i64,
-    /// The digits of a second that the pattern wants; 0 for all.
+    /// The fractional-second precision that the template specifies, or 0 for no rounding.
     precision: u32,
     afternoon: i64,
     twelve_hours: bool,
     zone_sign: i64,
     zone_hour: i64,
     zone_minute: i64,
-    /// True for ISO 8601's years of whole weeks; `None` until a field says so.
+    /// Whether the template uses ISO 8601 week fields rather than Gregorian ones. `None` until a field decides.
     iso: Option<bool>,
 }
 
-/// A text being read.
+/// A cursor over the input text.
 struct Reader<'t> {
     text: &'t str,
     rest: &'t str,
-    /// Blanks that were skipped though the pattern has none.
+    /// The number of input spaces skipped beyond those in the template.
     skipped: i64,
     fixed: bool,
 }
@@ -81,7 +81,7 @@ impl Reader<'_> {
         self.rest = chars.as_str();
     }
 
-    /// What the pattern has between fields stands for any blank or punctuation, or for nothing.
+    /// Matches a template separator, which accepts any one space or punctuation character, or nothing.
     fn separator(&mut self) {
         if self.fixed {
             return self.skip_one();
@@ -101,7 +101,8 @@ impl Reader<'_> {
         }
     }
 
-    /// A number of so many characters, or of any number where no digit can follow. Gives how many it had, too.
+    /// Parses an integer field of `len` characters, or of any length if no digit field follows. Returns the value and the number
+    /// of bytes consumed.
     fn number(&mut self, field: &Field, len: usize, open_end: bool) -> SqlResult<(i64, usize)> {
         let start = self.rest;
         let bare = start.trim_start_matches(|c: char| c.is_ascii_whitespace());
@@ -145,7 +146,7 @@ impl Reader<'_> {
         Ok((value.into(), start.len() - self.rest.len()))
     }
 
-    /// Which of several words comes next, in any case.
+    /// Consumes one of `words`, ignoring case, and returns its index.
     fn word(&mut self, field: &Field, words: &[&str]) -> SqlResult<i64> {
         let is_next =
             |word: &&str| self.rest.get(..word.len()).is_some_and(|head| head.eq_ignore_ascii_case(word));
@@ -161,7 +162,7 @@ impl Reader<'_> {
     }
 }
 
-/// A field that is said twice must be the same.
+/// Sets a field. If the field appears twice, both values must agree.
 fn set(place: &mut i64, value: i64, field: &Field) -> SqlResult<()> {
     if *place != 0 && *place != value {
         let message = format!("conflicting values for \"{}\" field in formatting string", field.name);
@@ -172,7 +173,7 @@ fn set(place: &mut i64, value: i64, field: &Field) -> SqlResult<()> {
     Ok(())
 }
 
-/// Years of less than four digits are those nearest to 2020.
+/// Expands a year of fewer than four digits to the year nearest 2020.
 fn full_year(year: i64) -> i64 {
     year + match year {
         0..70 => 2000,
@@ -183,7 +184,7 @@ fn full_year(year: i64) -> i64 {
     }
 }
 
-/// Reads a text by a pattern.
+/// Parses a date and time with a format template.
 pub(crate) fn read_date(text: &str, pattern: &str) -> SqlResult<Parsed> {
     let nodes = read(pattern);
     let mut reader = Reader { text, rest: text, skipped: 0, fixed: false };
@@ -250,7 +251,7 @@ impl Values {
             Part::Second => set(&mut self.second, number(2)?.0, field)?,
             Part::SecondOfDay => set(&mut self.second_of_day, number(field.name.len())?.0, field)?,
             Part::Milliseconds => {
-                // 25 is a quarter of a second, as .25 is.
+                // Treat the digits as a fraction: 25 means .25 seconds, not 25 milliseconds.
                 let (value, len) = number(3)?;
                 set(&mut self.millis, value * 10i64.pow(3u32.saturating_sub(len as u32)), field)?;
             }
@@ -276,7 +277,7 @@ impl Values {
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
             Part::ZoneHour => {
-                // A minus may have been taken for what separates the fields.
+                // The minus sign may already have been consumed as a separator.
                 let read = &from.text[..from.text.len() - from.rest.len()];
                 self.zone_sign = if from.rest.starts_with('-') || (from.skipped > 0 && read.ends_with('-')) {
                     -1
@@ -299,7 +300,7 @@ impl Values {
                 set(&mut self.month, from.word(field, &months)? + 1, field)?;
             }
             Part::MonthRoman => {
-                // Longer numbers begin with shorter ones.
+                // Try longer numerals first, because shorter ones are their prefixes.
                 let mut by_length = ROMAN_MONTHS;
                 by_length.sort_by_key(|month| std::cmp::Reverse(month.len()));
                 let found = by_length[from.word(field, &by_length)? as usize];
@@ -319,7 +320,7 @@ impl Values {
             Part::Week => set(&mut self.week, number(2)?.0, field)?,
             Part::IsoWeek => set(&mut self.iso_week, number(2)?.0, field)?,
             Part::WeekOfMonth => set(&mut self.week_of_month, number(1)?.0, field)?,
-            // The other fields say which date it is.
+            // The quarter is ignored, because the other fields determine the date.
             Part::Quarter => {
                 number(1)?;
             }
@@ -344,7 +345,7 @@ impl Values {
         Ok(())
     }
 
-    /// The year as the calendar has it, 0 being 1 BC, if the text says one.
+    /// Returns the astronomical year, where 0 is 1 BC, if the input specifies a year or century.
     fn calendar_year(&self) -> Option<i64> {
         let century = if self.before_christ == 1 { -self.century } else { self.century };
         if self.year == 0 {
@@ -367,14 +368,14 @@ impl Values {
         Some(if year < 0 { year + 1 } else { year })
     }
 
-    /// `None` for a day that does not exist.
+    /// Computes the date from the parsed fields. Returns `None` if there is no such day.
     fn date(&self) -> SqlResult<Option<i32>> {
         let year = self.calendar_year();
         let known = year.unwrap_or(0);
         if self.julian != 0 {
             return Ok(i32::try_from(self.julian - 2_451_545).ok());
         }
-        // The Monday of ISO 8601's first week, which has January 4.
+        // ISO week 1 is the week that contains January 4.
         let first_monday = || {
             let fourth = make_date(known, 1, 4)?;
             Some(fourth - (fourth + 5).rem_euclid(7))
@@ -400,7 +401,7 @@ impl Values {
         Ok(part(self.month).zip(part(day)).and_then(|(month, day)| make_date(known, month, day)))
     }
 
-    /// `None` for a time that does not exist.
+    /// Computes the time of day from the parsed fields. Returns `None` if it is out of range.
     fn time(&self) -> SqlResult<Option<i64>> {
         let or = |value: i64, of_day: i64| if value != 0 { value } else { of_day };
         let mut hour = or(self.hour, self.second_of_day / 3600);
@@ -422,7 +423,7 @@ impl Values {
         Ok(is_known.then_some(rounded))
     }
 
-    /// Inner `None` where the text names no zone, outer `None` for one that does not exist.
+    /// Returns `Some(None)` if the input has no zone offset, and `None` if the offset is out of range.
     fn offset(&self) -> Option<Option<i32>> {
         if self.zone_sign == 0 {
             return Some(None);

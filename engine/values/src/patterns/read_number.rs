@@ -1,13 +1,13 @@
-//! to_number(): text to a number by a pattern.
+//! to_number(): parsing text with a numeric format template.
 
 use super::Node;
 use super::picture::{Key, Picture};
 use crate::{Numeric, SqlError, SqlResult, sqlstate};
 
-/// The signs, and whether they are that of what is below zero.
+/// The sign characters, each with whether it means negative.
 const BOTH: &[(char, bool)] = &[('-', true), ('+', false)];
 
-/// A text being read.
+/// The parser state for to_number().
 struct Reader<'t> {
     picture: &'t Picture,
     rest: &'t str,
@@ -18,7 +18,7 @@ struct Reader<'t> {
     has_point: bool,
 }
 
-/// Reads a number by a pattern.
+/// Parses a number with a format template.
 pub(crate) fn read_number(text: &str, pattern: &str) -> SqlResult<Numeric> {
     let picture = Picture::read(pattern)?;
     for (there, name) in [(picture.exponent, "EEEE"), (picture.roman, "RN")] {
@@ -64,14 +64,14 @@ impl Reader<'_> {
         self.rest = &self.rest[len..];
     }
 
-    /// Passes what can be no part of a number.
+    /// Skips up to `characters` characters that cannot be part of a number.
     fn skip_words(&mut self, characters: usize) {
         let is_data = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',' | '+' | '-');
         let len = self.rest.chars().take(characters).take_while(|c| !is_data(*c)).map(char::len_utf8).sum();
         self.rest = &self.rest[len..];
     }
 
-    /// Takes a sign that comes next.
+    /// Consumes one of `signs` if it comes next.
     fn sign(&mut self, signs: &[(char, bool)]) -> bool {
         let found = signs.iter().find(|(sign, _)| self.rest.starts_with(*sign));
         if let Some((_, negative)) = found {
@@ -99,7 +99,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Takes a character, which mostly is a digit or the point.
+    /// Consumes the input for one digit or decimal point position of the template.
     fn digit(&mut self, key: Key) {
         if self.rest.starts_with(' ') {
             self.skip(1);
@@ -126,7 +126,7 @@ impl Reader<'_> {
             self.has_point = true;
             taken = true;
         }
-        // A sign at the end stands right behind the last digit, wherever the pattern has more of them.
+        // A trailing sign directly follows the last input digit, even if the template has more digit positions.
         if self.negative.is_some() || self.whole + self.decimals == 0 {
             return;
         }

@@ -1,4 +1,4 @@
-//! Patterns and what PostgreSQL 15 makes of them.
+//! Format template tests. The expected results come from PostgreSQL 15.
 
 use super::*;
 use crate::datetime::parse_timestamp;

@@ -1,4 +1,4 @@
-//! to_char() of dates, times and intervals.
+//! to_char() for dates, times and intervals.
 
 use super::fields::{Case, Field, Part, read};
 use super::{Node, ordinal};
@@ -6,14 +6,14 @@ use crate::datetime::iso_week;
 use crate::datetime::output::{DAYS, MONTHS};
 use crate::{Interval, SqlError, SqlResult, TimeZone, USECS_PER_DAY, date_parts, make_date, sqlstate};
 
-/// From January.
+/// The Roman numerals of the months, starting with January.
 pub(super) const ROMAN_MONTHS: [&str; 12] =
     ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"];
 
-/// A point in time or an interval by its parts.
+/// A timestamp or an interval, broken down into fields for formatting.
 #[derive(Debug, Clone)]
 pub(crate) struct Moment {
-    /// 0 is 1 BC.
+    /// The astronomical year, where 0 is 1 BC.
     year: i64,
     month: i64,
     day: i64,
@@ -21,14 +21,14 @@ pub(crate) struct Moment {
     minute: i64,
     second: i64,
     micros: i64,
-    /// None for an interval.
+    /// The date in days since 2000-01-01, or `None` for an interval.
     date: Option<i32>,
-    /// Seconds east of UTC, and what that is called.
+    /// The zone offset in seconds east of UTC, and its abbreviation.
     zone: Option<(i32, String)>,
 }
 
 impl Moment {
-    /// A timestamp, or an instant in a zone.
+    /// Breaks down a timestamp, or a timestamptz in the given zone.
     pub(crate) fn of_timestamp(us: i64, zone: Option<&TimeZone>) -> Moment {
         let local = zone.map_or(us, |zone| zone.to_local(us));
         let date = local.div_euclid(USECS_PER_DAY) as i32;
@@ -38,7 +38,7 @@ impl Moment {
         Moment { year, month: month.into(), day: day.into(), date: Some(date), zone, ..of_day }
     }
 
-    /// An interval.
+    /// Breaks down an interval.
     pub(crate) fn of_interval(interval: Interval) -> Moment {
         let Interval { months, days, micros } = interval;
         Moment {
@@ -54,7 +54,7 @@ impl Moment {
         }
     }
 
-    /// From 1; of an interval about its days.
+    /// Returns the 1-based day of the year. For an interval, returns its approximate length in days.
     fn day_of_year(&self) -> i64 {
         match self.date {
             Some(date) => i64::from(date - make_date(self.year, 1, 1).unwrap_or(date)) + 1,
@@ -62,12 +62,12 @@ impl Moment {
         }
     }
 
-    /// From Sunday, which is 0.
+    /// Returns the day of the week, where Sunday is 0.
     fn weekday(&self) -> i64 {
         self.date.map_or(0, |date| (i64::from(date) + 6).rem_euclid(7))
     }
 
-    /// As it is shown: there is no year 0.
+    /// Converts an astronomical year to the displayed year, in which there is no year 0.
     fn shown_year(&self, year: i64) -> i64 {
         if self.date.is_none() || year > 0 { year } else { 1 - year }
     }
@@ -81,11 +81,11 @@ impl Moment {
     }
 }
 
-/// What a field is written as.
+/// The value of a template field, before padding and capitalization.
 enum Shown {
-    /// With zeros to so many digits, and a sign in front if it has one.
+    /// A number, zero-padded to the given width, which includes any sign.
     Number(i64, usize),
-    /// With blanks behind it to so many characters.
+    /// A word, padded with trailing spaces to the given width.
     Word(&'static str, usize),
     Text(String),
     Nothing,
@@ -97,7 +97,7 @@ fn invalid_for_interval() -> SqlError {
         .hint("Intervals are not tied to specific calendar dates.")
 }
 
-/// Digits of a number; one below zero has as many, and its sign.
+/// Formats a number with two digits, plus a sign if it is negative.
 fn two(n: i64) -> Shown {
     Shown::Number(n, if n < 0 { 3 } else { 2 })
 }
@@ -111,7 +111,7 @@ fn year_of_digits(year: i64, digits: u8) -> Shown {
 
 fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
     let date = || at.date.ok_or_else(invalid_for_interval);
-    // A timestamp without a zone is written as if it were UTC.
+    // A timestamp without a zone is formatted as if it were UTC.
     let offset = || date().map(|_| at.zone.as_ref().map_or(0, |(offset, _)| *offset));
     Ok(match field.part {
         Part::Meridiem { dots } => Shown::Word(
@@ -177,9 +177,9 @@ fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
         Part::Month => two(at.month),
         Part::MonthRoman => match (at.month, at.year) {
             (0, 0) => Shown::Nothing,
-            // Twelve months of an interval are a year and none.
+            // Twelve months of an interval are stored as one year and zero months.
             (0, year) => Shown::Word(ROMAN_MONTHS[if year < 0 { 0 } else { 11 }], 4),
-            // Those below zero count from the year's end.
+            // Negative months count back from the end of the year.
             (month, _) => {
                 Shown::Word(ROMAN_MONTHS[(month - month.signum().max(0)).rem_euclid(12) as usize], 4)
             }
@@ -225,7 +225,7 @@ fn shown(field: &Field, at: &Moment) -> SqlResult<Shown> {
     })
 }
 
-/// Writes a moment by a pattern.
+/// Formats a timestamp or an interval with a template.
 pub(crate) fn write_date(at: &Moment, pattern: &str) -> SqlResult<String> {
     let mut out = String::with_capacity(pattern.len() + 8);
     for node in read(pattern) {
@@ -241,7 +241,7 @@ pub(crate) fn write_date(at: &Moment, pattern: &str) -> SqlResult<String> {
             Shown::Nothing => {}
             Shown::Text(text) => out.push_str(&text),
             Shown::Number(n, width) => {
-                // Parts of a second keep their zeros, which say how small they are.
+                // Fractional seconds keep their leading zeros, which are significant.
                 let keeps =
                     matches!(field.part, Part::Milliseconds | Part::Microseconds | Part::Fraction { .. });
                 let width = if field.unfilled && !keeps { 0 } else { width };

@@ -1,14 +1,14 @@
-//! to_char() of numbers.
+//! to_char() for numbers.
 
 use super::picture::{Key, Picture, SignPlace};
 use super::{Node, ordinal};
 use crate::{Numeric, SqlResult};
 
-/// A number to be written.
+/// A numeric argument of to_char().
 #[derive(Debug, Clone)]
 pub(crate) enum Figure {
     Integer(i64),
-    /// With so many digits that mean something.
+    /// A float and its number of significant decimal digits.
     Float(f64, usize),
     Numeric(Numeric),
 }
@@ -22,7 +22,8 @@ impl Figure {
         }
     }
 
-    /// The digits in decimal notation, times a power of ten, with so many behind the point.
+    /// Returns the value times 10^shift in decimal notation, with `decimals` fractional digits. For a float, `decimals` is reduced
+    /// to the available precision.
     fn digits(&self, shift: usize, decimals: &mut usize) -> SqlResult<String> {
         if let Figure::Float(f, precision) = self
             && f.is_finite()
@@ -39,7 +40,7 @@ impl Figure {
         Ok(number.round(*decimals as i32).to_string())
     }
 
-    /// `-1.23e+05`, with a blank in place of a plus.
+    /// Formats in scientific notation, such as `-1.23e+05`, with a space in place of a leading plus sign.
     fn scientific(&self, whole: usize, decimals: usize) -> SqlResult<String> {
         let finite = match self {
             Figure::Float(f, _) => f.is_finite(),
@@ -80,7 +81,7 @@ fn scientific_numeric(n: &Numeric, decimals: usize) -> SqlResult<(String, i32)> 
     let first = digits.find(|c: char| matches!(c, '1'..='9')).unwrap_or(0) as i32;
     let exponent = if first < point { point - first - 1 } else { point - first };
     let power = Numeric::from(10i64).power(&Numeric::from(i64::from(exponent.abs())))?;
-    // By a power of ten no digit is lost, so only one rounding counts.
+    // Scaling by a power of ten is exact, so the value is rounded only once.
     let mantissa = match exponent {
         0 => n.clone(),
         below if below < 0 => n.mul(&power)?,
@@ -89,7 +90,7 @@ fn scientific_numeric(n: &Numeric, decimals: usize) -> SqlResult<(String, i32)> 
     Ok((mantissa.round(decimals as i32).to_string(), exponent))
 }
 
-/// Up to 3999; hashes for others.
+/// Returns the Roman numeral for 1 to 3999, and `#` characters for any other value.
 fn roman(n: Option<i64>) -> String {
     const DIGITS: [(i64, &str); 13] = [
         (1000, "M"),
@@ -117,7 +118,7 @@ fn roman(n: Option<i64>) -> String {
     out
 }
 
-/// Writes a number by a pattern.
+/// Formats a number with a template.
 pub(crate) fn write_number(figure: &Figure, pattern: &str) -> SqlResult<String> {
     let mut picture = Picture::read(pattern)?;
     if picture.exponent {
@@ -139,7 +140,7 @@ pub(crate) fn write_number(figure: &Figure, pattern: &str) -> SqlResult<String> 
     let whole = digits.find('.').unwrap_or(digits.len());
     let missing = picture.whole.saturating_sub(whole);
     if whole > picture.whole {
-        // It has more digits than the pattern.
+        // The number has more digits than the template, so it prints as `#` characters.
         digits = format!("{}.{}", "#".repeat(picture.whole), "#".repeat(picture.decimals));
     }
     Ok(Writer::new(&picture, digits, negative, missing).run())
@@ -160,25 +161,25 @@ fn write_roman(picture: &Picture, number: &str) -> String {
     out
 }
 
-/// Writes digits into the places of a pattern.
+/// Writes a number's digits into the positions of a template.
 struct Writer<'p> {
     picture: &'p Picture,
     digits: Vec<u8>,
-    /// The next of them.
+    /// The index of the next digit to write.
     next: usize,
-    /// Places of the pattern that have been filled.
+    /// The number of template positions filled so far.
     place: usize,
-    /// Places in front for which there are no digits.
+    /// The number of leading template positions that have no digit.
     missing: usize,
     negative: bool,
     sign_written: bool,
     sign: Option<SignPlace>,
     brackets: bool,
-    /// With FM the last digit behind the point that is no zero, or the point.
+    /// In fill mode, the index of the last nonzero fractional digit, or of the decimal point if there is none.
     last: Option<usize>,
-    /// The place behind which a sign or bracket goes.
+    /// The template position after which a trailing sign or closing bracket goes.
     end: usize,
-    /// True once a digit stands left of the next comma.
+    /// Whether a digit has been written before the next group separator.
     in_number: bool,
     out: String,
 }
@@ -191,7 +192,7 @@ impl<'p> Writer<'p> {
             sign = Some(SignPlace::After);
         }
         let sign_written = match own_sign {
-            // With PL alone a minus still stands next to the number.
+            // With `PL` alone, a minus sign is still written next to the number.
             true => picture.minus,
             false => !negative && picture.unfilled && picture.sign.is_none(),
         };
@@ -259,7 +260,7 @@ impl<'p> Writer<'p> {
         }
     }
 
-    /// `9.9` has a blank where `0.1` has a zero.
+    /// Whether the zero before the decimal point is suppressed, as it is by the template `9.9` but not by `0.9`.
     fn is_hidden_zero(&self) -> bool {
         let starts = self.next == 0 && self.digits.first() == Some(&b'0');
         self.picture.first_zero.is_none() && starts && self.picture.decimals != 0
@@ -301,7 +302,7 @@ impl<'p> Writer<'p> {
             if digit == Some(b'.') {
                 self.out.push('.');
             } else if self.last.is_some_and(|last| self.next > last) && key != Key::Zero {
-                // FM leaves out zeros at the end.
+                // Fill mode omits trailing zeros.
             } else if self.is_hidden_zero() {
                 if filled {
                     self.out.push(' ');
@@ -314,7 +315,7 @@ impl<'p> Writer<'p> {
             }
             self.next += usize::from(digit.is_some());
         }
-        // Where FM stops early the sign has no place.
+        // If fill mode ended the digits early, the trailing sign is not written.
         if self.place + 1 == self.end && self.last != Some(self.next) {
             if self.sign_written && self.brackets {
                 self.out.push(if self.negative { '>' } else { ' ' });

@@ -1,4 +1,4 @@
-//! How a password becomes a key (RFC 4880, 3.7).
+//! OpenPGP string-to-key (S2K) derivation of a key from a password (RFC 4880, section 3.7).
 
 use md5::Md5;
 use sha1::Sha1;
@@ -6,16 +6,16 @@ use sha2::{Digest, Sha256, Sha384, Sha512};
 
 pub(super) const SALT_BYTES: usize = 8;
 
-/// Numbers of hashes.
+/// The OpenPGP hash algorithm IDs.
 pub(super) const MD5: u8 = 1;
 pub(super) const SHA1: u8 = 2;
 
-/// How many bytes are hashed, by the byte that says so.
+/// Decodes the S2K count byte into the number of bytes to hash.
 pub(super) fn bytes_hashed(count: u8) -> usize {
     (16 + usize::from(count & 15)) << ((count >> 4) + 6)
 }
 
-/// Takes the description of a way from the front of `rest`, and goes it; `None` for one that is not known.
+/// Consumes an S2K specifier from `rest` and derives the key with it. Returns `None` for an unknown mode or hash.
 pub(super) fn derive(rest: &mut &[u8], password: &str, key_bytes: usize) -> Option<Vec<u8>> {
     let (mode, hash) = (*rest.split_off_first()?, *rest.split_off_first()?);
     let (salt, count) = match mode {
@@ -36,7 +36,8 @@ pub(super) fn derive(rest: &mut &[u8], password: &str, key_bytes: usize) -> Opti
     Some(stretched(&input, count.max(input.len()), key_bytes))
 }
 
-/// Hashes `count` bytes of the input, again and again; with one more zero in front each time, until the key is long enough.
+/// Hashes `count` bytes of the repeated input. If the key needs more bytes, hashes again with one more leading zero byte each
+/// time.
 fn stretched<H: Digest>(input: &[u8], count: usize, key_bytes: usize) -> Vec<u8> {
     let many = input.repeat(4096 / input.len().max(1) + 1);
     let hash = |zeros: usize| {

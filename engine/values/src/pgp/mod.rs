@@ -1,9 +1,10 @@
-//! OpenPGP messages under a password, as pgcrypto's `pgp_sym_encrypt` writes them (RFC 4880): with AES, and protected against changes.
+//! Password-based OpenPGP encryption (RFC 4880), compatible with pgcrypto's `pgp_sym_encrypt`. Messages use AES and are
+//! integrity-protected.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `packet` | a message is packets, some within others |
-//! | `key` | a password becomes a key |
+//! | `packet` | the framing of packets, which may be nested |
+//! | `key` | key derivation from a password |
 
 mod key;
 mod packet;
@@ -15,24 +16,24 @@ use subtle::ConstantTimeEq;
 use crate::cipher::{Aes, BLOCK_BYTES, failed};
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_binary, sqlstate};
 
-/// The bytes by chance that a message needs: a salt, and a first block.
+/// The number of random bytes needed to encrypt a message: the salt and one prefix block.
 pub const CHANCE_BYTES: usize = key::SALT_BYTES + BLOCK_BYTES;
 
-/// The most that a value has.
+/// The maximum size of a value, in bytes.
 const BYTES_MAX: usize = (1 << 30) - 1;
-/// The number of AES with 128 bits; those with 192 and 256 follow.
+/// The OpenPGP algorithm ID of AES-128. The next two IDs are AES-192 and AES-256.
 const AES128: u8 = 7;
-/// The head of the packet that ends what is encrypted, and has a hash of it.
+/// The header of the modification detection code (MDC) packet, which ends the encrypted data and holds its hash.
 const CODE_HEAD: [u8; 2] = [0xd3, CODE_BYTES as u8];
 const CODE_BYTES: usize = 20;
 
-/// What `cipher-algo=aes256, compress-algo=1` says.
+/// The parsed options argument, such as `cipher-algo=aes256, compress-algo=1`.
 struct Options {
     cipher: u8,
-    /// 0 for none, 1 for ZIP, 2 for ZLIB.
+    /// The compression algorithm: 0 for none, 1 for ZIP, 2 for ZLIB.
     compression: u8,
     level: u8,
-    /// How the password becomes the key.
+    /// The string-to-key parameters: mode, hash algorithm and coded count.
     mode: u8,
     hash: u8,
     count: u8,
@@ -67,7 +68,7 @@ impl Options {
                 | ("sess-key" | "disable-mdc", _, Ok(1..))
                 | ("s2k-cipher-algo", ..) => {
                     return Err(
-                        SqlError::unsupported(format!("the option {name}={value}")).hint("Leave it out.")
+                        SqlError::unsupported(format!("the option {name}={value}")).hint("Omit the option.")
                     );
                 }
                 ("cipher-algo", ..) => return Err(failed("Unsupported cipher algorithm")),
@@ -94,15 +95,15 @@ fn corrupt() -> SqlError {
     failed("Wrong key or corrupt data")
 }
 
-/// The length of a cipher's keys.
+/// Returns the key length of a cipher in bytes, or `None` if it is not AES.
 fn key_bytes(cipher: u8) -> Option<usize> {
     cipher.checked_sub(AES128).filter(|n| *n < 3).map(|n| 16 + 8 * usize::from(n))
 }
 
-/// The message that has a text, or bytes.
+/// Encrypts a text or bytea value into an OpenPGP message.
 ///
 /// # Errors
-/// 39000 and 0A000 for options.
+/// 39000 for invalid options, 0A000 for unsupported ones.
 pub fn encrypt(
     value: &Datum,
     password: &str,
@@ -126,7 +127,7 @@ pub fn encrypt(
         }
     };
     let mut literal = Vec::new();
-    // No name, and no time.
+    // The literal packet has an empty file name and a zero timestamp.
     packet::put(packet::LITERAL, &[&[kind, 0, 0, 0, 0, 0], data], &mut literal);
     let mut plain = [first, &first[BLOCK_BYTES - 2..]].concat();
     match options.compression {
@@ -149,16 +150,16 @@ pub fn encrypt(
     Ok(Datum::Bytea(out.into()))
 }
 
-/// The cipher that the first packet of a message gives with a password.
+/// Derives the cipher from the password and the message's session key packet.
 fn cipher_of(body: &[u8], password: &str) -> SqlResult<Aes> {
     let [4, cipher, rest @ ..] = body else { return Err(corrupt()) };
     let other = || {
-        SqlError::unsupported("a message with another cipher than AES")
-            .hint("Encrypt it anew with cipher-algo=aes256.")
+        SqlError::unsupported("a PGP message encrypted with a cipher other than AES")
+            .hint("Re-encrypt the data with cipher-algo=aes256.")
     };
     let mut rest = rest;
     let key = key::derive(&mut rest, password, key_bytes(*cipher).ok_or_else(other)?).ok_or_else(corrupt)?;
-    // What follows is a key of the message's own.
+    // Any remaining bytes are an encrypted session key.
     let mut own = rest.to_vec();
     Aes::new(&key).feed_back(&mut own, false);
     match own.split_first() {
@@ -168,14 +169,14 @@ fn cipher_of(body: &[u8], password: &str) -> SqlResult<Aes> {
     }
 }
 
-/// The packet within a message, once it is known to be unchanged.
+/// Decrypts a message, verifies its integrity, and returns the tag and body of the inner packet.
 fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
     let mut cipher = None;
     loop {
         match (packet::take(&mut message).ok_or_else(corrupt)?, &cipher) {
             ((packet::MARKER, _), _) => {}
             ((packet::PASSWORD, body), None) => cipher = Some(cipher_of(&body, password)?),
-            ((packet::PUBLIC_KEY, _), _) => return Err(SqlError::unsupported("a message for a public key")),
+            ((packet::PUBLIC_KEY, _), _) => return Err(SqlError::unsupported("a public-key encrypted PGP message")),
             ((packet::UNPROTECTED, _), Some(_)) => {
                 return Err(SqlError::unsupported("a message with disable-mdc=1"));
             }
@@ -195,7 +196,7 @@ fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
     }
 }
 
-/// What a message has, as text or as bytea.
+/// Decrypts a message into text or bytea.
 pub(crate) fn decrypt(message: &[u8], password: &str, options: &str, as_text: bool) -> SqlResult<Datum> {
     let options = Options::read(options, password)?;
     let (mut tag, mut body) = opened(message, password)?;

@@ -1,6 +1,6 @@
-//! The packets that a message is made of (RFC 4880, 4.2).
+//! OpenPGP packet framing (RFC 4880, section 4.2).
 
-/// Tags.
+/// The OpenPGP packet tags.
 pub(super) const PUBLIC_KEY: u8 = 1;
 pub(super) const PASSWORD: u8 = 3;
 pub(super) const COMPRESSED: u8 = 8;
@@ -9,7 +9,7 @@ pub(super) const MARKER: u8 = 10;
 pub(super) const LITERAL: u8 = 11;
 pub(super) const PROTECTED: u8 = 18;
 
-/// Appends one, whose body comes in parts.
+/// Appends a packet whose body is the concatenation of the `body` slices.
 pub(super) fn put(tag: u8, body: &[&[u8]], out: &mut Vec<u8>) {
     out.push(0xc0 | tag);
     match body.iter().map(|part| part.len()).sum() {
@@ -24,11 +24,11 @@ fn number(rest: &mut &[u8], bytes: usize) -> Option<usize> {
     Some(rest.split_off(..bytes)?.iter().fold(0, |n, byte| n << 8 | usize::from(*byte)))
 }
 
-/// Takes the next one: its tag and its body.
+/// Consumes the next packet and returns its tag and body.
 pub(super) fn take(rest: &mut &[u8]) -> Option<(u8, Vec<u8>)> {
     let head = *rest.split_off_first().filter(|head| **head & 0x80 != 0)?;
     if head & 0x40 == 0 {
-        // The old format.
+        // The header is in the old packet format.
         let len = if head & 3 == 3 { rest.len() } else { number(rest, 1 << (head & 3))? };
         return Some((head >> 2 & 15, rest.split_off(..len)?.to_vec()));
     }

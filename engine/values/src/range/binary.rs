@@ -1,5 +1,5 @@
-//! Ranges in PostgreSQL's binary format: flags, then each bound that there is behind its length; multiranges: how many ranges,
-//! then each behind its length.
+//! PostgreSQL's binary format for ranges and multiranges. A range is a flags byte followed by each finite bound with a length
+//! prefix. A multirange is a count followed by each range with a length prefix.
 
 use bytes::{BufMut, BytesMut};
 
@@ -14,7 +14,7 @@ const UPPER_INCLUSIVE: u8 = 4;
 const LOWER_INFINITE: u8 = 8;
 const UPPER_INFINITE: u8 = 16;
 
-/// Appends a range.
+/// Appends a range in binary format.
 pub(crate) fn encode(range: &Range, out: &mut BytesMut) {
     let Some((lower, upper)) = &range.bounds else { return out.put_u8(EMPTY) };
     let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
@@ -30,7 +30,7 @@ pub(crate) fn encode(range: &Range, out: &mut BytesMut) {
         .for_each(|value| put_field(value, range.element, out));
 }
 
-/// Reads a range of type `ty`.
+/// Decodes a range of type `ty` from binary format.
 pub(crate) fn decode(bytes: &[u8], ty: SqlType, element: SqlType, f: &Formatting<'_>) -> SqlResult<Range> {
     let mut rest = Reader::new(bytes.get(1..).unwrap_or_default(), ty);
     let Some(flags) = bytes.first() else { return Err(rest.bad()) };
@@ -53,7 +53,7 @@ pub(crate) fn decode(bytes: &[u8], ty: SqlType, element: SqlType, f: &Formatting
 }
 
 impl Multirange {
-    /// Appends it.
+    /// Appends the multirange in binary format.
     pub(crate) fn encode(&self, out: &mut BytesMut) {
         out.put_i32(self.ranges().len() as i32);
         for range in self.ranges() {
@@ -64,7 +64,7 @@ impl Multirange {
         }
     }
 
-    /// Reads one of type `ty`.
+    /// Decodes a multirange of type `ty` from binary format.
     pub(crate) fn decode(
         bytes: &[u8],
         ty: SqlType,

@@ -1,13 +1,13 @@
 //! Ranges and multiranges.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | this one | a range, its bounds and its canonical form |
-//! | `set` | several ranges in order, as which a range is looked at, too |
-//! | `text`, `binary` | how clients write and read them |
+//! | this module | ranges, their bounds and their canonical form |
+//! | `set` | multiranges, and set operations on sorted lists of ranges |
+//! | `text`, `binary` | input and output |
 //!
-//! What must hold: a range of integers or dates includes its lower bound and excludes its upper one, so equal ranges have equal
-//! bounds; the ranges of a multirange are in order, not empty, and do not touch each other.
+//! Invariants: an integer or date range has an inclusive lower bound and an exclusive upper bound, so equal ranges have equal
+//! bounds. The ranges of a multirange are sorted and non-empty, and they neither overlap nor touch.
 
 mod binary;
 mod set;
@@ -24,18 +24,18 @@ pub(crate) use set::{
 };
 pub(crate) use text::{parse, write};
 
-/// An end of a range.
+/// The lower or upper bound of a range.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Bound {
-    /// `None` for one without an end.
+    /// The bound value, or `None` if the range is unbounded on this side.
     pub value: Option<Datum>,
-    /// Whether the value is in the range.
+    /// Whether the bound value belongs to the range.
     pub inclusive: bool,
     is_lower: bool,
 }
 
 impl Bound {
-    /// Where the range starts; NULL for nowhere.
+    /// Creates a lower bound. NULL means unbounded.
     #[must_use]
     pub fn lower(value: Datum, inclusive: bool) -> Bound {
         Bound {
@@ -45,18 +45,18 @@ impl Bound {
         }
     }
 
-    /// Where the range ends; NULL for nowhere.
+    /// Creates an upper bound. NULL means unbounded.
     #[must_use]
     pub fn upper(value: Datum, inclusive: bool) -> Bound {
         Bound { is_lower: false, ..Bound::lower(value, inclusive) }
     }
 
-    /// The other side of the same cut: where what is beyond it ends or starts.
+    /// Returns the complementary bound at the same value, which starts or ends the adjacent range.
     fn flipped(&self) -> Bound {
         Bound { value: self.value.clone(), inclusive: !self.inclusive, is_lower: !self.is_lower }
     }
 
-    /// As `range_cmp_bounds` orders them: a bound that excludes its value lies just beside it.
+    /// Compares bounds like `range_cmp_bounds`: an exclusive bound lies just next to its value.
     fn compare(&self, other: &Bound, element: SqlType) -> Ordering {
         let beside = |bound: &Bound| match (bound.inclusive, bound.is_lower) {
             (true, _) => 0,
@@ -74,7 +74,7 @@ impl Bound {
         }
     }
 
-    /// Whether nothing lies between an upper bound and a lower one, and nothing in both.
+    /// Whether this upper bound is adjacent to `lower`, with neither a gap nor an overlap.
     fn touches(&self, lower: &Bound, element: SqlType) -> bool {
         match (&self.value, &lower.value) {
             (Some(a), Some(b)) => {
@@ -85,23 +85,23 @@ impl Bound {
     }
 }
 
-/// A range.
+/// A value of a range type.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Range {
-    /// The type of its bounds.
+    /// The range subtype: the type of the bounds.
     pub element: SqlType,
-    /// `None` for the empty one.
+    /// The lower and upper bound, or `None` for the empty range.
     pub bounds: Option<(Bound, Bound)>,
 }
 
 impl Range {
-    /// The range without anything in it.
+    /// Returns the empty range.
     #[must_use]
     pub fn empty(element: SqlType) -> Range {
         Range { element, bounds: None }
     }
 
-    /// The range between two bounds, in its canonical form.
+    /// Creates the range between two bounds, in canonical form.
     pub fn new(element: SqlType, lower: Bound, upper: Bound) -> SqlResult<Range> {
         if let (Some(low), Some(high)) = (&lower.value, &upper.value) {
             match compare(low, high, element) {
@@ -122,13 +122,13 @@ impl Range {
         Ok(Range { element, bounds: Some((lower, upper)) })
     }
 
-    /// The same, of bounds that are canonical and in order.
+    /// Creates a range from bounds that are already canonical. The range is empty if they cross.
     fn between(element: SqlType, lower: Bound, upper: Bound) -> Range {
         let bounds = upper.compare(&lower, element).is_ge().then_some((lower, upper));
         Range { element, bounds }
     }
 
-    /// Empty ones first, then by lower bound, then by upper.
+    /// Compares ranges: the empty range first, then by lower bound, then by upper bound.
     #[must_use]
     pub fn compare(&self, other: &Range) -> Ordering {
         match (&self.bounds, &other.bounds) {
@@ -139,13 +139,13 @@ impl Range {
         }
     }
 
-    /// Whether it ends in front of a value.
+    /// Whether the range ends before `value`.
     pub(crate) fn is_below(&self, value: &Datum) -> bool {
         let start = Bound::lower(value.clone(), true);
         self.bounds.as_ref().is_none_or(|(_, upper)| upper.compare(&start, self.element).is_lt())
     }
 
-    /// Whether a value is in it.
+    /// Whether the range contains `value`.
     pub(crate) fn has(&self, value: &Datum) -> bool {
         let start = Bound::lower(value.clone(), true);
         let is_in = |(lower, upper): &(Bound, Bound)| {
@@ -154,12 +154,12 @@ impl Range {
         self.bounds.as_ref().is_some_and(is_in)
     }
 
-    /// It as a list of ranges that are not empty.
+    /// Returns the range as a one-element slice, or an empty slice if the range is empty.
     pub(crate) fn parts(&self) -> &[Range] {
         if self.bounds.is_some() { std::slice::from_ref(self) } else { &[] }
     }
 
-    /// Both, and what is between them if `merges`; else that is an error.
+    /// Returns the union. If there is a gap between the ranges, `merges` includes it; otherwise it is an error.
     pub(crate) fn union(&self, other: &Range, merges: bool) -> SqlResult<Range> {
         let (Some((a, b)), Some((x, y))) = (&self.bounds, &other.bounds) else {
             return Ok(if self.bounds.is_some() { self.clone() } else { other.clone() });
@@ -176,7 +176,6 @@ impl Range {
         Ok(Range::between(element, lower.clone(), upper.clone()))
     }
 
-    /// What is in both.
     pub(crate) fn intersection(&self, other: &Range) -> Range {
         let (Some((a, b)), Some((x, y))) = (&self.bounds, &other.bounds) else {
             return Range::empty(self.element);
@@ -186,7 +185,7 @@ impl Range {
         Range::between(self.element, lower.clone(), upper.clone())
     }
 
-    /// What is in this one alone.
+    /// Returns this range minus `other`. Fails if the result would not be contiguous.
     pub(crate) fn difference(&self, other: &Range) -> SqlResult<Range> {
         let mut left = set::difference(self.parts(), other.parts());
         if left.len() > 1 {
@@ -197,7 +196,7 @@ impl Range {
     }
 }
 
-/// A bound of whole numbers or days: the lower one includes its value, the upper one does not.
+/// Canonicalizes an integer or date bound, so that lower bounds are inclusive and upper bounds exclusive.
 fn canonical(bound: Bound, includes: bool) -> SqlResult<Bound> {
     if bound.inclusive == includes {
         return Ok(bound);
@@ -215,7 +214,7 @@ fn canonical(bound: Bound, includes: bool) -> SqlResult<Bound> {
     Ok(Bound { value: Some(next), inclusive: includes, ..bound })
 }
 
-/// Range types, their multirange types, and the types of their bounds.
+/// The built-in range types, each with its multirange type and subtype.
 const TYPES: [(SqlType, SqlType, SqlType); 6] = [
     (SqlType::INT4RANGE, SqlType::INT4MULTIRANGE, SqlType::INT4),
     (SqlType::INT8RANGE, SqlType::INT8MULTIRANGE, SqlType::INT8),
@@ -226,25 +225,25 @@ const TYPES: [(SqlType, SqlType, SqlType); 6] = [
 ];
 
 impl SqlType {
-    /// The type of a range's bounds.
+    /// Returns the subtype of a range type.
     #[must_use]
     pub fn range_element(self) -> Option<SqlType> {
         TYPES.iter().find(|(range, ..)| range.oid == self.oid).map(|(.., element)| *element)
     }
 
-    /// The type of the bounds of a multirange's ranges.
+    /// Returns the subtype of a multirange type.
     #[must_use]
     pub fn multirange_element(self) -> Option<SqlType> {
         TYPES.iter().find(|(_, multirange, _)| multirange.oid == self.oid).map(|(.., element)| *element)
     }
 
-    /// The type of ranges of it.
+    /// Returns the range type that has this subtype.
     #[must_use]
     pub fn range(self) -> Option<SqlType> {
         TYPES.iter().find(|(.., element)| element.oid == self.oid).map(|(range, ..)| *range)
     }
 
-    /// The type of multiranges of it.
+    /// Returns the multirange type that has this subtype.
     #[must_use]
     pub fn multirange(self) -> Option<SqlType> {
         TYPES.iter().find(|(.., element)| element.oid == self.oid).map(|(_, multirange, _)| *multirange)

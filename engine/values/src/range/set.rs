@@ -1,20 +1,20 @@
-//! Several ranges in order. Each question about two such lists is answered in one pass over both.
+//! Multiranges, and set operations on sorted lists of ranges. Each operation makes one pass over both lists.
 
 use std::cmp::Ordering;
 
 use super::{Bound, Range};
 use crate::SqlType;
 
-/// A multirange.
+/// A value of a multirange type.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Multirange {
-    /// The type of the bounds.
+    /// The range subtype: the type of the bounds.
     pub element: SqlType,
     ranges: Vec<Range>,
 }
 
 impl Multirange {
-    /// All that is in any of these ranges.
+    /// Creates the union of `ranges`, sorting them and merging those that overlap or touch.
     #[must_use]
     pub fn new(element: SqlType, mut ranges: Vec<Range>) -> Multirange {
         ranges.sort_by(Range::compare);
@@ -34,13 +34,13 @@ impl Multirange {
         Multirange { element, ranges: merged }
     }
 
-    /// Its ranges, in order.
+    /// Returns the ranges in ascending order.
     #[must_use]
     pub fn ranges(&self) -> &[Range] {
         &self.ranges
     }
 
-    /// Range by range; shorter ones first.
+    /// Compares range by range. If one multirange is a prefix of the other, the shorter sorts first.
     #[must_use]
     pub fn compare(&self, other: &Multirange) -> Ordering {
         let pairs = self.ranges.iter().zip(&other.ranges);
@@ -49,17 +49,17 @@ impl Multirange {
     }
 }
 
-/// The bounds of a range of a list, none of which is empty.
+/// Returns the bounds of a range from a list, which never contains empty ranges.
 fn bounds(range: &Range) -> Option<&(Bound, Bound)> {
     range.bounds.as_ref()
 }
 
-/// Where a list starts and ends.
+/// Returns the overall lower and upper bound of a list.
 fn ends(list: &[Range]) -> Option<(&Bound, &Bound)> {
     Some((&bounds(list.first()?)?.0, &bounds(list.last()?)?.1))
 }
 
-/// Whether something is in both.
+/// Whether two lists of ranges overlap.
 pub(crate) fn overlaps(a: &[Range], b: &[Range]) -> bool {
     let (mut a, mut b) = (a, b);
     while let ([first, rest @ ..], [second, others @ ..]) = (a, b) {
@@ -75,7 +75,7 @@ pub(crate) fn overlaps(a: &[Range], b: &[Range]) -> bool {
     false
 }
 
-/// Whether all of `part` is in `whole`.
+/// Whether `whole` contains all of `part`.
 pub(crate) fn contains(whole: &[Range], part: &[Range]) -> bool {
     let mut whole = whole;
     part.iter().all(|inner| {
@@ -91,29 +91,29 @@ pub(crate) fn contains(whole: &[Range], part: &[Range]) -> bool {
     })
 }
 
-/// `a << b`: all of `a` is below all of `b`.
+/// Implements `a << b`: whether `a` is strictly left of `b`.
 pub(crate) fn is_before(a: &[Range], b: &[Range]) -> bool {
     ends(a).zip(ends(b)).is_some_and(|((_, high), (low, _))| high.compare(low, a[0].element).is_lt())
 }
 
-/// `a &< b`: nothing in `a` is above all of `b`.
+/// Implements `a &< b`: whether `a` does not extend to the right of `b`.
 pub(crate) fn ends_by(a: &[Range], b: &[Range]) -> bool {
     ends(a).zip(ends(b)).is_some_and(|((_, a_end), (_, b_end))| a_end.compare(b_end, a[0].element).is_le())
 }
 
-/// `a &> b`: nothing in `a` is below all of `b`.
+/// Implements `a &> b`: whether `a` does not extend to the left of `b`.
 pub(crate) fn starts_from(a: &[Range], b: &[Range]) -> bool {
     ends(a).zip(ends(b)).is_some_and(|((start, _), (other, _))| start.compare(other, a[0].element).is_ge())
 }
 
-/// `a -|- b`: one goes on where the other ends.
+/// Implements `a -|- b`: whether one list starts exactly where the other ends.
 pub(crate) fn is_adjacent(a: &[Range], b: &[Range]) -> bool {
     ends(a)
         .zip(ends(b))
         .is_some_and(|((low, high), (x, y))| high.touches(x, a[0].element) || y.touches(low, a[0].element))
 }
 
-/// What is in both, in order.
+/// Returns the intersection of two lists, in ascending order.
 pub(crate) fn intersection(a: &[Range], b: &[Range]) -> Vec<Range> {
     let (mut a, mut b, mut both) = (a, b, Vec::new());
     while let ([first, rest @ ..], [second, others @ ..]) = (a, b) {
@@ -129,7 +129,7 @@ pub(crate) fn intersection(a: &[Range], b: &[Range]) -> Vec<Range> {
     both
 }
 
-/// What is in `a` alone, in order.
+/// Returns `a` minus `b`, in ascending order.
 pub(crate) fn difference(a: &[Range], b: &[Range]) -> Vec<Range> {
     let (mut b, mut left) = (b, Vec::new());
     for range in a {
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
     use crate::Datum;
 
-    /// Numbers from 0 to 20 as bits, and as a multirange.
+    /// Converts a bitmask of the integers 0 to 20 to a multirange.
     fn multirange(bits: u32) -> Multirange {
         let one = |n: i32| {
             Range::new(SqlType::INT4, Bound::lower(Datum::Int4(n), true), Bound::upper(Datum::Int4(n), true))
@@ -179,7 +179,7 @@ mod tests {
     proptest! {
         #[test]
         fn lists_of_ranges_are_sets(a in 0u32..1 << 20, b in 0u32..1 << 20, dense: bool) {
-            // Longer ranges.
+            // Spread the bits to produce longer ranges.
             let a = if dense { a | a << 1 } else { a } & ((1 << 20) - 1);
             let (x, y) = (multirange(a), multirange(b));
             let of = |ranges: Vec<Range>| Multirange { element: SqlType::INT4, ranges };

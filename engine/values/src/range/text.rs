@@ -1,9 +1,9 @@
-//! Ranges as text: `[1,5)`, and multiranges: `{[1,5),[7,9)}`.
+//! Text input and output for ranges, such as `[1,5)`, and multiranges, such as `{[1,5),[7,9)}`.
 
 use super::{Bound, Multirange, Range};
 use crate::{Datum, Formatting, SqlError, SqlResult, SqlType, decode_text, sqlstate, text_of};
 
-/// Appends a range.
+/// Appends the text form of a range.
 pub(crate) fn write(range: &Range, f: &Formatting<'_>, out: &mut String) {
     let Some((lower, upper)) = &range.bounds else { return out.push_str("empty") };
     out.push(if lower.inclusive { '[' } else { '(' });
@@ -33,7 +33,7 @@ fn quote(text: &str, out: &mut String) {
     out.push('"');
 }
 
-/// Reads a range.
+/// Parses a range literal.
 pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Range> {
     let malformed = |detail: &str| {
         SqlError::new(sqlstate::INVALID_TEXT, format!("malformed range literal: \"{text}\"")).detail(detail)
@@ -64,7 +64,8 @@ pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResu
     Range::new(element, lower, upper)
 }
 
-/// The text of a bound, `None` for one without an end, and what is behind it. `None` when it does not end.
+/// Parses one bound, and returns its text (`None` if unbounded) with the remaining input. Returns `None` if the bound is
+/// unterminated.
 fn bound(text: &str) -> Option<(Option<String>, &str)> {
     if text.starts_with([',', ')', ']']) {
         return Some((None, text));
@@ -84,7 +85,7 @@ fn bound(text: &str) -> Option<(Option<String>, &str)> {
 }
 
 impl Multirange {
-    /// Appends it.
+    /// Appends the text form of the multirange.
     pub(crate) fn write(&self, f: &Formatting<'_>, out: &mut String) {
         out.push('{');
         for (n, range) in self.ranges().iter().enumerate() {
@@ -94,7 +95,7 @@ impl Multirange {
         out.push('}');
     }
 
-    /// Reads one.
+    /// Parses a multirange literal.
     pub(crate) fn parse(text: &str, element: SqlType, f: &Formatting<'_>) -> SqlResult<Multirange> {
         let malformed = |detail: &str| {
             SqlError::new(sqlstate::INVALID_TEXT, format!("malformed multirange literal: \"{text}\""))
@@ -138,7 +139,7 @@ impl Multirange {
     }
 }
 
-/// Where the range at the start of a text ends.
+/// Returns the byte offset just after the range literal at the start of `text`.
 fn range_end(text: &str) -> Option<usize> {
     let (mut quoted, mut chars) = (false, text.char_indices());
     while let Some((at, c)) = chars.next() {

@@ -1,5 +1,5 @@
-//! What matches a pattern. Most run in time that is linear in the text. Only those with back references or looking around go back and
-//! forth, and that is bounded.
+//! The regular expression engines. Most patterns match in linear time. Only patterns with back references or lookaround use
+//! backtracking, which is bounded.
 
 use std::ops::Range;
 
@@ -11,21 +11,22 @@ use regex_automata::{Anchored, Input, MatchKind};
 use super::translate::{Extent, Translated, invalid};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// How often the search for one match may go back. Each place of the text where none begins counts, too.
+/// The maximum number of backtracking steps in the search for one match. Each failed start position also counts as a step.
 const STEPS_BACK_MAX: usize = 10_000_000;
 
-/// A compiled pattern.
+/// A compiled regular expression.
 #[derive(Debug)]
 pub(crate) struct Regex(Machine);
 
 #[derive(Debug)]
 enum Machine {
-    /// It finds where a match begins. Of alternatives it takes the first, so another one may have to say where that ends.
+    /// A linear-time engine. It prefers the first alternative, so an optional second engine finds the longest or shortest end of
+    /// the match.
     Linear(regex::Regex, Option<Box<Ends>>),
     Backtracking(fancy_regex::Regex),
 }
 
-/// Follows all ways to match from one place on.
+/// An engine that explores all matches from one start position, to find the longest or shortest.
 #[derive(Debug)]
 struct Ends {
     extent: Extent,
@@ -33,30 +34,30 @@ struct Ends {
     cache: Mutex<Cache>,
 }
 
-/// A match.
+/// A match with its capture groups.
 pub(crate) struct Found<'t> {
     text: &'t str,
-    /// All of it, then its groups.
+    /// The byte ranges of the whole match and then of each capture group.
     parts: Vec<Option<Range<usize>>>,
 }
 
 impl<'t> Found<'t> {
-    /// The bytes of all of it.
+    /// Returns the byte range of the whole match.
     pub(crate) fn whole(&self) -> Range<usize> {
         self.range(0).unwrap_or_default()
     }
 
-    /// The bytes of a group, from 1.
+    /// Returns the byte range of capture group `n` (1-based), or of the whole match for 0.
     pub(crate) fn range(&self, n: usize) -> Option<Range<usize>> {
         self.parts.get(n)?.clone()
     }
 
-    /// The text of a group, from 1; of all of it for 0.
+    /// Returns the text of capture group `n` (1-based), or of the whole match for 0.
     pub(crate) fn part(&self, n: usize) -> Option<&'t str> {
         self.text.get(self.range(n)?)
     }
 
-    /// How many groups the pattern has.
+    /// Returns the number of capture groups in the pattern.
     pub(crate) fn groups(&self) -> usize {
         self.parts.len().saturating_sub(1)
     }
@@ -69,10 +70,10 @@ fn too_complex() -> SqlError {
 fn gave_up(_: fancy_regex::Error) -> SqlError {
     SqlError::new(sqlstate::PROGRAM_LIMIT, "regular expression needs too much backtracking for this text")
         .detail(format!(
-            "A pattern with back references, look-ahead or look-behind may go back {STEPS_BACK_MAX} times for one match, and keep a \
-             million places to go back to."
+            "A pattern with back references, lookahead or lookbehind is limited to {STEPS_BACK_MAX} backtracking steps per match and one \
+             million saved backtracking positions."
         ))
-        .hint("Write the pattern without these, or without quantifiers within quantifiers, or search a shorter text.")
+        .hint("Avoid back references, lookaround and nested quantifiers, or search a shorter text.")
 }
 
 impl Regex {
@@ -89,7 +90,7 @@ impl Regex {
         let mut builder = regex::RegexBuilder::new(text);
         builder.case_insensitive(any_case).dot_matches_new_line(any_dot).multi_line(lines);
         let regex = builder.build().map_err(|error| match &error {
-            // The last line of many says what is wrong.
+            // The last line of the multi-line error describes the problem.
             regex::Error::Syntax(text) => {
                 invalid(text.lines().last().unwrap_or_default().trim_start_matches("error: "))
             }
@@ -108,7 +109,7 @@ impl Regex {
         Ok(Regex(Machine::Linear(regex, extent.map(ends).transpose()?)))
     }
 
-    /// Whether a part of the text matches.
+    /// Whether the pattern matches anywhere in `text`.
     pub(crate) fn is_match(&self, text: &str) -> SqlResult<bool> {
         match &self.0 {
             Machine::Linear(regex, _) => Ok(regex.is_match(text)),
@@ -116,7 +117,7 @@ impl Regex {
         }
     }
 
-    /// The first match from a byte on.
+    /// Returns the first match at or after byte offset `from`.
     pub(crate) fn find<'t>(&self, text: &'t str, from: usize) -> SqlResult<Option<Found<'t>>> {
         let parts = match &self.0 {
             Machine::Linear(regex, None) => regex
@@ -135,7 +136,7 @@ impl Regex {
 }
 
 impl Ends {
-    /// The parts of the match that begins at a byte.
+    /// Returns the group ranges of the match that starts at byte offset `start`.
     fn parts(&self, text: &str, start: usize) -> Vec<Option<Range<usize>>> {
         let input =
             Input::new(text).range(start..).anchored(Anchored::Yes).earliest(self.extent == Extent::Shortest);

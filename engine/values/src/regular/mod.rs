@@ -1,4 +1,4 @@
-//! Regular expressions: their flags, and the compiled ones that a thread keeps.
+//! Regular expressions: their flags, and a per-thread cache of compiled patterns.
 
 mod machine;
 mod similar;
@@ -12,28 +12,28 @@ pub(crate) use similar::similar_to_regular;
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Compiled patterns that a thread keeps, as many as a session of PostgreSQL.
+/// The number of compiled patterns cached per thread, the same as in a PostgreSQL session.
 const KEPT: usize = 32;
 
-/// How a pattern is read and matched.
+/// The flags that control how a regular expression is parsed and matched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Flags {
-    /// i
+    /// Flag `i`: case-insensitive matching.
     pub(crate) ignore_case: bool,
-    /// q: the pattern is itself.
+    /// Flag `q`: the pattern is a literal string.
     literal: bool,
-    /// x: blanks and comments in the pattern mean nothing.
+    /// Flag `x`: whitespace and comments in the pattern are ignored.
     expanded: bool,
-    /// p, n: `.` and `[^a]` are no newline.
+    /// Flags `p` and `n`: `.` and `[^a]` do not match a newline.
     stops_at_newline: bool,
-    /// w, n: `^` and `$` are the ends of each line.
+    /// Flags `w` and `n`: `^` and `$` match at every line boundary.
     lines: bool,
-    /// g: all matches.
+    /// Flag `g`: find all matches.
     pub(crate) global: bool,
 }
 
 impl Flags {
-    /// These flags and more, by their letters.
+    /// Returns these flags with the given flag letters applied.
     pub(crate) fn with(mut self, letters: &str) -> SqlResult<Flags> {
         for letter in letters.chars() {
             match letter {
@@ -62,16 +62,17 @@ impl Flags {
 struct Compiled {
     pattern: String,
     flags: Flags,
-    /// Shared, so that what it remembers of earlier texts is kept.
+    /// The compiled pattern. It is shared rather than cloned, to preserve the engine's internal caches.
     regex: Arc<Regex>,
 }
 
 thread_local! {
-    /// The one used last is in front.
+    /// The thread's cache of compiled patterns, most recently used first.
     static COMPILED: RefCell<Vec<Compiled>> = const { RefCell::new(Vec::new()) };
 }
 
-/// A compiled pattern. `^` and `$` are the text's ends alone and `.` is any character, unless flags say otherwise.
+/// Compiles a pattern, or returns it from the cache. By default, `^` and `$` match only at the ends of the text, and `.` matches
+/// any character.
 pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
     let flags = Flags { global: false, ..flags };
     COMPILED.with_borrow_mut(|kept| {
@@ -82,11 +83,11 @@ pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
                 kept.insert(0, compiled(pattern, flags)?);
             }
         }
-        kept.first().map(|one| one.regex.clone()).ok_or_else(|| SqlError::internal("no pattern was kept"))
+        kept.first().map(|one| one.regex.clone()).ok_or_else(|| SqlError::internal("regular expression cache is unexpectedly empty"))
     })
 }
 
-/// Whether a part of `text` matches.
+/// Whether the regular expression matches anywhere in `text`.
 pub fn matches(text: &str, pattern: &str, ignore_case: bool) -> SqlResult<bool> {
     compile(pattern, Flags { ignore_case, ..Flags::default() })?.is_match(text)
 }

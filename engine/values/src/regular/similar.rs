@@ -1,9 +1,9 @@
-//! SIMILAR TO: SQL's patterns as regular expressions.
+//! Translation of SIMILAR TO patterns to regular expressions.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The regular expression that a pattern of SIMILAR TO means; no escape character for an empty string. Of a pattern in three parts,
-/// which the escape character and a quotation mark divide, the middle one is a group and the others take as little as they can.
+/// Translates a SIMILAR TO pattern to a regular expression. An empty `escape` disables escaping. If escaped double quotes divide
+/// the pattern into three parts, the middle part becomes a capture group and the first part is non-greedy.
 pub(crate) fn similar_to_regular(pattern: &str, escape: &str) -> SqlResult<String> {
     let mut of_escape = escape.chars();
     let escape = of_escape.next();
@@ -40,7 +40,7 @@ pub(crate) fn similar_to_regular(pattern: &str, escape: &str) -> SqlResult<Strin
                 out.push('\\');
             }
             out.push(c);
-            // A bracket that comes first is itself.
+            // A closing bracket at the start of a bracket expression is a literal.
             let first = out[bracket_start..].trim_start_matches('^').len() <= 1;
             in_brackets = c != ']' || first;
             continue;

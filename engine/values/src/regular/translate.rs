@@ -1,56 +1,57 @@
-//! PostgreSQL's advanced regular expressions in the syntax of the regex crates, where classes, escapes and anchors have other names.
-//! On the way it is seen what the pattern needs: going back in the text, and the longest or the shortest match.
+//! Translates PostgreSQL's advanced regular expressions to the syntax of the regex crates, which spell classes, escapes and
+//! anchors differently. The translation also determines whether the pattern needs backtracking, and whether it prefers the longest
+//! or the shortest match.
 
 use crate::{SqlError, SqlResult, sqlstate};
 
 use super::Flags;
 
-/// Parentheses within each other, at most.
+/// The maximum nesting depth of parentheses.
 const DEPTH_MAX: usize = 250;
 
 pub(super) fn invalid(why: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_REGULAR_EXPRESSION, format!("invalid regular expression: {why}"))
 }
 
-/// Which of the matches that begin at one place is meant (PostgreSQL 15 manual, 9.7.3.5).
+/// Whether a pattern prefers the longest or the shortest match at a start position (PostgreSQL 15 manual, 9.7.3.5).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Extent {
     Longest,
     Shortest,
 }
 
-/// A pattern for the regex crates.
+/// A pattern translated to the syntax of the regex crates.
 pub(super) struct Translated {
     pub(super) text: String,
-    /// With those that stand in it.
+    /// The flags, including the options embedded in the pattern.
     pub(super) flags: Flags,
-    /// It has back references, or looks around.
+    /// Whether the pattern needs backtracking, because it has back references or lookaround.
     pub(super) goes_back: bool,
-    /// `None` where the match that is found first is the one.
+    /// The match preference, or `None` if the engine's first match is already correct.
     pub(super) extent: Option<Extent>,
-    /// It has alternatives, and wants the longest match.
+    /// Whether the pattern has alternatives and prefers the longest match.
     pub(super) wants_longest_alternative: bool,
 }
 
-/// Parentheses that are open, or the whole pattern.
+/// An open parenthesized group, or the whole pattern.
 #[derive(Default)]
 struct Group {
-    /// Where it begins in `out`.
+    /// The offset at which the group starts in `out`.
     start: usize,
-    /// Its number, if it captures.
+    /// The capture index, if the group captures.
     number: Option<usize>,
-    /// It is a look-ahead or a look-behind.
+    /// Whether the group is a lookahead or a lookbehind.
     looks: bool,
-    /// What its first quantifier wants; the longest when it has alternatives.
+    /// The greediness of the group's first quantifier, or longest if the group has alternatives.
     extent: Option<Extent>,
 }
 
-/// What a quantifier may follow.
+/// An element that a quantifier can apply to.
 #[derive(Clone, Copy, Default)]
 struct Atom {
-    /// Where it begins in `out`, if it is a group.
+    /// The offset at which the atom starts in `out`, if it is a group.
     group: Option<usize>,
-    /// What it wants by itself.
+    /// The atom's own greediness, before any quantifier.
     extent: Option<Extent>,
 }
 
@@ -58,20 +59,20 @@ struct Translator<'p> {
     rest: std::iter::Peekable<std::str::Chars<'p>>,
     out: String,
     flags: Flags,
-    /// The innermost group, and those around it.
+    /// The innermost open group. `around` holds the enclosing groups.
     group: Group,
     around: Vec<Group>,
-    /// Whether each group that captures is closed.
+    /// For each capture group, whether it has been closed.
     captures: Vec<bool>,
-    /// What was read last, until it is known whether a quantifier follows.
+    /// The most recent atom, held until it is known whether a quantifier follows.
     atom: Option<Atom>,
-    /// How many leave a choice.
+    /// The number of quantifiers with a variable repetition count.
     quantifiers: usize,
     has_alternatives: bool,
     goes_back: bool,
 }
 
-/// The same expression for the regex crates.
+/// Translates a pattern to the syntax of the regex crates.
 pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<Translated> {
     let itself = |text, flags| {
         Ok(Translated {
@@ -135,12 +136,12 @@ fn unbalanced_parentheses() -> SqlError {
     invalid("parentheses () not balanced")
 }
 
-/// A character as itself, also in a class between brackets.
+/// Appends a literal character, escaped so that it is also valid in a bracket expression.
 fn put(c: char, out: &mut String) {
     out.push_str(&regex::escape(c.encode_utf8(&mut [0; 4])));
 }
 
-/// Letters that are escapes for one character.
+/// Returns the character for a single-letter escape such as `\n`.
 fn control(letter: char) -> Option<char> {
     Some(match letter {
         'a' => '\x07',
@@ -177,13 +178,13 @@ impl Translator<'_> {
         if self.around.is_empty() { Ok(()) } else { Err(unbalanced_parentheses()) }
     }
 
-    /// No quantifier follows what was read last.
+    /// Finishes the pending atom, which has no quantifier.
     fn end_atom(&mut self) {
         let wanted = self.atom.take().and_then(|atom| atom.extent);
         self.group.extent = self.group.extent.or(wanted);
     }
 
-    /// What begins with a character; `None` where no quantifier may follow.
+    /// Translates the element that starts with `c`. Returns `None` if no quantifier may follow it.
     fn next_atom(&mut self, c: char) -> SqlResult<Option<Atom>> {
         match c {
             '\\' => return self.escape(),
@@ -221,7 +222,7 @@ impl Translator<'_> {
             group.looks = kind != ':';
             self.goes_back |= group.looks;
         } else if self.is_looking() {
-            // Nothing is captured there.
+            // Parentheses inside a lookaround do not capture.
             self.out.push_str("?:");
         } else {
             group.number = Some(self.captures.len());
@@ -241,7 +242,8 @@ impl Translator<'_> {
         Ok((!group.looks).then_some(Atom { group: Some(group.start), extent: group.extent }))
     }
 
-    /// `*`, `{2,3}` and their kin, with the `?` that may follow. A count that `is_fixed` wants what its atom wants.
+    /// Translates a quantifier such as `*` or `{2,3}`, with its optional non-greedy `?`. A fixed count (`is_fixed`) inherits the
+    /// greediness of its atom.
     fn quantifier(&mut self, text: &str, is_fixed: bool) -> SqlResult<()> {
         let atom = self.atom.take().ok_or_else(|| invalid("quantifier operand invalid"))?;
         let is_lazy = self.rest.next_if_eq(&'?').is_some();
@@ -249,7 +251,7 @@ impl Translator<'_> {
         self.group.extent = self.group.extent.or(if is_fixed { atom.extent } else { Some(own) });
         self.quantifiers += usize::from(!is_fixed);
         match atom.group {
-            // The quantifiers of the group take as little as they can, which SIMILAR TO uses.
+            // `{1,1}?` makes the quantifiers inside the group non-greedy, which SIMILAR TO relies on.
             Some(start) if is_lazy && text == "{1,1}" => {
                 self.out.insert_str(start, "(?U:");
                 self.out.push(')');
@@ -259,7 +261,7 @@ impl Translator<'_> {
         Ok(())
     }
 
-    /// `{2}`, `{2,}`, `{2,3}`.
+    /// Translates a bound quantifier: `{2}`, `{2,}` or `{2,3}`.
     fn bounds(&mut self) -> SqlResult<()> {
         let wrong = || invalid("invalid repetition count(s)");
         let mut bounds = String::new();
@@ -280,7 +282,7 @@ impl Translator<'_> {
         self.quantifier(&format!("{{{bounds}}}"), !bounds.contains(','))
     }
 
-    /// What stands behind a backslash, outside of brackets.
+    /// Translates a backslash escape outside a bracket expression.
     fn escape(&mut self) -> SqlResult<Option<Atom>> {
         let Some(c) = self.rest.next() else { return Err(invalid("invalid escape \\ sequence")) };
         let anchor = match c {
@@ -304,7 +306,7 @@ impl Translator<'_> {
         Ok(Some(Atom::default()))
     }
 
-    /// A back reference; of several digits that count no group, a character in octal.
+    /// Translates a back reference. A multi-digit number that exceeds the group count is an octal character escape instead.
     fn numbered(&mut self, first: char) -> SqlResult<()> {
         let more: String = self.rest.clone().take_while(char::is_ascii_digit).take(8).collect();
         let number: usize = format!("{first}{more}").parse().unwrap_or(usize::MAX);
@@ -317,12 +319,12 @@ impl Translator<'_> {
             return Err(invalid("invalid backreference number"));
         }
         self.goes_back = true;
-        // A digit may follow.
+        // Wrap the reference in a group, because a digit may follow.
         self.out.push_str(&format!("(?:\\{number})"));
         Ok(())
     }
 
-    /// The character that an escape stands for.
+    /// Returns the character that an escape denotes.
     fn character(&mut self, c: char) -> SqlResult<char> {
         let code = match c {
             c if control(c).is_some() => return Ok(control(c).unwrap_or(c)),
@@ -336,7 +338,7 @@ impl Translator<'_> {
             '0'..='7' => {
                 let mut code = u32::from(c) - u32::from('0');
                 for _ in 0..2 {
-                    // One byte at most.
+                    // An octal escape cannot exceed 255.
                     let Some(digit) = (code < 32).then(|| self.number(8, 1)).flatten() else { break };
                     code = code * 8 + digit;
                 }
@@ -358,7 +360,7 @@ impl Translator<'_> {
         value
     }
 
-    /// `[^a-z[:digit:]\s]`.
+    /// Translates a bracket expression, such as `[^a-z[:digit:]\s]`.
     fn brackets(&mut self) -> SqlResult<Option<Atom>> {
         let unbalanced = || invalid("brackets [] not balanced");
         let ahead: String = self.rest.clone().take(6).collect();
@@ -415,7 +417,7 @@ impl Translator<'_> {
                 (c, _) => c,
             };
             put(single, &mut self.out);
-            // A minus at the end is itself.
+            // A hyphen just before the closing bracket is a literal.
             if self.rest.peek() == Some(&'-') && self.rest.clone().nth(1) != Some(']') {
                 self.rest.next();
                 let mut last = self.rest.next().ok_or_else(unbalanced)?;
@@ -434,7 +436,7 @@ impl Translator<'_> {
         Ok(Some(Atom::default()))
     }
 
-    /// What stands between `[:` and `:]`.
+    /// Consumes the name between `[:` and `:]`, or between the `[.` or `[=` equivalents.
     fn named(&mut self, sign: char) -> SqlResult<String> {
         self.rest.next();
         let mut name = String::new();

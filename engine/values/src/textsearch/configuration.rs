@@ -1,7 +1,7 @@
-//! Which lexeme a token becomes: the configurations `simple` and those of languages, whose words lose their endings.
+//! Text search configurations, which map tokens to lexemes: `simple`, and one stemming configuration per language.
 //!
-//! Each language has PostgreSQL's Snowball stemmer and list of stop words. Languages that are written in other letters leave words of
-//! ASCII letters to English, where PostgreSQL does.
+//! Each language uses PostgreSQL's Snowball stemmer and stop word list. Where PostgreSQL does so, a language with a non-Latin
+//! script sends ASCII words to the English stemmer.
 
 use std::collections::HashSet;
 use std::sync::OnceLock;
@@ -10,10 +10,10 @@ use rust_stemmers::{Algorithm, Stemmer};
 
 use super::lexer::Kind;
 
-/// Longer words are kept as they are.
+/// The maximum length in bytes of a word that is stemmed. Longer words are indexed unchanged.
 const STEMMED_MAX: usize = 1000;
 
-/// English words that say nothing of what a text is about.
+/// The English stop words.
 const ENGLISH: &str = "
     a about above after again against all am an and any are as at be because been before being below between both but by can
     did do does doing don down during each few for from further had has have having he her here hers herself him himself his
@@ -25,9 +25,8 @@ const ENGLISH: &str = "
 /// A text search configuration.
 #[derive(Debug)]
 pub struct Configuration {
-    /// As in `pg_ts_config`.
+    /// The OID in `pg_ts_config`.
     pub oid: u32,
-    /// Its name.
     pub name: &'static str,
     language: Option<&'static Language>,
 }
@@ -35,21 +34,21 @@ pub struct Configuration {
 #[derive(Debug)]
 struct Language {
     stemmer: Algorithm,
-    /// Where its stop words are found, if it has some.
+    /// The language code for looking up the stop word list, if there is one.
     code: Option<&'static str>,
-    /// Words of ASCII letters are taken for English.
+    /// Whether the language uses a non-Latin script, so that ASCII words are treated as English.
     has_own_letters: bool,
     stop_words: OnceLock<HashSet<&'static str>>,
 }
 
-/// What a configuration makes of a token.
+/// The result of normalizing a token with a text search configuration.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Indexed {
-    /// Nothing; it takes no place among the words.
+    /// The token is ignored and does not occupy a word position.
     Nothing,
-    /// Nothing; but it is a word.
+    /// The token is a stop word: it is not indexed, but occupies a word position.
     StopWord,
-    /// This.
+    /// The token is indexed as this lexeme.
     Lexeme(String),
 }
 
@@ -115,33 +114,33 @@ impl Language {
 }
 
 impl Configuration {
-    /// PostgreSQL's default outside of any locale's country.
+    /// The OID of the `english` configuration, which is the default.
     pub const ENGLISH: u32 = 13_164;
 
-    /// All of them.
+    /// Iterates over all built-in configurations.
     pub fn all() -> impl Iterator<Item = &'static Configuration> {
         ALL.iter()
     }
 
-    /// By its OID.
+    /// Looks up a configuration by OID.
     #[must_use]
     pub fn of(oid: u32) -> Option<&'static Configuration> {
         ALL.iter().find(|configuration| configuration.oid == oid)
     }
 
-    /// By its name.
+    /// Looks up a configuration by name.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Configuration> {
         ALL.iter().find(|configuration| configuration.name == name)
     }
 
-    /// The OID of the dictionary that words go through.
+    /// Returns the OID of the dictionary that the configuration uses for words.
     #[must_use]
     pub fn dictionary(&self) -> u32 {
         if self.has_language() { self.oid - 1 } else { 3765 }
     }
 
-    /// That of the dictionary that tokens of a kind go through; `None` for those that are left out.
+    /// Returns the OID of the dictionary for a token type, or `None` if such tokens are not indexed.
     #[must_use]
     pub fn dictionary_of(&self, kind: Kind) -> Option<u32> {
         let is_ascii = matches!(kind, Kind::AsciiWord | Kind::HyphenAsciiWord | Kind::HyphenAsciiPart);
@@ -154,7 +153,7 @@ impl Configuration {
         }
     }
 
-    /// What `pg_ts_dict` says of its dictionary.
+    /// Returns the dictionary's options, as shown in `pg_ts_dict.dictinitoption`.
     #[must_use]
     pub fn dictionary_options(&self) -> String {
         let name = self.name;
@@ -164,13 +163,13 @@ impl Configuration {
         }
     }
 
-    /// Whether its words lose their endings.
+    /// Whether the configuration has a language and therefore stems words.
     #[must_use]
     pub fn has_language(&self) -> bool {
         self.language.is_some()
     }
 
-    /// What it makes of a token.
+    /// Normalizes a token into a lexeme, a stop word or nothing.
     #[must_use]
     pub fn index(&self, kind: Kind, text: &str) -> Indexed {
         let is_ascii = matches!(kind, Kind::AsciiWord | Kind::HyphenAsciiWord | Kind::HyphenAsciiPart);
@@ -190,7 +189,7 @@ impl Configuration {
         }
     }
 
-    /// What it makes of a word by itself, as `ts_lexize` of its dictionary.
+    /// Normalizes a single word with the configuration's dictionary, like `ts_lexize`.
     #[must_use]
     pub fn lexize(&self, word: &str) -> Indexed {
         match self.language {

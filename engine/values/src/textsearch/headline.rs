@@ -1,5 +1,5 @@
-//! `ts_headline`: the piece of a document that answers a query, with the words marked that were asked for. Which piece that is
-//! follows PostgreSQL's choice.
+//! `ts_headline`: selects an excerpt of a document that matches a query, and highlights the query words. The selection follows
+//! PostgreSQL's algorithm.
 
 use super::configuration::{Configuration, Indexed};
 use super::lexer::{Kind, Tokens};
@@ -8,12 +8,12 @@ use super::rank::{Spot, grown};
 use super::vector::Place;
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The last argument.
+/// The options argument of `ts_headline`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
     words_max: usize,
     words_min: usize,
-    /// Words of so many characters, or fewer, are no good end.
+    /// `ShortWord`: a headline avoids ending in a word of at most this many characters.
     short: usize,
     whole: bool,
     pieces_max: usize,
@@ -42,10 +42,10 @@ fn wrong(message: impl Into<String>) -> SqlError {
 }
 
 impl Options {
-    /// Reads `MaxWords=20, StartSel="<i>"`.
+    /// Parses an options string such as `MaxWords=20, StartSel="<i>"`.
     ///
     /// # Errors
-    /// 22023 for what is unknown or contradicts itself.
+    /// 22023 for an unknown option or inconsistent values.
     pub fn parse(text: &str) -> SqlResult<Options> {
         let mut options = Options::default();
         let mut rest = text.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
@@ -98,15 +98,15 @@ impl Options {
 struct Piece<'t> {
     kind: Kind,
     text: &'t str,
-    /// Which words of the query it answers.
+    /// The indexes of the query words that the token matches.
     answers: Vec<usize>,
-    /// Which word of the document it is.
+    /// The word position of the token in the document.
     at: Place,
     is_shown: bool,
 }
 
 impl Piece<'_> {
-    /// It is shown as what is within it.
+    /// Whether the token is a URL or a hyphenated word, which is printed through its component tokens.
     fn is_whole(&self) -> bool {
         let hyphenated = [Kind::HyphenNumberWord, Kind::HyphenAsciiWord, Kind::HyphenWord];
         self.kind == Kind::Url || hyphenated.contains(&self.kind)
@@ -121,23 +121,23 @@ impl Piece<'_> {
     }
 }
 
-/// The document while a headline is chosen.
+/// The tokenized document from which a headline is selected.
 struct Document<'t, 'o> {
     pieces: Vec<Piece<'t>>,
     options: &'o Options,
 }
 
-/// Pieces that may become the headline.
+/// A range of tokens that is a candidate for the headline.
 #[derive(Clone, Copy)]
 struct Stretch {
     first: usize,
     last: usize,
-    /// Words in it, and those that were asked for.
+    /// The number of words in the range. `wanted` counts those that match the query.
     words: usize,
     wanted: usize,
 }
 
-/// `ts_headline`.
+/// Implements `ts_headline`.
 #[must_use]
 pub fn headline(configuration: &Configuration, text: &str, query: &TsQuery, options: &Options) -> String {
     let mut words = Vec::new();
@@ -178,7 +178,7 @@ fn pieces<'t>(configuration: &Configuration, text: &'t str, words: &[&Word]) -> 
 }
 
 impl Document<'_, '_> {
-    /// A headline does not end with small words and numbers, unless they were asked for.
+    /// Whether token `n` is a poor end for a headline: a short word, a number or a non-word that does not match the query.
     fn ends_badly(&self, n: usize) -> bool {
         let piece = &self.pieces[n];
         let is_number = matches!(
@@ -189,14 +189,14 @@ impl Document<'_, '_> {
         (!piece.is_word() || is_number || is_short) && !piece.is_wanted()
     }
 
-    /// The shortest stretches that answer the query, from each place on.
+    /// Returns the covers: for each matching token, the shortest range starting there that satisfies the query.
     fn covers(&self, query: &TsQuery, words: &[&Word]) -> Vec<(usize, usize)> {
         let Some(root) = &query.root else { return Vec::new() };
         let wanted = (0..self.pieces.len()).filter(|n| self.pieces[*n].is_wanted());
         let (at, spots): (Vec<usize>, Vec<Spot>) = wanted
             .map(|n| (n, Spot { place: self.pieces[n].at, lexeme: 0, words: self.pieces[n].answers.clone() }))
             .unzip();
-        // A longer one would be cut anyway.
+        // A longer cover would be truncated anyway.
         let longest = (self.options.words_max * 10).max(100);
         let cover = |from: usize| {
             let until = at.partition_point(|n| *n <= at[from] + longest);
@@ -205,7 +205,7 @@ impl Document<'_, '_> {
         (0..spots.len()).filter_map(cover).collect()
     }
 
-    /// The best stretch about one of the covers; the first words where there is none.
+    /// Selects the best headline around one of the covers, or the first words of the document if there are no covers.
     fn show_best(&mut self, covers: &[(usize, usize)]) {
         let mut best: Option<(Stretch, bool)> = None;
         for (first, last) in covers {
@@ -233,7 +233,7 @@ impl Document<'_, '_> {
         stretch.wanted += usize::from(self.pieces[n].is_wanted());
     }
 
-    /// A headline with a cover, or its start, that has a good length and end.
+    /// Extends or truncates a cover to a headline with a good length and ending.
     fn around(&self, first: usize, last: usize) -> Stretch {
         let (most, least) = (self.options.words_max, self.options.words_min);
         let mut stretch = Stretch { first, last: first, words: 0, wanted: 0 };
@@ -244,7 +244,7 @@ impl Document<'_, '_> {
             n += 1;
         }
         if stretch.words < most {
-            // There is room: on to the next good end.
+            // There is room for more words, so extend to the next good ending.
             n -= 1;
             while n < self.pieces.len() && stretch.words < most {
                 if n > last {
@@ -257,7 +257,7 @@ impl Document<'_, '_> {
                 n += 1;
             }
             if stretch.words < least {
-                // The text ends here: more of what is before.
+                // The document has ended, so extend backward instead.
                 while stretch.first > 0 {
                     stretch.first -= 1;
                     self.add(stretch.first, &mut stretch);
@@ -278,7 +278,7 @@ impl Document<'_, '_> {
         stretch
     }
 
-    /// Several stretches, those first that have most of what was asked for.
+    /// Selects up to `MaxFragments` fragments, preferring those with the most query words.
     fn show_several(&mut self, covers: &[(usize, usize)]) {
         let mut stretches = Vec::new();
         for (first, last) in covers {
@@ -305,7 +305,7 @@ impl Document<'_, '_> {
         }
     }
 
-    /// The start of a cover, as long as a piece may be; it begins and ends with what was asked for.
+    /// Returns the first fragment of a cover, limited to `MaxWords`. It starts and ends with a query word.
     fn cut(&self, first: usize, last: usize) -> Stretch {
         let first = (first..=last).find(|n| self.pieces[*n].is_wanted()).unwrap_or(last);
         let mut stretch = Stretch { first, last: first, words: 0, wanted: 0 };
@@ -325,7 +325,7 @@ impl Document<'_, '_> {
         stretch
     }
 
-    /// The same with words on both sides, as far as there is room and nothing is shown yet.
+    /// Extends a fragment on both sides, up to `MaxWords` and without overlapping fragments already selected.
     fn widened(&self, mut stretch: Stretch) -> Stretch {
         let most = self.options.words_max;
         if stretch.words >= most {
@@ -356,7 +356,7 @@ impl Document<'_, '_> {
         stretch
     }
 
-    /// The first words.
+    /// Selects the first `MinWords` words of the document.
     fn show_start(&mut self) {
         let (mut words, mut end) = (0, 0);
         while end < self.pieces.len() && words < self.options.words_min {
@@ -396,7 +396,7 @@ impl Document<'_, '_> {
 mod tests {
     use super::*;
 
-    /// As PostgreSQL 15 answers.
+    /// The expected results come from PostgreSQL 15.
     #[test]
     fn headlines_are_those_of_postgresql() {
         let english = Configuration::named("english").unwrap();

@@ -1,70 +1,69 @@
-//! Text cut into tokens as PostgreSQL's default parser cuts it: words, numbers, hosts, paths ...
+//! The text search parser, which splits text into words, numbers, hosts, paths and other tokens like PostgreSQL's default parser.
 //!
-//! What stands together may be several tokens, one within the other: of `well-known` there are the whole and its parts, of a URL the
-//! host and the path, too.
+//! Tokens can overlap: `well-known` yields the whole word and its parts, and a URL also yields its host and path.
 
 use std::collections::VecDeque;
 
 use unicode_normalization::char::is_combining_mark;
 
-/// Bytes of a host or an address for mail, and of a tag, at most: what may be one is looked at so far and no further.
+/// The lookahead limit in bytes for a host name or email address. `TAG_MAX` is the limit for an XML tag.
 const NAME_MAX: usize = 255;
 const TAG_MAX: usize = 4096;
 
-/// What a token is, with PostgreSQL's numbers.
+/// A token type of the default parser, numbered as in PostgreSQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Kind {
     /// A word of ASCII letters.
     AsciiWord = 1,
-    /// A word of other letters.
+    /// A word that contains non-ASCII letters.
     Word,
-    /// Letters and digits.
+    /// A word of letters and digits.
     NumberWord,
-    /// An address for mail.
+    /// An email address.
     Email,
-    /// A host with a path.
+    /// A URL: a host followed by a path.
     Url,
-    /// A host.
+    /// A host name.
     Host,
-    /// `1.5e10`.
+    /// A number in scientific notation, such as `1.5e10`.
     Scientific,
-    /// `1.2.3`.
+    /// A version number, such as `1.2.3`.
     Version,
-    /// Parts of words with hyphens.
+    /// A part of a hyphenated word that contains digits.
     HyphenNumberPart,
-    /// See above.
+    /// A part of a hyphenated word that contains non-ASCII letters.
     HyphenPart,
-    /// See above.
+    /// A part of a hyphenated word that has only ASCII letters.
     HyphenAsciiPart,
-    /// What is between words.
+    /// Whitespace or punctuation between words.
     Blank,
-    /// `<b>`.
+    /// An XML tag, such as `<b>`.
     Tag,
-    /// `https://`.
+    /// A protocol prefix, such as `https://`.
     Protocol,
-    /// Words with hyphens, with digits in them.
+    /// A hyphenated word that contains digits.
     HyphenNumberWord,
-    /// The same of ASCII letters.
+    /// A hyphenated word that has only ASCII letters.
     HyphenAsciiWord,
-    /// The same of other letters.
+    /// A hyphenated word that contains non-ASCII letters.
     HyphenWord,
     /// The path of a URL.
     UrlPath,
-    /// A file or path.
+    /// A file or path name.
     File,
-    /// `1.5`.
+    /// A decimal number, such as `1.5`.
     Float,
-    /// `-5`.
+    /// A signed integer, such as `-5`.
     Signed,
-    /// `5`.
+    /// An unsigned integer, such as `5`.
     Unsigned,
-    /// `&amp;`.
+    /// An XML entity, such as `&amp;`.
     Entity,
 }
 
 impl Kind {
-    /// All of them with the names that `ts_token_type` has, and what it says of them.
+    /// All token types, with the alias and description that `ts_token_type` reports.
     pub const ALL: [(Kind, &'static str, &'static str); 23] = [
         (Kind::AsciiWord, "asciiword", "Word, all ASCII"),
         (Kind::Word, "word", "Word, all letters"),
@@ -92,25 +91,24 @@ impl Kind {
     ];
 }
 
-/// A piece of a text.
+/// A token produced by the text search parser.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Token<'t> {
-    /// What it is.
+    /// The token type.
     pub kind: Kind,
-    /// As it stands there.
+    /// The token's original text.
     pub text: &'t str,
 }
 
-/// The tokens of a text, in order.
+/// An iterator over the tokens of a text.
 #[derive(Debug)]
 pub struct Tokens<'t> {
     rest: &'t str,
-    /// Those that stand within the last one.
+    /// The queued component tokens of the last compound token.
     within: VecDeque<Token<'t>>,
 }
 
 impl<'t> Tokens<'t> {
-    /// Of this text.
     #[must_use]
     pub fn new(text: &'t str) -> Tokens<'t> {
         Tokens { rest: text, within: VecDeque::new() }
@@ -120,7 +118,7 @@ impl<'t> Tokens<'t> {
         self.within.push_back(Token { kind, text });
     }
 
-    /// The parts of a word with hyphens, and the hyphen behind it, which is no sign of a number.
+    /// Queues the parts of a hyphenated word. Also consumes a trailing hyphen, so that it is not read as a minus sign.
     fn put_parts(&mut self, whole: &'t str, behind: &'t str) {
         for (n, part) in whole.split('-').enumerate() {
             if n > 0 {
@@ -167,7 +165,7 @@ fn is_part(c: char) -> bool {
     c.is_ascii_digit() || is_letter(c)
 }
 
-/// Of a word: 0 for ASCII letters, 1 for other letters, 2 with digits.
+/// Classifies a word: 0 for ASCII letters only, 1 with other letters, 2 with digits.
 fn class(word: &str) -> usize {
     match () {
         () if word.bytes().any(|b| b.is_ascii_digit()) => 2,
@@ -176,12 +174,12 @@ fn class(word: &str) -> usize {
     }
 }
 
-/// Length of what a text begins with, as long as its characters are such.
+/// Returns the byte length of the longest prefix whose characters satisfy `is_such`.
 fn run(text: &str, is_such: impl Fn(char) -> bool) -> usize {
     text.find(|c: char| !is_such(c)).unwrap_or(text.len())
 }
 
-/// The first bytes of a text, at most so many.
+/// Returns at most the first `bytes` bytes of `text`, cut at a character boundary.
 fn near(text: &str, bytes: usize) -> &str {
     &text[..text.floor_char_boundary(bytes)]
 }
@@ -194,7 +192,7 @@ fn byte(text: &str, at: usize) -> u8 {
     text.as_bytes().get(at).copied().unwrap_or_default()
 }
 
-/// The first token of a text, and its length.
+/// Returns the type and byte length of the first token in `text`.
 fn read(text: &str) -> Option<(Kind, usize)> {
     let first = text.chars().next()?;
     let found = match first {
@@ -212,7 +210,7 @@ fn read(text: &str) -> Option<(Kind, usize)> {
     }))
 }
 
-/// What begins with a letter or digit.
+/// Scans a token that starts with a letter or digit.
 fn word(text: &str) -> (Kind, usize) {
     let len = run(text, is_part);
     let own = &text[..len];
@@ -245,7 +243,7 @@ fn word(text: &str) -> (Kind, usize) {
     ([Kind::AsciiWord, Kind::Word, Kind::NumberWord][class(own)], len)
 }
 
-/// A number without a sign; `None` for a word that begins with digits.
+/// Scans an unsigned number. Returns `None` for a word that merely starts with digits.
 fn number(text: &str) -> Option<(Kind, usize)> {
     let whole = digits(text);
     let part = |at: usize| match byte(text, at) {
@@ -271,7 +269,7 @@ fn number(text: &str) -> Option<(Kind, usize)> {
     Some(end.take().map_or((Kind::Unsigned, whole), |end| (Kind::Float, end)))
 }
 
-/// Where a number with an exponent ends whose digits end at `at`.
+/// Returns the end of the exponent that starts at offset `at`, if there is one.
 fn exponent(text: &str, at: usize) -> Option<usize> {
     let sign = usize::from(matches!(byte(text, at + 1), b'+' | b'-'));
     let first = at + 1 + sign;
@@ -282,7 +280,7 @@ fn exponent(text: &str, at: usize) -> Option<usize> {
 fn signed(text: &str) -> Option<(Kind, usize)> {
     let (kind, len) = number(&text[1..]).or_else(|| match digits(&text[1..]) {
         0 => None,
-        // Letters behind it are a word of their own.
+        // Letters after a signed integer form a separate word.
         len => Some((Kind::Unsigned, len)),
     })?;
     match kind {
@@ -292,7 +290,7 @@ fn signed(text: &str) -> Option<(Kind, usize)> {
     }
 }
 
-/// Where a word with hyphens ends whose first part ends at `len`: each part has a letter.
+/// Returns the end of a hyphenated word whose first part ends at `len`. Every part must contain a letter.
 fn hyphenated(text: &str, len: usize) -> usize {
     let has_letter = |part: &str| part.contains(is_letter);
     let mut end = len;
@@ -310,7 +308,8 @@ fn is_of_label(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '-' | '_')
 }
 
-/// Length of the host that a text begins with, and of its port. Its last part has letters only, at least two.
+/// Returns the length of the host name and optional port at the start of `text`. The last label must consist of at least two
+/// letters.
 fn host(text: &str) -> Option<usize> {
     let (mut at, mut end) = (0, None);
     loop {
@@ -344,12 +343,12 @@ fn email(text: &str) -> Option<usize> {
     host(&text[name + 1..]).map(|len| name + 1 + len)
 }
 
-/// As RFC 3986 has it.
+/// Whether RFC 3986 allows the character in a URL.
 fn is_of_url(c: char) -> bool {
     c.is_ascii_graphic() && !matches!(c, '"' | '<' | '>' | '\\' | '^' | '`' | '{' | '|' | '}')
 }
 
-/// Where a path ends whose first word ends at `head`; `None` when there is no path.
+/// Returns the end of a file path whose first word ends at `head`, or `None` if there is no path.
 fn path(text: &str, head: usize) -> Option<usize> {
     let is_name = |at: usize| byte(text, at).is_ascii_alphanumeric() || byte(text, at) == b'_';
     let first = match &text[..head] {
@@ -387,7 +386,7 @@ fn entity(text: &str) -> Option<usize> {
     (len > 0 && byte(text, start + len) == b';').then_some(start + len + 1)
 }
 
-/// A tag, a comment, or what begins with `<?x` or `<!d`.
+/// Returns the length of an XML tag, comment, or declaration starting with `<?x` or `<!d`.
 fn tag(text: &str) -> Option<usize> {
     if let Some(comment) = text.strip_prefix("<!--") {
         return comment.find("-->").map(|at| 4 + at + 3);
@@ -427,7 +426,7 @@ mod tests {
         shown.collect::<Vec<_>>().join("|")
     }
 
-    /// As PostgreSQL 15 answers `ts_parse`.
+    /// The expected results come from `ts_parse` in PostgreSQL 15.
     #[test]
     fn texts_are_cut_as_postgresql_cuts_them() {
         for (text, expected) in [

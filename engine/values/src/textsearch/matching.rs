@@ -1,30 +1,30 @@
-//! Whether a document has what a query asks for.
+//! Matches a tsquery against a tsvector.
 //!
-//! Within a phrase it matters where words stand. There a part of the query comes to the places where what it asks for ends, or, for
-//! a NOT, to the places where it does not.
+//! Inside a phrase, word positions matter. There, each subquery evaluates to the positions where its matches end or, for a NOT, to
+//! the complement of those positions.
 
 use super::query::{Node, TsQuery, Word};
 use super::vector::{Lexeme, Place, TsVector};
 
-/// What is known of a word that is looked for.
+/// The result of looking up a query word in a document.
 pub(super) enum Found {
     No,
-    /// It is there, but nobody knows where.
+    /// The word occurs, but its positions are unknown or were not requested.
     Somewhere,
-    /// It is there, at these places if they were asked for.
+    /// The word occurs at these positions.
     At(Vec<u16>),
 }
 
-/// Looks a word up; its places only if that is true.
+/// A function that looks up a query word. It returns positions only if the flag is true.
 pub(super) type LookUp<'d> = dyn Fn(&Word, bool) -> Found + 'd;
 
-/// Where a part of a phrase is.
+/// The positions at which a subquery of a phrase matches, like PostgreSQL's `ExecPhraseData`.
 struct Places {
-    /// Where it ends, in order.
+    /// The end positions of the matches, in ascending order.
     ends: Vec<u16>,
-    /// It is everywhere else.
+    /// Whether the set is negated: the subquery matches at every position except `ends`.
     elsewhere: bool,
-    /// So many words come before the last one.
+    /// The number of positions that a match spans before its last word.
     width: u16,
 }
 
@@ -35,7 +35,7 @@ enum Within {
 }
 
 impl TsQuery {
-    /// `vector @@ query`.
+    /// Implements `vector @@ query`.
     #[must_use]
     pub fn matches(&self, vector: &TsVector) -> bool {
         self.root.as_ref().is_some_and(|root| holds(root, &|word, wants| vector.look_up(word, wants)))
@@ -43,7 +43,7 @@ impl TsQuery {
 }
 
 impl TsVector {
-    /// The lexemes that a word of a query means.
+    /// Returns the lexemes that match a query word, either exactly or by prefix.
     pub(super) fn meant(&self, word: &Word) -> &[Lexeme] {
         match word.prefix {
             true => self.starting_with(&word.text),
@@ -54,7 +54,7 @@ impl TsVector {
     fn look_up(&self, word: &Word, wants_places: bool) -> Found {
         let meant = self.meant(word);
         let counts = |place: &&Place| word.weights == 0 || word.weights & 1 << place.weight() != 0;
-        // A vector without places has no weights either: any would do.
+        // A stripped lexeme has no weights, so it satisfies any weight restriction.
         let is_bare = meant.iter().any(|lexeme| lexeme.places.is_empty());
         if !wants_places {
             let has = |lexeme: &Lexeme| word.weights == 0 || lexeme.places.iter().any(|place| counts(&place));
@@ -74,14 +74,14 @@ impl TsVector {
     }
 }
 
-/// Whether something holds for what words come to.
+/// Evaluates a query, using `look_up` to find its words.
 pub(super) fn holds(node: &Node, look_up: &LookUp<'_>) -> bool {
     match node {
         Node::Word(word) => !matches!(look_up(word, false), Found::No),
         Node::Not(node) => !holds(node, look_up),
         Node::All(parts) => parts.iter().all(|part| holds(part, look_up)),
         Node::Any(parts) => parts.iter().any(|part| holds(part, look_up)),
-        // Without places nobody can tell, which is no match.
+        // A phrase cannot be verified without positions, so that counts as no match.
         Node::Phrase(_) => matches!(places(node, look_up), Within::Yes(_)),
     }
 }
@@ -119,7 +119,7 @@ fn places(node: &Node, look_up: &LookUp<'_>) -> Within {
     }
 }
 
-/// Both at one place, or one so many words behind the other.
+/// Combines two operands of AND, which must match at the same position, or of a phrase operator, which must be `distance` apart.
 fn both(left: Within, right: Within, distance: Option<u16>) -> Within {
     let (left, right) = match (left, right) {
         (Within::No, _) | (_, Within::No) => return Within::No,
@@ -141,7 +141,7 @@ fn both(left: Within, right: Within, distance: Option<u16>) -> Within {
     }
 }
 
-/// One of both.
+/// Combines two operands of OR inside a phrase.
 fn either(left: Within, right: Within) -> Within {
     let (left, right) = match (left, right) {
         (Within::Maybe, _) | (_, Within::Maybe) => return Within::Maybe,
@@ -157,13 +157,13 @@ fn either(left: Within, right: Within) -> Within {
     }
 }
 
-/// How far each must be moved for both to begin where the longer one begins.
+/// Returns the shifts that align the starts of two operands, and the width of the wider one.
 fn aligned(left: &Places, right: &Places) -> ((u16, u16), u16) {
     let width = left.width.max(right.width);
     ((width - left.width, width - right.width), width)
 }
 
-/// The places of two that `keeps`, which is told where each is.
+/// Merges two shifted position lists. `keeps` decides on each position from whether it is in the left and in the right list.
 fn merged(
     left: &Places,
     right: &Places,
@@ -188,7 +188,7 @@ impl Places {
         if self.ends.is_empty() && !self.elsewhere { Within::No } else { Within::Yes(self) }
     }
 
-    /// Everywhere but there.
+    /// Returns the complement: a match at every position except these.
     fn but_there(self) -> Within {
         Within::Yes(Places { elsewhere: true, ..self })
     }
@@ -198,7 +198,7 @@ impl Places {
 mod tests {
     use super::*;
 
-    /// As PostgreSQL 15 answers.
+    /// The expected results come from PostgreSQL 15.
     #[test]
     fn phrases_look_at_places() {
         for (vector, query, expected) in [

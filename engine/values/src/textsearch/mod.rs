@@ -1,13 +1,13 @@
-//! Text search: what a document and a query for it are made of, and how they are compared.
+//! Full-text search: the tsvector and tsquery types, parsing, matching and ranking.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `lexer` | text becomes tokens |
-//! | `configuration` | tokens become lexemes: by language, without stop words |
-//! | `vector` | `tsvector`, a document's lexemes |
-//! | `query`, `reading` | `tsquery`, and the ways to write one |
-//! | `rewrite` | a query with a part replaced |
-//! | `matching`, `rank`, `headline` | whether, how well and where a document answers |
+//! | `lexer` | splitting text into tokens |
+//! | `configuration` | normalizing tokens to lexemes, with stemming and stop words |
+//! | `vector` | `tsvector`, the lexemes of a document |
+//! | `query`, `reading` | `tsquery` and its parsers |
+//! | `rewrite` | `ts_rewrite` |
+//! | `matching`, `rank`, `headline` | `@@`, `ts_rank` and `ts_headline` |
 
 mod configuration;
 mod headline;

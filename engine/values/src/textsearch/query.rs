@@ -1,4 +1,4 @@
-//! `tsquery`: lexemes and how they belong together.
+//! The `tsquery` type: lexemes combined by Boolean and phrase operators.
 
 use std::cmp::Ordering;
 
@@ -8,54 +8,53 @@ use super::reading;
 use super::vector::{PLACE_MAX, write_word};
 use crate::{SqlError, SqlResult};
 
-/// Nodes within each other, at most.
+/// The maximum nesting depth of a query tree.
 pub(super) const DEPTH_MAX: usize = 1000;
 
-/// A lexeme that is looked for.
+/// A tsquery operand: a lexeme with optional weight and prefix restrictions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Word {
-    /// The lexeme.
     pub text: Box<str>,
-    /// A bit for each weight that counts, `D` the lowest; 0 for all.
+    /// A bitmask of the accepted weights, with `D` as the lowest bit. Zero accepts any weight.
     pub weights: u8,
-    /// Any lexeme that begins so.
+    /// Whether the operand matches any lexeme with this prefix (`:*`).
     pub prefix: bool,
 }
 
-/// What a document must have.
+/// A node of a tsquery tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Node {
-    /// This lexeme.
+    /// A single lexeme.
     Word(Word),
-    /// Not that.
+    /// The NOT operator, `!`.
     Not(Box<Node>),
-    /// All of two or more.
+    /// The AND (`&`) of two or more nodes.
     All(Vec<Node>),
-    /// One of two or more.
+    /// The OR (`|`) of two or more nodes.
     Any(Vec<Node>),
-    /// Two or more, each so many words behind the one before; 0 for the first.
+    /// A phrase (`<->`, `<N>`) of two or more nodes, each with its distance from the previous one. The first distance is 0.
     Phrase(Vec<(u16, Node)>),
 }
 
-/// See the module. An empty one matches nothing.
+/// A `tsquery` value. An empty query matches nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TsQuery {
-    /// `None` for one that is empty.
+    /// The root of the tree, or `None` for an empty query.
     pub root: Option<Node>,
 }
 
-/// How much parentheses are needed, as PostgreSQL counts it.
+/// The operator precedences, as in PostgreSQL, which decide where output needs parentheses.
 const ANY: u8 = 1;
 const ALL: u8 = 2;
 const PHRASE: u8 = 3;
 const NOT: u8 = 4;
 
-/// Of nodes in the binary form.
+/// The item type codes in the binary format.
 const OPERAND: u8 = 1;
 const OPERATOR: u8 = 2;
 
 impl Node {
-    /// Both, or all of what they are.
+    /// Combines two nodes with AND, flattening nested ANDs.
     pub(crate) fn all(left: Node, right: Node) -> Node {
         Node::All(joined(left, right, |node| match node {
             Node::All(parts) => Ok(parts),
@@ -63,7 +62,7 @@ impl Node {
         }))
     }
 
-    /// One of both.
+    /// Combines two nodes with OR, flattening nested ORs.
     pub(crate) fn any(left: Node, right: Node) -> Node {
         Node::Any(joined(left, right, |node| match node {
             Node::Any(parts) => Ok(parts),
@@ -71,7 +70,7 @@ impl Node {
         }))
     }
 
-    /// One so many words behind the other.
+    /// Combines two nodes into a phrase in which `right` follows `left` at `distance`.
     pub(crate) fn phrase(left: Node, distance: u16, right: Node) -> Node {
         match left {
             Node::Phrase(mut parts) => {
@@ -82,7 +81,7 @@ impl Node {
         }
     }
 
-    /// Those directly within it.
+    /// Returns the direct children of the node.
     fn parts(&self) -> Vec<&Node> {
         match self {
             Node::Word(_) => Vec::new(),
@@ -92,7 +91,7 @@ impl Node {
         }
     }
 
-    /// Calls `f` with each of its words.
+    /// Calls `f` for each operand in the tree.
     pub fn words<'n>(&'n self, f: &mut dyn FnMut(&'n Word)) {
         match self {
             Node::Word(word) => f(word),
@@ -100,7 +99,7 @@ impl Node {
         }
     }
 
-    /// Words and operators between them.
+    /// Counts the operands and operators, like `numnode`.
     #[must_use]
     pub fn count(&self) -> usize {
         let parts = self.parts();
@@ -151,7 +150,7 @@ impl Node {
         }
     }
 
-    /// Operators stand before their operands, the right one first.
+    /// Appends the node in prefix order, with the right operand before the left.
     fn encode(&self, out: &mut BytesMut) {
         let operator = |code: u8, distance: Option<u16>, out: &mut BytesMut| {
             out.put_slice(&[OPERATOR, code]);
@@ -186,7 +185,7 @@ impl Node {
     }
 }
 
-/// The parts of two nodes that belong together in the same way.
+/// Concatenates the operands of two nodes, flattening each node that `open` accepts.
 fn joined(left: Node, right: Node, open: fn(Node) -> Result<Vec<Node>, Node>) -> Vec<Node> {
     let mut parts = open(left).unwrap_or_else(|other| vec![other]);
     parts.extend(open(right).unwrap_or_else(|other| vec![other]));
@@ -208,10 +207,10 @@ impl Word {
 }
 
 impl TsQuery {
-    /// One that is not deeper than others may be.
+    /// Creates a query, checking the depth limit.
     ///
     /// # Errors
-    /// 54001 for one that is.
+    /// 54001 if the tree is nested too deeply.
     pub fn new(root: Option<Node>) -> SqlResult<TsQuery> {
         match &root {
             Some(node) if node.depth() > DEPTH_MAX => Err(too_deep()),
@@ -219,24 +218,24 @@ impl TsQuery {
         }
     }
 
-    /// Reads its text form, with lexemes as they are.
+    /// Parses a tsquery literal without normalizing its lexemes.
     ///
     /// # Errors
-    /// 42601 for what is none.
+    /// 42601 for invalid syntax.
     pub fn parse(text: &str) -> SqlResult<TsQuery> {
         reading::operators(text, &mut |word, weights, prefix| {
             Ok(reading::Part::Node(Node::Word(Word { text: word.into(), weights, prefix })))
         })
     }
 
-    /// Its text form.
+    /// Appends the text form of the query.
     pub fn write(&self, out: &mut String) {
         if let Some(root) = &self.root {
             root.write(0, out);
         }
     }
 
-    /// PostgreSQL's binary form, in which it is also stored.
+    /// Appends PostgreSQL's binary form, which is also the storage format.
     pub fn encode(&self, out: &mut BytesMut) {
         out.put_u32(self.root.as_ref().map_or(0, Node::count) as u32);
         if let Some(root) = &self.root {
@@ -244,7 +243,7 @@ impl TsQuery {
         }
     }
 
-    /// Reads that; `None` for what is none.
+    /// Decodes the binary form. Returns `None` for invalid input.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<TsQuery> {
         let (count, mut rest) = bytes.split_first_chunk()?;
@@ -252,7 +251,7 @@ impl TsQuery {
         for _ in 0..u32::from_be_bytes(*count) {
             items.push(Item::take(&mut rest)?);
         }
-        // From the end operands come before their operators, the left one last.
+        // Read in reverse, operands precede their operator, and the left operand comes first.
         let mut nodes: Vec<(usize, Node)> = Vec::new();
         for item in items.into_iter().rev() {
             let (below, node) = match item {
@@ -260,7 +259,7 @@ impl TsQuery {
                 Item::Not => nodes.pop().map(|(depth, node)| (depth, Node::Not(Box::new(node))))?,
                 Item::Pair(make, distance) => {
                     let ((right_depth, right), (left_depth, left)) = (nodes.pop()?, nodes.pop()?);
-                    // A chain grows by its left side and becomes no deeper.
+                    // A left operand with the same operator is flattened, so it adds no depth.
                     let is_chain = std::mem::discriminant(&left)
                         == std::mem::discriminant(&make(Node::Any(Vec::new()), 0, Node::Any(Vec::new())));
                     (right_depth.max(left_depth - usize::from(is_chain)), make(left, distance, right))
@@ -278,7 +277,7 @@ impl TsQuery {
         TsQuery::new(root).ok()
     }
 
-    /// Bytes that tell its order among others: the smaller ones come first.
+    /// Returns a sort key, in which queries with fewer nodes come first.
     #[must_use]
     pub fn order(&self) -> Vec<u8> {
         let mut out = BytesMut::new();
@@ -286,14 +285,14 @@ impl TsQuery {
         out.to_vec()
     }
 
-    /// The order among queries.
+    /// Compares two queries by their sort keys.
     #[must_use]
     pub fn compare(&self, other: &TsQuery) -> Ordering {
         self.order().cmp(&other.order())
     }
 }
 
-/// What the binary form is made of.
+/// An operand or operator in the binary format.
 enum Item {
     Word(Word),
     Not,
@@ -323,7 +322,7 @@ impl Item {
 }
 
 pub(super) fn too_deep() -> SqlError {
-    SqlError::new("54001", "a tsquery has too many parentheses or NOTs within each other")
+    SqlError::new("54001", "tsquery has too many nested parentheses or NOT operators")
 }
 
 #[cfg(test)]
@@ -338,7 +337,7 @@ mod tests {
         out
     }
 
-    /// As PostgreSQL 15 answers.
+    /// The expected results come from PostgreSQL 15.
     #[test]
     fn queries_read_and_write_as_in_postgresql() {
         for (text, expected) in [

@@ -1,16 +1,16 @@
-//! How well a document answers a query (`ts_rank`, `ts_rank_cd`), by PostgreSQL's formulas.
+//! Relevance ranking (`ts_rank`, `ts_rank_cd`), using PostgreSQL's formulas.
 
 use super::matching::{Found, holds};
 use super::query::{Node, TsQuery, Word};
 use super::vector::{Lexeme, PLACE_MAX, Place, TsVector};
 
-/// What places of the weights D, C, B and A are worth.
+/// The default values of the weights D, C, B and A.
 pub const WEIGHTS: [f32; 4] = [0.1, 0.2, 0.4, 1.0];
 
-/// What nothing in common is worth where something is to be greater than 0.
+/// The tiny positive rank used when no pair of query words contributes a score.
 const LEAST: f32 = 1e-20;
 
-/// By what a rank is divided: bits of the last argument.
+/// The bits of the normalization argument, which select what the rank is divided by.
 mod norm {
     pub(super) const LOG_LENGTH: i32 = 1;
     pub(super) const LENGTH: i32 = 2;
@@ -20,12 +20,12 @@ mod norm {
     pub(super) const ITSELF: i32 = 32;
 }
 
-/// The places of a lexeme; one that has none counts as standing at a place that is nowhere.
+/// Returns the positions of a lexeme. A stripped lexeme gets the single placeholder position `nowhere`.
 fn places(lexeme: &Lexeme, nowhere: Place) -> Vec<Place> {
     if lexeme.places.is_empty() { vec![nowhere] } else { lexeme.places.clone() }
 }
 
-/// The words of a query, each once, in their order.
+/// Returns the distinct words of a query, sorted bytewise.
 fn words(root: &Node) -> Vec<&Word> {
     let mut words = Vec::new();
     root.words(&mut |word| words.push(word));
@@ -34,7 +34,7 @@ fn words(root: &Node) -> Vec<&Word> {
     words
 }
 
-/// By how often words stand there, the heaviest place first.
+/// Ranks by how often the query words occur, counting the highest-weighted position first (`calc_rank_or`).
 fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
     let mut rank = 0.0_f32;
     for lexeme in words.iter().flat_map(|word| vector.meant(word)) {
@@ -47,13 +47,13 @@ fn by_places(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
             }
         }
         let rest = f64::from(best + sum - best / ((best_at + 1) * (best_at + 1)) as f32);
-        // The sum of all 1/n².
+        // The divisor is the sum of 1/n² over all n.
         rank = (f64::from(rank) + rest / 1.644_934_066_85) as f32;
     }
     if words.is_empty() { rank } else { rank / words.len() as f32 }
 }
 
-/// By how near words stand to each other.
+/// Ranks by how close the query words are to each other (`calc_rank_and`).
 fn by_nearness(weights: &[f32; 4], vector: &TsVector, words: &[&Word]) -> f32 {
     if words.len() < 2 {
         return by_places(weights, vector, words);
@@ -94,12 +94,12 @@ fn nearness(distance: u16) -> f32 {
     (1.0 / (1.005 + 0.05 * f64::from(f32::from(distance) / 1.5 - 2.0).exp())) as f32
 }
 
-/// Words of a document, as far as places tell.
+/// Returns the document length in words, as far as the stored positions show it.
 fn length(vector: &TsVector) -> f64 {
     vector.lexemes().iter().map(|lexeme| lexeme.places.len().max(1)).sum::<usize>() as f64
 }
 
-/// `ts_rank`.
+/// Implements `ts_rank`. `by` is the normalization bitmask.
 #[must_use]
 pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> f32 {
     let Some(root) = query.root.as_ref().filter(|_| !vector.lexemes().is_empty()) else { return 0.0 };
@@ -124,16 +124,17 @@ pub fn rank(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> 
     if by & norm::ITSELF != 0 { rank / (rank + 1.0) } else { rank }
 }
 
-/// A place of words that are asked for.
+/// An occurrence in the document of a lexeme that matches the query.
 pub(super) struct Spot {
     pub(super) place: Place,
-    /// Which of the lexemes.
+    /// An identifier of the lexeme, used to merge duplicate occurrences.
     pub(super) lexeme: usize,
-    /// Which words of the query it answers.
+    /// The indexes of the query words that the occurrence matches.
     pub(super) words: Vec<usize>,
 }
 
-/// Spots that answer a query, and no fewer would: the first, the last, and where to look for the next.
+/// Finds the next cover, a minimal range of occurrences that satisfies the query. Returns its first and last index, and where to
+/// resume the search.
 fn cover(root: &Node, words: &[&Word], spots: &[Spot], from: usize) -> Option<(usize, usize, usize)> {
     let mut from = from;
     loop {
@@ -146,7 +147,7 @@ fn cover(root: &Node, words: &[&Word], spots: &[Spot], from: usize) -> Option<(u
     }
 }
 
-/// The spot with which those before it, and itself, answer the query.
+/// Adds occurrences in the given order until they satisfy the query, and returns the index of the last one added.
 pub(super) fn grown(
     root: &Node,
     words: &[&Word],
@@ -178,7 +179,7 @@ pub(super) fn grown(
     None
 }
 
-/// The places of what is asked for, in order.
+/// Returns the occurrences of the query words, sorted by position.
 fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Spot> {
     let mut spots: Vec<Spot> = Vec::new();
     for (n, word) in words.iter().enumerate() {
@@ -200,7 +201,7 @@ fn spots(vector: &TsVector, words: &[&Word]) -> Vec<Spot> {
     spots
 }
 
-/// `ts_rank_cd`: by how short the stretches are that answer the query.
+/// Implements `ts_rank_cd`, the cover density ranking, in which shorter covers score higher.
 #[must_use]
 pub fn rank_by_covers(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by: i32) -> f32 {
     let Some(root) = &query.root else { return 0.0 };
@@ -214,7 +215,7 @@ pub fn rank_by_covers(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by
         let count = last - first;
         let sum: f64 = spots[first..=last].iter().map(worth).sum();
         let (start, end) = (spots[first].place.at(), spots[last].place.at());
-        // Behind the last place that is counted nobody knows how many words come between.
+        // Positions are capped at the maximum, so beyond it the number of words in between is unknown.
         let between = usize::from(end - start).checked_sub(count).unwrap_or(count / 2);
         rank += (count + 1) as f64 / sum / (1 + between) as f64;
         let middle = f64::from(u32::from(start) + u32::from(end)) / 2.0;
@@ -243,7 +244,7 @@ pub fn rank_by_covers(weights: &[f32; 4], vector: &TsVector, query: &TsQuery, by
 mod tests {
     use super::*;
 
-    /// As PostgreSQL 15 answers.
+    /// The expected results come from PostgreSQL 15.
     #[test]
     fn ranks_are_those_of_postgresql() {
         let vector = "a:1,5 b:2B c:9A d:3";

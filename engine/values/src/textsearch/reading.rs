@@ -1,5 +1,5 @@
-//! Reading queries: with operators (`tsquery`, `to_tsquery`), without (`plainto_tsquery`, `phraseto_tsquery`), and as people type
-//! them into a search field (`websearch_to_tsquery`).
+//! The tsquery parsers: with operators (`tsquery`, `to_tsquery`), for plain text (`plainto_tsquery`, `phraseto_tsquery`), and for
+//! web search syntax (`websearch_to_tsquery`).
 
 use super::configuration::{Configuration, Indexed};
 use super::lexer::Tokens;
@@ -7,20 +7,20 @@ use super::query::{Node, TsQuery, Word, too_deep};
 use super::vector::{PLACE_MAX, WORD_MAX, read_word};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Parentheses and NOTs within each other, at most.
+/// The maximum nesting depth of parentheses and NOT operators.
 const LEVELS_MAX: usize = 200;
 
-/// A part of a query while stop words are in it.
+/// A subquery during parsing, which tracks removed stop words so that phrase distances stay correct.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Part {
     Node(Node),
-    /// Nothing is left of it, but so many words behind what is before it, or before what is behind it.
+    /// A subquery of only stop words, with the distance that it adds between its neighbors in a phrase.
     Gone(u16),
-    /// Something is, and so many words were left out at its start and at its end.
+    /// A subquery with the number of stop words removed at its start and at its end.
     Cut(u16, Node, u16),
 }
 
-/// How two parts belong together.
+/// The operator that joins two subqueries.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Between {
     All,
@@ -28,11 +28,11 @@ enum Between {
     Phrase(u16),
 }
 
-/// Makes a part of a word, with its weights and whether it is a prefix.
+/// A callback that converts an operand, with its weights and prefix flag, to a subquery.
 type Make<'f> = dyn FnMut(&str, u8, bool) -> SqlResult<Part> + 'f;
 
 impl Part {
-    /// What is left, and how many words were left out at its start and its end.
+    /// Returns the remaining node, with the number of stop words removed at its start and at its end.
     fn open(self) -> (u16, Option<Node>, u16) {
         match self {
             Part::Node(node) => (0, Some(node), 0),
@@ -45,7 +45,7 @@ impl Part {
         if start == 0 && end == 0 { Part::Node(node) } else { Part::Cut(start, node, end) }
     }
 
-    /// Two parts. Where a stop word was left out of a phrase, the distance of its neighbours grows.
+    /// Joins two subqueries. A stop word removed from a phrase increases the distance between its neighbors.
     fn joined(self, between: Between, right: Part) -> Part {
         let sum = |a: u16, b: u16| a.saturating_add(b).min(PLACE_MAX);
         let ((start, left, before), (behind, right, end)) = (self.open(), right.open());
@@ -86,7 +86,7 @@ impl Part {
     }
 }
 
-/// A query with operators; `make` makes parts of its words.
+/// Parses a query with operators. `make` converts each operand to a subquery.
 pub(super) fn operators(text: &str, make: &mut Make<'_>) -> SqlResult<TsQuery> {
     if text.trim().is_empty() {
         return Ok(TsQuery::default());
@@ -209,14 +209,14 @@ impl Reader<'_, '_> {
     }
 }
 
-/// The lexemes of a piece of a query, in one part.
+/// Normalizes `text` into lexemes and joins them with the operator `between`.
 fn lexemes(
     configuration: &Configuration,
     text: &str,
     between: Between,
     (weights, prefix): (u8, bool),
 ) -> Part {
-    // Stop words at the start stand before no word that they belong to.
+    // Leading stop words are dropped, because they have no preceding word to be distant from.
     let (mut whole, mut missing): (Option<Part>, u16) = (None, 0);
     let mut add = |part: Part| {
         whole = Some(match whole.take() {
@@ -241,36 +241,36 @@ fn lexemes(
 }
 
 impl TsQuery {
-    /// `to_tsquery`.
+    /// Implements `to_tsquery`.
     ///
     /// # Errors
-    /// 42601 for what is no query.
+    /// 42601 for invalid syntax.
     pub fn with_operators(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         operators(text, &mut |word, weights, prefix| {
             Ok(lexemes(configuration, word, Between::Phrase(1), (weights, prefix)))
         })
     }
 
-    /// `plainto_tsquery`: all words.
+    /// Implements `plainto_tsquery`, which joins all words with AND.
     ///
     /// # Errors
-    /// None; it is the others' type.
+    /// None. It returns a `Result` to have the same signature as the other parsers.
     pub fn plain(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         lexemes(configuration, text, Between::All, (0, false)).finish()
     }
 
-    /// `phraseto_tsquery`: all words one after the other.
+    /// Implements `phraseto_tsquery`, which joins all words into a phrase.
     ///
     /// # Errors
-    /// None; it is the others' type.
+    /// None. It returns a `Result` to have the same signature as the other parsers.
     pub fn phrase(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         lexemes(configuration, text, Between::Phrase(1), (0, false)).finish()
     }
 
-    /// `websearch_to_tsquery`: words, `"phrases"`, `or`, and `-` for NOT. Nothing is an error.
+    /// Implements `websearch_to_tsquery`: words, `"phrases"`, `or`, and `-` for NOT. It never raises a syntax error.
     ///
     /// # Errors
-    /// 54001 for too many NOTs.
+    /// 54001 for too many NOT operators.
     pub fn web(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         let (mut any, mut all): (Option<Part>, Option<Part>) = (None, None);
         let mut rest = text;
@@ -313,7 +313,7 @@ fn join(left: Option<Part>, between: Between, right: Option<Part>) -> Option<Par
     }
 }
 
-/// What is behind an `or` between two words.
+/// If `text` starts with the keyword `or` and another word follows, returns the text after the keyword.
 fn behind_or(text: &str) -> Option<&str> {
     let word = text.get(..2).filter(|word| word.eq_ignore_ascii_case("or"))?;
     let behind = &text[word.len()..];
@@ -327,7 +327,7 @@ mod tests {
 
     type Read = fn(&Configuration, &str) -> SqlResult<TsQuery>;
 
-    /// As PostgreSQL 15 answers.
+    /// The expected results come from PostgreSQL 15.
     #[test]
     fn queries_are_read_as_postgresql_reads_them() {
         let shown = |read: Read, of: &str, text: &str| {

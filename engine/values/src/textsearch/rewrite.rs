@@ -1,7 +1,7 @@
-//! `ts_rewrite`: a query with another one in the place of a part.
+//! `ts_rewrite`: replaces a subquery of a tsquery with another query.
 //!
-//! The operands of `&` and `|` are sorted, so that a part is found in whichever order it was written. The order is PostgreSQL's, by
-//! checksums of the words, because the result shows it.
+//! The operands of `&` and `|` are sorted, so that a subquery matches regardless of operand order. The sort uses PostgreSQL's
+//! order, by word checksum, because the order is visible in the result.
 
 use std::cmp::Ordering;
 
@@ -9,7 +9,7 @@ use super::query::{DEPTH_MAX, too_deep};
 use super::{Node, TsQuery, Word};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Words and operators that rewriting may add to a query.
+/// The maximum number of operands and operators that a rewrite may add to a query.
 const ADDED_MAX: usize = 1 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,23 +20,23 @@ enum Operator {
     Phrase,
 }
 
-/// A node with its operands from the right to the left; a phrase has two, and a distance.
+/// A query node in sortable form, with its operands from right to left. A phrase has two operands and a distance.
 #[derive(Debug, Clone)]
 enum Tree {
     Word(i32, Word),
     Operation(Operator, u16, Vec<Tree>),
-    /// What was put in the place of a part; it is not searched again.
+    /// A substituted subquery, which is not searched again.
     Put(Node),
 }
 
-/// CRC-32 as PostgreSQL has always had it for words: the table of the reflected one, used from the other end.
+/// Computes PostgreSQL's legacy CRC-32 of a word, which uses the reflected table with the non-reflected algorithm.
 fn checksum(word: &str) -> i32 {
     let entry = |n: u32| (0..8).fold(n, |n, _| if n & 1 == 0 { n >> 1 } else { n >> 1 ^ 0xedb8_8320 });
     !word.bytes().fold(u32::MAX, |crc, byte| entry(crc >> 24 ^ u32::from(byte)) ^ crc << 8) as i32
 }
 
 impl Tree {
-    /// The sorted form of a node that is so deep in its query.
+    /// Converts a node at nesting level `depth` to its sorted form.
     fn of(node: &Node, depth: usize) -> SqlResult<Tree> {
         let below = depth + if let Node::Phrase(parts) = node { parts.len() } else { 1 };
         if below > 2 * DEPTH_MAX {
@@ -92,7 +92,7 @@ impl Tree {
             Tree::Operation(operator, distance, operands) => (operator, distance, operands),
         };
         let mut nodes: Vec<Node> = operands.into_iter().filter_map(Tree::into_node).collect();
-        // PostgreSQL pairs the first two, and puts the others in front of them.
+        // PostgreSQL pairs the first two operands and puts the others before them.
         if let [first, second, ..] = &mut nodes[..] {
             std::mem::swap(first, second);
             nodes.rotate_left(2);
@@ -109,9 +109,9 @@ impl Tree {
 
 struct Rule<'q> {
     target: Tree,
-    /// As it was given, and sorted; `None` where the target is taken away.
+    /// The substitute in its original and its sorted form, or `None` if the target is just removed.
     substitute: Option<(&'q Node, Tree)>,
-    /// How often it may still be put in.
+    /// The number of substitutions still allowed before the query is too large.
     times_left: usize,
 }
 
@@ -147,7 +147,7 @@ impl Rule<'_> {
         })
     }
 
-    /// The other operands, where some of them make up the target.
+    /// If a subset of `operands` forms the target, returns the remaining operands.
     fn beside_target(&self, operator: Operator, operands: &[Tree]) -> Option<Vec<Tree>> {
         let Tree::Operation(own, _, wanted) = &self.target else { return None };
         if *own != operator || wanted.len() >= operands.len() {
@@ -162,7 +162,7 @@ impl Rule<'_> {
 }
 
 impl TsQuery {
-    /// With `substitute` wherever it has `target`.
+    /// Returns the query with every occurrence of `target` replaced by `substitute`.
     pub(crate) fn rewritten(&self, target: &TsQuery, substitute: &TsQuery) -> SqlResult<TsQuery> {
         let (Some(root), Some(target)) = (&self.root, &target.root) else { return Ok(self.clone()) };
         let substitute = substitute.root.as_ref();
@@ -174,7 +174,7 @@ impl TsQuery {
         TsQuery::new(rule.apply(Tree::of(root, 0)?)?.and_then(Tree::into_node))
     }
 
-    /// In the order in which it is searched.
+    /// Returns the query with its operands in the sort order that rewriting uses.
     pub(crate) fn sorted(&self) -> SqlResult<TsQuery> {
         TsQuery::new(self.root.as_ref().map(|root| Tree::of(root, 0)).transpose()?.and_then(Tree::into_node))
     }

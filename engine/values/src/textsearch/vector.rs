@@ -1,4 +1,4 @@
-//! `tsvector`: the lexemes of a document in order, each with the places where it stands.
+//! The `tsvector` type: the sorted lexemes of a document, each with its positions.
 
 use std::cmp::Ordering;
 
@@ -8,59 +8,58 @@ use super::configuration::{Configuration, Indexed};
 use super::lexer::Tokens;
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// Words of a document are counted up to here; later ones all have this place.
+/// The maximum word position. All later words get this position.
 pub(super) const PLACE_MAX: u16 = (1 << 14) - 1;
-/// A lexeme has at most so many places; later ones are left out.
+/// The maximum number of positions per lexeme. Later positions are dropped.
 const PLACES_MAX: usize = 256;
-/// Bytes of a lexeme, and of all of a vector's, at most.
+/// The maximum size of a lexeme in bytes. `WORDS_MAX` limits the total for a tsvector.
 pub(super) const WORD_MAX: usize = 2046;
 const WORDS_MAX: usize = (1 << 20) - 1;
 
-/// Where a lexeme stands and what that place weighs, from 0 (`D`) to 3 (`A`); as PostgreSQL packs both.
+/// A lexeme position and its weight, from 0 (`D`) to 3 (`A`), packed like PostgreSQL's `WordEntryPos`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Place(u16);
 
 impl Place {
-    /// The n-th word, from 1, of this weight.
+    /// Creates a position from a 1-based word number, capped at the maximum, and a weight.
     #[must_use]
     pub fn new(at: usize, weight: u8) -> Place {
         let at = u16::try_from(at).unwrap_or(PLACE_MAX).min(PLACE_MAX);
         Place(u16::from(weight) << 14 | at)
     }
 
-    /// The n-th word.
+    /// Returns the 1-based word position.
     #[must_use]
     pub fn at(self) -> u16 {
         self.0 & PLACE_MAX
     }
 
-    /// From 0 to 3.
+    /// Returns the weight, from 0 (`D`) to 3 (`A`).
     #[must_use]
     pub fn weight(self) -> u8 {
         (self.0 >> 14) as u8
     }
 }
 
-/// A word as it is looked for.
+/// A normalized word of a tsvector, with its positions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lexeme {
-    /// The word.
     pub word: Box<str>,
-    /// Where it stands, in order; nowhere in a vector that was stripped.
+    /// The positions in ascending order. Empty in a stripped tsvector.
     pub places: Vec<Place>,
 }
 
-/// See the module. Its lexemes are in the order of their bytes, each once.
+/// A `tsvector` value. Its lexemes are unique and sorted bytewise.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TsVector {
     lexemes: Vec<Lexeme>,
 }
 
 impl TsVector {
-    /// Of lexemes in any order, some perhaps more than once.
+    /// Creates a tsvector from lexemes in any order, merging duplicates.
     ///
     /// # Errors
-    /// 54000 when they are too many or too long.
+    /// 54000 if a lexeme or the whole vector is too long.
     pub fn new(mut lexemes: Vec<Lexeme>) -> SqlResult<TsVector> {
         lexemes.sort_by(|a, b| a.word.as_bytes().cmp(b.word.as_bytes()));
         let mut merged: Vec<Lexeme> = Vec::with_capacity(lexemes.len());
@@ -72,7 +71,7 @@ impl TsVector {
         }
         let mut bytes = 0;
         for lexeme in &mut merged {
-            // Of several weights at one place the greatest counts.
+            // If a position occurs with several weights, the highest wins.
             lexeme.places.sort_by_key(|place| (place.at(), 3 - place.weight()));
             lexeme.places.dedup_by_key(|place| place.at());
             lexeme.places.truncate(PLACES_MAX);
@@ -89,7 +88,7 @@ impl TsVector {
         Ok(TsVector { lexemes: merged })
     }
 
-    /// The lexemes of a document, `offset` words behind its start.
+    /// Parses a document and appends its lexemes to `out`. Positions continue from `offset`, which is advanced.
     pub fn words_of(
         configuration: &Configuration,
         document: &str,
@@ -110,27 +109,27 @@ impl TsVector {
         }
     }
 
-    /// Bytes that it holds, about.
+    /// Returns the approximate memory usage in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         let of = |lexeme: &Lexeme| size_of::<Lexeme>() + lexeme.word.len() + 2 * lexeme.places.len();
         self.lexemes.iter().map(of).sum()
     }
 
-    /// The lexemes, in the order of their bytes.
+    /// Returns the lexemes, sorted bytewise.
     #[must_use]
     pub fn lexemes(&self) -> &[Lexeme] {
         &self.lexemes
     }
 
-    /// A lexeme by its word.
+    /// Looks up a lexeme by its text.
     #[must_use]
     pub fn find(&self, word: &str) -> Option<&Lexeme> {
         let at = self.lexemes.binary_search_by(|lexeme| lexeme.word.as_bytes().cmp(word.as_bytes())).ok()?;
         self.lexemes.get(at)
     }
 
-    /// Those that begin with a word.
+    /// Returns the lexemes that have the prefix `start`.
     #[must_use]
     pub fn starting_with(&self, start: &str) -> &[Lexeme] {
         let from = self.lexemes.partition_point(|lexeme| lexeme.word.as_bytes() < start.as_bytes());
@@ -138,10 +137,10 @@ impl TsVector {
         &self.lexemes[from..from + count]
     }
 
-    /// Reads its text form.
+    /// Parses a tsvector literal.
     ///
     /// # Errors
-    /// 42601 for what is none.
+    /// 42601 for invalid syntax.
     pub fn parse(text: &str) -> SqlResult<TsVector> {
         let mut lexemes = Vec::new();
         let mut rest = text.trim_start();
@@ -168,7 +167,7 @@ impl TsVector {
         TsVector::new(lexemes)
     }
 
-    /// Its text form.
+    /// Appends the text form of the tsvector.
     pub fn write(&self, out: &mut String) {
         for (n, lexeme) in self.lexemes.iter().enumerate() {
             if n > 0 {
@@ -183,7 +182,7 @@ impl TsVector {
         }
     }
 
-    /// PostgreSQL's binary form, in which it is also stored.
+    /// Appends PostgreSQL's binary form, which is also the storage format.
     pub fn encode(&self, out: &mut BytesMut) {
         out.put_u32(self.lexemes.len() as u32);
         for lexeme in &self.lexemes {
@@ -194,7 +193,7 @@ impl TsVector {
         }
     }
 
-    /// Reads that; `None` for what is none.
+    /// Decodes the binary form. Returns `None` for invalid input.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<TsVector> {
         let (count, mut rest) = bytes.split_first_chunk()?;
@@ -216,7 +215,7 @@ impl TsVector {
         }
     }
 
-    /// Bytes that tell its order among others: PostgreSQL compares sizes first.
+    /// Returns a sort key. As in PostgreSQL, vectors are compared by size first.
     #[must_use]
     pub fn order(&self) -> Vec<u8> {
         let words = self.lexemes.iter().fold(0, |sum, lexeme| sum + lexeme.bytes(sum));
@@ -236,27 +235,27 @@ impl TsVector {
         out
     }
 
-    /// The order among vectors.
+    /// Compares two vectors by their sort keys.
     #[must_use]
     pub fn compare(&self, other: &TsVector) -> Ordering {
         self.order().cmp(&other.order())
     }
 
-    /// The same with other places.
+    /// Returns a copy in which `places` supplies the positions of each lexeme.
     pub fn with_places(&self, places: impl Fn(&Lexeme) -> Vec<Place>) -> TsVector {
         let change = |lexeme: &Lexeme| Lexeme { word: lexeme.word.clone(), places: places(lexeme) };
         TsVector { lexemes: self.lexemes.iter().map(change).collect() }
     }
 
-    /// The same without some lexemes.
+    /// Returns a copy with only the lexemes for which `keeps` is true.
     pub fn keep(&self, keeps: impl Fn(&Lexeme) -> bool) -> TsVector {
         TsVector { lexemes: self.lexemes.iter().filter(|lexeme| keeps(lexeme)).cloned().collect() }
     }
 
-    /// One document behind the other.
+    /// Implements `tsvector || tsvector`, shifting the positions of `next` to follow this vector's.
     ///
     /// # Errors
-    /// 54000 when that is too long.
+    /// 54000 if the result is too long.
     pub fn followed_by(&self, next: &TsVector) -> SqlResult<TsVector> {
         let last = self.lexemes.iter().flat_map(|lexeme| lexeme.places.last()).map(|place| place.at()).max();
         let offset = usize::from(last.unwrap_or_default());
@@ -267,7 +266,7 @@ impl TsVector {
 }
 
 impl Lexeme {
-    /// Bytes that PostgreSQL has for it behind others.
+    /// Returns the lexeme's size in PostgreSQL's layout, including alignment padding, when `before` bytes precede it.
     fn bytes(&self, before: usize) -> usize {
         let end = before + self.word.len();
         match self.places.len() {
@@ -281,8 +280,8 @@ fn too_long(message: String) -> SqlError {
     SqlError::new(sqlstate::PROGRAM_LIMIT, message)
 }
 
-/// A word in quotes, or up to a blank, a colon or what ends it; a backslash takes the next character as it is. `None` for what is no
-/// word.
+/// Parses a lexeme that is quoted, or that ends at whitespace, a colon or a character accepted by `ends`. A backslash escapes the
+/// next character. Returns `None` for an empty or unterminated lexeme.
 pub(super) fn read_word(text: &str, ends: impl Fn(char) -> bool) -> Option<(String, &str)> {
     let quoted = text.strip_prefix('\'');
     let mut chars = quoted.unwrap_or(text).char_indices().peekable();
@@ -303,7 +302,7 @@ pub(super) fn read_word(text: &str, ends: impl Fn(char) -> bool) -> Option<(Stri
     (quoted.is_none() && !word.is_empty()).then_some((word, ""))
 }
 
-/// A word in quotes.
+/// Appends a lexeme in single quotes, with escaping.
 pub(super) fn write_word(word: &str, out: &mut String) {
     out.push('\'');
     for c in word.chars() {
@@ -315,7 +314,8 @@ pub(super) fn write_word(word: &str, out: &mut String) {
     out.push('\'');
 }
 
-/// `1A,2`: what is behind it. An error is true for a place that is none, false for another fault.
+/// Parses a position list such as `1A,2`, and returns the remaining input. The error is true for position 0, and false for a
+/// syntax error.
 fn read_places<'t>(text: &'t str, places: &mut Vec<Place>) -> Result<&'t str, bool> {
     let mut rest = text;
     loop {

@@ -1,4 +1,4 @@
-//! What `interval(3)`, `interval day to hour` and their kin keep of an interval, packed as PostgreSQL packs it.
+//! Interval type modifiers, such as `interval(3)` and `interval day to hour`, packed as in PostgreSQL.
 
 use super::super::unit::Unit;
 use super::{Interval, MONTHS_PER_YEAR};
@@ -10,7 +10,7 @@ const DAY: i32 = 1 << 3;
 const HOUR: i32 = 1 << 10;
 const MINUTE: i32 = 1 << 11;
 const SECOND: i32 = 1 << 12;
-/// No fields are named, so all are kept.
+/// The field mask of an interval type without a field restriction.
 const ALL_FIELDS: i32 = 0x7fff;
 const ALL_DIGITS: i32 = 0xffff;
 
@@ -30,7 +30,7 @@ const NAMES: &[(i32, &str)] = &[
     (MINUTE | SECOND, "minute to second"),
 ];
 
-/// The fields and the digits of a second that a type keeps.
+/// The field restriction and the fractional-second precision of an interval type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IntervalFields {
     mask: i32,
@@ -38,7 +38,7 @@ pub struct IntervalFields {
 }
 
 impl IntervalFields {
-    /// Of a type; everything, unless it has a modifier.
+    /// Unpacks the modifier of an interval type. A type without a modifier has no restriction.
     pub(crate) fn of(ty: SqlType) -> IntervalFields {
         match ty.typmod {
             -1 => IntervalFields { mask: ALL_FIELDS, digits: ALL_DIGITS },
@@ -46,7 +46,7 @@ impl IntervalFields {
         }
     }
 
-    /// The type `interval FIELDS (digits)`; fields are as in `day to second`.
+    /// Returns the type `interval FIELDS (digits)`, where `fields` is text such as `day to second`.
     #[must_use]
     pub fn interval(fields: Option<&str>, digits: Option<u64>) -> SqlType {
         let named = fields.and_then(|fields| NAMES.iter().find(|(_, name)| *name == fields));
@@ -55,14 +55,14 @@ impl IntervalFields {
         SqlType { typmod: (mask << 16) | digits, ..SqlType::INTERVAL }
     }
 
-    /// As it stands behind `interval`.
+    /// Returns the modifier as it is written after `interval` in a type name.
     pub(crate) fn spelled(self) -> String {
         let fields = NAMES.iter().find(|(mask, _)| *mask == self.mask);
         let fields = fields.map(|(_, name)| format!(" {name}")).unwrap_or_default();
         if self.digits == ALL_DIGITS { fields } else { format!("{fields}({})", self.digits) }
     }
 
-    /// What a number without a unit at the end of a text counts.
+    /// Returns the unit of a trailing number that has no explicit unit.
     pub(super) fn last_unit(self) -> Unit {
         let has = |field| self.mask != ALL_FIELDS && self.mask & field != 0;
         match () {
@@ -75,12 +75,12 @@ impl IntervalFields {
         }
     }
 
-    /// True where `1:30` is minutes and seconds.
+    /// Whether the type is `minute to second`, in which case `1:30` means minutes and seconds.
     pub(super) fn is_minute_to_second(self) -> bool {
         self.mask == MINUTE | SECOND
     }
 
-    /// What is left of a value: smaller fields are cut, digits of a second rounded.
+    /// Applies the modifier to a value: truncates the smaller fields and rounds fractional seconds.
     pub(crate) fn fit(self, of: Interval) -> Interval {
         let cut = |micros: i64, unit: i64| micros / unit * unit;
         let mut kept = of;

@@ -1,4 +1,5 @@
-//! Text to intervals: PostgreSQL's own form (`1 day 02:03`, `@ 1 hour ago`), SQL's (`1-2 3 4:05:06`) and ISO 8601's (`P1DT2H`).
+//! Parses intervals in PostgreSQL format (`1 day 02:03`, `@ 1 hour ago`), SQL standard format (`1-2 3 4:05:06`) and ISO 8601
+//! format (`P1DT2H`).
 
 use super::super::token::{self, Kind};
 use super::super::unit::Unit;
@@ -14,7 +15,7 @@ enum Fault {
 
 type Read<T> = Result<T, Fault>;
 
-/// Parses an interval and fits it to the fields of its type.
+/// Parses an interval and applies the type modifier of `ty`.
 pub(crate) fn parse_interval(text: &str, ty: SqlType, style: IntervalStyle) -> SqlResult<Interval> {
     let fields = IntervalFields::of(ty);
     let lower = token::with_signs(&text.trim().to_ascii_lowercase());
@@ -38,7 +39,7 @@ pub(crate) fn parse_interval(text: &str, ty: SqlType, style: IntervalStyle) -> S
     Ok(fields.fit(Interval { months, days: sum.days, micros: sum.micros }))
 }
 
-/// Digits before and behind the point, with the sign of the whole.
+/// A decimal number split into integer and fractional parts, both of which carry its sign.
 #[derive(Debug, Clone, Copy)]
 struct Amount {
     whole: i64,
@@ -46,7 +47,7 @@ struct Amount {
 }
 
 impl Amount {
-    /// Reads `-1.5`; what is left comes with it.
+    /// Parses a number such as `-1.5`, and returns it with the remaining input.
     fn read(text: &str) -> Read<(Amount, &str)> {
         let sign = usize::from(text.starts_with(['+', '-']));
         let digits = |text: &str| text.bytes().position(|b| !b.is_ascii_digit()).unwrap_or(text.len());
@@ -77,13 +78,13 @@ impl Amount {
     }
 }
 
-/// Parts that were read, added up.
+/// The accumulated fields of the interval being parsed.
 #[derive(Debug, Default)]
 struct Sum {
     months: i64,
     days: i32,
     micros: i64,
-    /// Units that were there, as bits.
+    /// A bitmask of the units seen so far.
     seen: u32,
 }
 
@@ -92,11 +93,11 @@ fn bit(unit: Unit) -> u32 {
 }
 
 impl Sum {
-    /// Tokens are read from the end, as a unit stands behind its number.
+    /// Decodes the tokens from right to left, because a unit follows its number.
     fn read(tokens: &[(Kind, &str)], fields: IntervalFields, sql: bool) -> Read<Sum> {
         let mut sum = Sum::default();
         let signed = |token: &(Kind, &str)| token.1.starts_with(['+', '-']);
-        // In SQL's style one sign in front counts for all that follows.
+        // With `IntervalStyle` sql_standard, a leading minus sign applies to all fields if no other field has a sign.
         let all_negative = sql
             && tokens.first().is_some_and(|first| first.1.starts_with('-'))
             && !tokens.iter().skip(1).any(signed);
@@ -148,12 +149,12 @@ impl Sum {
         Ok(())
     }
 
-    /// A number of a unit. Answers the unit of a number before it that has none.
+    /// Adds a number in the given unit. Returns the default unit for the preceding number.
     fn number(&mut self, text: &str, unit: Unit, negative: bool) -> Read<Unit> {
         let (mut amount, rest) = Amount::read(text)?;
         let mut unit = unit;
         if let Some(months) = rest.strip_prefix('-') {
-            // SQL's `years-months`.
+            // The SQL standard `years-months` form.
             let months: i64 = months.parse().map_err(|_| Fault::Syntax)?;
             if months >= i64::from(MONTHS_PER_YEAR) {
                 return Err(Fault::Range);
@@ -223,7 +224,7 @@ impl Sum {
     }
 
     fn add_months(&mut self, whole: i64, unit: i64) -> Read<()> {
-        // Years and months are counted in 32 bits each.
+        // The year and month fields must each fit in 32 bits.
         i32::try_from(whole).map_err(|_| Fault::Range)?;
         let months = whole.checked_mul(unit).and_then(|months| self.months.checked_add(months));
         self.months = months.ok_or(Fault::Range)?;
@@ -237,7 +238,7 @@ impl Sum {
     }
 }
 
-/// Microseconds of `hours:minutes`, `hours:minutes:seconds` or `minutes:seconds.fraction`.
+/// Parses `hours:minutes`, `hours:minutes:seconds` or `minutes:seconds.fraction` into microseconds.
 fn clock(text: &str, fields: IntervalFields) -> Read<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let parts = whole.split(':').map(|part| part.parse::<i64>().map_err(|_| Fault::Syntax));
@@ -257,7 +258,7 @@ fn clock(text: &str, fields: IntervalFields) -> Read<i64> {
     hours.checked_mul(3_600_000_000).and_then(|hours| hours.checked_add(micros)).ok_or(Fault::Range)
 }
 
-/// `P1Y2M3DT4H5M6S`, `P0001-02-03T04:05:06`, `P00010203T040506`.
+/// Parses an ISO 8601 interval: `P1Y2M3DT4H5M6S`, `P0001-02-03T04:05:06` or `P00010203T040506`.
 fn iso(text: &str) -> Read<Sum> {
     let mut sum = Sum::default();
     let (date, time) =
@@ -274,7 +275,8 @@ fn iso(text: &str) -> Read<Sum> {
     Ok(sum)
 }
 
-/// The numbers before or behind the T: each with a letter, run together in so many digits, or joined by a sign.
+/// Parses the date or time part of an ISO 8601 interval. The numbers have unit letters, or are concatenated into `width` digits,
+/// or are separated by `sign`.
 fn iso_part(
     sum: &mut Sum,
     text: &str,

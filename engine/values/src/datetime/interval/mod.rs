@@ -1,4 +1,4 @@
-//! interval: months, days and microseconds, which are kept apart because months differ in days and days in hours.
+//! The interval type. Months, days and microseconds are stored separately, because the lengths of months and days vary.
 
 mod fields;
 mod input;
@@ -16,17 +16,17 @@ pub(crate) use input::parse_interval;
 pub(crate) use output::write_interval;
 
 const MONTHS_PER_YEAR: i32 = 12;
-/// What a month counts where it has to be compared or split.
+/// The month length assumed when intervals are compared or a month is split into days.
 const DAYS_PER_MONTH: i32 = 30;
 
-/// A length of time.
+/// A SQL interval value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Interval {
-    /// Twelve are a year.
+    /// The number of months. A year is stored as 12 months.
     pub months: i32,
-    /// Of 23 to 25 hours, as the calendar has them.
+    /// The number of calendar days, each of which may last 23 to 25 hours.
     pub days: i32,
-    /// The rest, in microseconds.
+    /// The time part, in microseconds.
     pub micros: i64,
 }
 
@@ -34,31 +34,31 @@ pub(crate) fn out_of_range() -> SqlError {
     SqlError::new(sqlstate::DATETIME_OVERFLOW, "interval out of range")
 }
 
-/// Rounded to a microsecond, so that a float's last digits do not count.
+/// Rounds seconds to microsecond precision, to discard floating-point noise.
 fn to_micros(seconds: f64) -> f64 {
     (seconds * 1e6).round_ties_even() / 1e6
 }
 
-/// A float as an integer of 32 bits, cut towards zero.
+/// Truncates a float toward zero to a 32-bit integer, or fails with "interval out of range".
 fn whole(f: f64) -> SqlResult<i32> {
     let fits = f.is_finite() && f >= f64::from(i32::MIN) && f < -f64::from(i32::MIN);
     if fits { Ok(f as i32) } else { Err(out_of_range()) }
 }
 
 impl Interval {
-    /// So many microseconds.
+    /// Creates an interval that has only a time part, in microseconds.
     #[must_use]
     pub const fn of_micros(micros: i64) -> Interval {
         Interval { months: 0, days: 0, micros }
     }
 
-    /// In microseconds, with months of 30 days and days of 24 hours.
+    /// Returns the total length in microseconds, assuming 30-day months and 24-hour days.
     pub(crate) fn span(self) -> i128 {
         let days = i128::from(self.months) * i128::from(DAYS_PER_MONTH) + i128::from(self.days);
         days * i128::from(USECS_PER_DAY) + i128::from(self.micros)
     }
 
-    /// The order of SQL, in which a month is 30 days.
+    /// Compares intervals as SQL does, treating a month as 30 days.
     pub(crate) fn compare(self, other: Interval) -> Ordering {
         self.span().cmp(&other.span())
     }
@@ -88,7 +88,7 @@ impl Interval {
         Interval::default().sub(self)
     }
 
-    /// Every part times a factor; what is left of a month goes to the days, what is left of a day to the time.
+    /// Scales each field with `by`. A fractional month carries into days, and a fractional day into the time part.
     pub(crate) fn scaled(self, by: impl Fn(f64) -> f64) -> SqlResult<Interval> {
         const SECONDS_PER_DAY: f64 = 86_400.0;
         let (months, days) = (by(f64::from(self.months)), by(f64::from(self.days)));
@@ -109,7 +109,7 @@ impl Interval {
         Ok(Interval { months: whole_months, days, micros: micros as i64 })
     }
 
-    /// 24 hours become a day.
+    /// Implements `justify_hours`: converts each 24 hours into a day.
     pub(crate) fn justify_hours(self) -> SqlResult<Interval> {
         let (more, mut micros) = (self.micros / USECS_PER_DAY, self.micros % USECS_PER_DAY);
         let mut days = i64::from(self.days) + more;
@@ -122,7 +122,7 @@ impl Interval {
         Ok(Interval { days, micros, ..self })
     }
 
-    /// 30 days become a month.
+    /// Implements `justify_days`: converts each 30 days into a month.
     pub(crate) fn justify_days(self) -> SqlResult<Interval> {
         let mut months = i64::from(self.months) + i64::from(self.days / DAYS_PER_MONTH);
         let mut days = self.days % DAYS_PER_MONTH;
@@ -135,11 +135,11 @@ impl Interval {
         Ok(Interval { months, days, ..self })
     }
 
-    /// Both, and all parts have the same sign.
+    /// Implements `justify_interval`: justifies hours and days so that all fields have the same sign.
     pub(crate) fn justify(self) -> SqlResult<Interval> {
         let span = self.span();
         let per_month = i128::from(USECS_PER_DAY) * i128::from(DAYS_PER_MONTH);
-        // Taken from one number, all parts have its sign.
+        // All fields derive from one total, so they share its sign.
         let months = i32::try_from(span / per_month).map_err(|_| out_of_range())?;
         let rest = span % per_month;
         let days = (rest / i128::from(USECS_PER_DAY)) as i32;

@@ -1,4 +1,4 @@
-//! Intervals as text, in the four forms of `IntervalStyle`.
+//! Interval output in the four `IntervalStyle` formats.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use super::{Interval, MONTHS_PER_YEAR};
 use crate::IntervalStyle;
 use crate::datetime::output::write_fraction;
 
-/// An interval by the units that a reader knows.
+/// An interval broken down into its display units.
 struct Parts {
     years: i64,
     months: i64,
@@ -14,7 +14,7 @@ struct Parts {
     hours: i64,
     minutes: i64,
     seconds: i64,
-    /// Of a second, in microseconds.
+    /// The fractional seconds, in microseconds.
     fraction: i64,
 }
 
@@ -36,7 +36,7 @@ impl Parts {
         [self.years, self.months, self.days, self.hours, self.minutes, self.seconds, self.fraction]
     }
 
-    /// True if the time of day is below zero.
+    /// Whether the time part is negative.
     fn time_is_negative(&self) -> bool {
         self.all()[3..].iter().any(|part| *part < 0)
     }
@@ -45,14 +45,14 @@ impl Parts {
         self.all()[3..].iter().any(|part| *part != 0)
     }
 
-    /// Seconds and their fraction without a sign, with at least so many digits before the point.
+    /// Writes the unsigned seconds and their fraction, zero-padded to `width` digits before the decimal point.
     fn write_seconds(&self, width: usize, out: &mut String) {
         let _ = write!(out, "{:0width$}", self.seconds.abs());
         write_fraction(self.fraction.abs(), out);
     }
 }
 
-/// Writes an interval.
+/// Appends an interval in the given `IntervalStyle`.
 pub(crate) fn write_interval(interval: Interval, style: IntervalStyle, out: &mut String) {
     let parts = Parts::of(interval);
     match style {
@@ -63,10 +63,10 @@ pub(crate) fn write_interval(interval: Interval, style: IntervalStyle, out: &mut
     }
 }
 
-/// `1 year 2 mons -3 days +04:05:06`.
+/// Writes the `postgres` style: `1 year 2 mons -3 days +04:05:06`.
 fn plain(parts: &Parts, out: &mut String) {
     let start = out.len();
-    // A positive part behind a negative one needs its sign.
+    // A positive field after a negative field needs an explicit sign.
     let mut after_negative = false;
     for (part, unit) in [(parts.years, "year"), (parts.months, "mon"), (parts.days, "day")] {
         if part == 0 {
@@ -90,10 +90,10 @@ fn plain(parts: &Parts, out: &mut String) {
     parts.write_seconds(2, out);
 }
 
-/// `@ 1 year 2 mons 3 days 4 hours 5 mins 6 secs ago`.
+/// Writes the `postgres_verbose` style: `@ 1 year 2 mons 3 days 4 hours 5 mins 6 secs ago`.
 fn verbose(parts: &Parts, out: &mut String) {
     out.push('@');
-    // The first part decides whether it is `ago`; the others' signs are relative to it.
+    // The sign of the first nonzero field decides whether `ago` is appended. The other signs are relative to it.
     let (mut ago, mut empty) = (false, true);
     let named = [
         (parts.years, "year"),
@@ -123,7 +123,8 @@ fn verbose(parts: &Parts, out: &mut String) {
     out.push_str(if ago { " ago" } else { "" });
 }
 
-/// `1-2` or `3 4:05:06`; what SQL has no form for, with all signs: `+1-2 -3 +4:05:06`.
+/// Writes the `sql_standard` style: `1-2` or `3 4:05:06`. A value that the standard cannot express has a sign on every part: `+1-2
+/// -3 +4:05:06`.
 fn sql(parts: &Parts, out: &mut String) {
     let all = parts.all();
     let (negative, positive) = (all.iter().any(|part| *part < 0), all.iter().any(|part| *part > 0));
@@ -154,7 +155,7 @@ fn sql(parts: &Parts, out: &mut String) {
     parts.write_seconds(2, out);
 }
 
-/// `P1Y2M3DT4H5M6S`.
+/// Writes the `iso_8601` style: `P1Y2M3DT4H5M6S`.
 fn iso(parts: &Parts, out: &mut String) {
     if parts.all().iter().all(|part| *part == 0) {
         return out.push_str("PT0S");

@@ -1,4 +1,4 @@
-//! Texts and what PostgreSQL 15 makes of them.
+//! Interval tests. The expected results come from PostgreSQL 15.
 
 use super::*;
 use crate::{IntervalStyle, SqlType};
