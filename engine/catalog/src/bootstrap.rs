@@ -1,7 +1,7 @@
-//! Makes the catalog of a new volume.
+//! Creates the catalog of a new volume.
 //!
-//! All of it is one transaction; the control page names pg_class once that has committed. A crash before leaves a
-//! volume without a catalog, which the next open gives one.
+//! The catalog is created in one transaction, and the control page points to pg_class only after the commit. An earlier crash
+//! leaves a volume without a catalog, and the next open creates one.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::privileges::role;
 use crate::system_tables;
 use crate::system_tables::SystemTable;
 
-/// The root page of pg_class, made if need be.
+/// Returns the root page of pg_class, creating the catalog first if the volume has none.
 pub(super) async fn ensure(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
     let pool = system.pool();
     let root = pool.run(|| Roots::get(pool, Roots::CATALOG)).await.map_err(TxnError::from)?;
@@ -50,7 +50,7 @@ async fn create(system: &Arc<TransactionSystem>) -> SqlResult<PageId> {
     Ok(root)
 }
 
-/// Makes the system tables and roles that a catalog lacks because it is older than they are; whether there were any.
+/// Adds the system tables and predefined roles that an older catalog lacks. Returns whether any were added.
 pub(super) async fn complete(system: &Arc<TransactionSystem>, view: &CatalogView) -> SqlResult<bool> {
     let lacks = |def: &&'static SystemTable| view.table(def.oid).is_none();
     let missing: Vec<&'static SystemTable> = system_tables::ALL.into_iter().filter(lacks).collect();
@@ -70,7 +70,8 @@ pub(super) async fn complete(system: &Arc<TransactionSystem>, view: &CatalogView
     Ok(true)
 }
 
-/// Makes the catalog of an empty database beside others, whose `shared` tables it names; the root page of its pg_class.
+/// Creates the catalog of an additional, empty database that refers to the existing `shared` tables. Returns the root page of its
+/// pg_class.
 pub(super) async fn create_beside(txn: &mut Transaction, shared: &[Arc<TableInfo>]) -> SqlResult<PageId> {
     let own: Vec<&'static SystemTable> = system_tables::own().collect();
     let tables = tables(txn, &own).await?;
@@ -89,7 +90,7 @@ fn schemas() -> impl Iterator<Item = Row> {
         .map(|(name, oid)| rows::of_namespace(name, oid))
 }
 
-/// Empty system tables by OID.
+/// Creates empty system tables and their indexes, and returns the tables by OID.
 pub(super) async fn tables(
     txn: &mut Transaction,
     defs: &[&'static SystemTable],
@@ -141,7 +142,7 @@ pub(super) async fn tables(
     Ok(tables)
 }
 
-/// The rows that describe system tables.
+/// Returns the catalog rows that describe the given system tables and their indexes.
 pub(super) fn describe<'t>(tables: impl Iterator<Item = &'t TableInfo>) -> Vec<Row> {
     let mut all = Vec::new();
     for table in tables {

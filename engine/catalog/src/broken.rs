@@ -22,7 +22,7 @@ pub enum Definition {
     Schema(u32),
     Type(u32),
     Routine(u32),
-    /// A table and the position of its column, from 0.
+    /// A column, identified by its table's OID and its zero-based position.
     Column(u32, usize),
     /// The partition key of a table.
     PartitionKey(u32),
@@ -31,28 +31,28 @@ pub enum Definition {
     Index(u32),
     /// The query of a view or a materialized view.
     View(u32),
-    /// A table and its policy.
+    /// A policy, identified by the OIDs of its table and of the policy.
     Policy(u32, u32),
 }
 
-/// The cause of each failure.
+/// The load error of each broken definition.
 pub(super) type LoadFailures = BTreeMap<Definition, SqlError>;
 
-/// A stored definition that could not be loaded, as an operator is told of it.
+/// The report to an operator about a stored definition that could not be loaded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BrokenDefinition {
     /// The kind and the qualified name of the object: `index public.orders_total`.
     pub object: String,
-    /// Why it could not be loaded.
+    /// The reason why the definition could not be loaded.
     pub cause: String,
-    /// Which statements fail because of it.
+    /// A description of the statements that fail because of the broken definition.
     pub effect: &'static str,
-    /// The statement that removes or replaces it. Parts in angle brackets are for the operator to fill in.
+    /// The statement that drops or replaces the definition. The operator fills in the parts in angle brackets.
     pub repair: String,
 }
 
 impl BrokenDefinition {
-    /// The error for a statement that needs the definition.
+    /// Returns the error for a statement that needs the broken definition.
     fn error(&self) -> SqlError {
         let message = format!("the definition of {} cannot be loaded: {}", self.object, self.cause);
         SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
@@ -62,19 +62,19 @@ impl BrokenDefinition {
 }
 
 impl TableInfo {
-    /// The table's name with its schema, quoted for SQL.
+    /// Returns the schema-qualified table name, quoted for SQL.
     pub fn qualified_name(&self) -> String {
         format!("{}.{}", quoted(&self.schema), quoted(&self.name))
     }
 }
 
 impl CatalogView {
-    /// An object's name with its schema, quoted for SQL.
+    /// Returns the schema-qualified name of an object, quoted for SQL.
     pub fn qualified_name(&self, (namespace, name): (u32, &str)) -> String {
         format!("{}.{}", quoted(self.namespace_name(namespace).unwrap_or_default()), quoted(name))
     }
 
-    /// Every definition of this database that could not be loaded and still exists.
+    /// Returns every definition in this database that could not be loaded and still exists.
     #[must_use]
     pub fn broken_definitions(&self) -> Vec<BrokenDefinition> {
         self.load_failures.keys().filter_map(|definition| self.describe_broken(*definition)).collect()
@@ -141,7 +141,7 @@ impl CatalogView {
         }
     }
 
-    /// The failure of a definition, with the names that objects have now.
+    /// Describes the load failure of a definition, using the current object names.
     fn describe_broken(&self, definition: Definition) -> Option<BrokenDefinition> {
         let cause = self.load_failures.get(&definition)?.message.clone();
         let table_name = |oid: u32| self.table(oid).map(|table| table.qualified_name());

@@ -1,4 +1,4 @@
-//! The system's own views. They are part of the program and not of the catalog's tables.
+//! The built-in system views. They are compiled into the program and are not stored in the catalog tables.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,12 +11,14 @@ use super::query_layer::{INFORMATION_SCHEMA, SystemView};
 use crate::objects::view::{ViewDefinition, ViewInfo};
 use crate::stored_expr;
 
-/// Views by their OID and that of their schema. They are the same in all databases, and a replica loads its catalog at every change.
+/// The built-in views, cached by view OID and schema OID. They are the same in all databases, and a replica would otherwise
+/// rebuild them at every catalog change.
 static MADE: Mutex<BTreeMap<(u32, u32), Arc<ViewInfo>>> = Mutex::new(BTreeMap::new());
 
-/// Adds them to a state that has the system's tables. A schema of the user's that is called information_schema stays as it is.
+/// Adds the built-in views to a catalog snapshot that already has the system tables. A user-defined schema named
+/// information_schema is left unchanged.
 pub(super) fn add(view: CatalogView) -> SqlResult<CatalogView> {
-    // Queries are read in a shared state, which is nobody else's again by the time that it is changed.
+    // Binding a query needs the snapshot in an `Arc`. No other reference remains by the time the snapshot is modified.
     let mut view = Arc::new(view);
     let (standard, oid) = INFORMATION_SCHEMA;
     if view.namespace(standard).is_none() {

@@ -1,7 +1,7 @@
-//! A database's content, copied for another one: CREATE DATABASE with a template.
+//! Copies the contents of a template database for CREATE DATABASE.
 //!
-//! All of it is written by the transaction that makes the database, in trees that are freed unless it commits. OIDs stay as they are, and
-//! so does every row of the catalog but for where trees begin.
+//! The creating transaction writes everything into new trees, which are freed unless it commits. OIDs are preserved, and catalog
+//! rows are copied unchanged except for the root pages of trees.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -23,17 +23,18 @@ use crate::objects::index::IndexInfo;
 use crate::system_tables;
 use crate::system_tables::{SystemRow, SystemTable};
 
-/// Where a copy begins.
+/// The root pages of a copied database.
 #[derive(Debug, Clone, Copy)]
 pub struct Copied {
-    /// The root page of its pg_class.
+    /// The root page of the copy's pg_class.
     pub catalog: PageId,
-    /// The root page of the values of its sequences.
+    /// The root page of the copy's sequence values.
     pub sequences: PageId,
 }
 
 impl Catalog {
-    /// Copies everything that is committed in the database, which nobody changes meanwhile. Each index is sorted within `memory` bytes.
+    /// Copies all committed contents of the database, which must not change during the copy. Each index is sorted within `memory`
+    /// bytes.
     pub async fn copy(&self, txn: &mut Transaction, memory: usize) -> SqlResult<Copied> {
         let view = self.view(None);
         let mut roots = HashMap::new();
@@ -85,7 +86,7 @@ impl Catalog {
         }
         copy_rows(txn, table, &copy).await?;
         txn.begin_statement();
-        // What is not valid is not looked at, and may not be possible.
+        // Queries do not use an invalid index, and building it might fail.
         let valid = |index: &&Arc<IndexInfo>| index.valid;
         for index in copy.indexes.iter().filter(valid) {
             self.build_index(txn, &copy, index, memory).await?;
@@ -93,7 +94,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// The values of sequences, each where it stands now.
+    /// Copies the current value of every sequence into a new tree.
     async fn copy_sequences(&self, txn: &mut Transaction) -> SqlResult<Tree> {
         let (from, to) = (self.sequences.tree(), txn.create_tree().await?);
         let pool = self.system.pool();
@@ -126,7 +127,7 @@ impl Catalog {
     }
 }
 
-/// Copies rows as they are; only values that lie elsewhere are written anew.
+/// Copies rows byte for byte. Only rows with out-of-line values are re-encoded.
 async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> SqlResult<()> {
     let mut scan = TableScan::new(txn.newest());
     let mut batch = RowBatch::new();

@@ -1,7 +1,7 @@
-//! What a transaction still has to ask of its deferrable constraints, and what SET CONSTRAINTS said.
+//! Tracks a transaction's pending checks of deferrable constraints and its SET CONSTRAINTS modes.
 //!
-//! It is kept with the transaction as a list that a savepoint cuts. What is asked at the end of each statement is taken out
-//! then; the rest waits for COMMIT or for SET CONSTRAINTS IMMEDIATE.
+//! Both are stored in one list attached to the transaction, which a rollback to a savepoint truncates. Immediate checks are
+//! removed at the end of each statement. The others wait for COMMIT or SET CONSTRAINTS IMMEDIATE.
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ pub struct UniqueCheck {
 }
 
 impl PendingCheck for UniqueCheck {
-    /// A key's constraint has the OID of its index.
+    /// A unique constraint has the same OID as its index.
     fn constraint(&self) -> u32 {
         self.index
     }
@@ -42,19 +42,19 @@ impl PendingCheck for UniqueCheck {
 
 enum Entry {
     Ask(Arc<dyn PendingCheck>, ConstraintTiming),
-    /// The entry there was asked.
+    /// Marks the check at this position in the list as done.
     Asked(usize),
-    /// Of a constraint, or of all: deferred or immediate from here on.
+    /// A SET CONSTRAINTS for one constraint, or for all if `None`. True means deferred from here on.
     Set(Option<u32>, bool),
 }
 
-/// See the module.
+/// A transaction's queue of pending constraint checks and SET CONSTRAINTS modes.
 #[derive(Default)]
 pub struct Deferred {
     entries: Vec<Entry>,
-    /// Where there is an `Entry::Set`.
+    /// The positions of the `Entry::Set` entries.
     settings: Vec<usize>,
-    /// Entries before this one are of statements that have ended.
+    /// The entries before this position belong to finished statements.
     ended: usize,
 }
 
@@ -73,7 +73,7 @@ impl Attached for Deferred {
 }
 
 impl Deferred {
-    /// The transaction's.
+    /// Returns the transaction's queue, creating it on first use.
     pub fn of(txn: &mut Transaction) -> &mut Deferred {
         if txn.attached::<Deferred>().is_none() {
             txn.attach(Box::<Deferred>::default());
@@ -85,13 +85,13 @@ impl Deferred {
         self.entries.push(Entry::Ask(Arc::new(check), timing));
     }
 
-    /// SET CONSTRAINTS.
+    /// Records a SET CONSTRAINTS for one constraint, or for all if `constraint` is `None`.
     pub fn set(&mut self, constraint: Option<u32>, deferred: bool) {
         self.settings.push(self.entries.len());
         self.entries.push(Entry::Set(constraint, deferred));
     }
 
-    /// Whether a constraint waits for COMMIT now.
+    /// Whether a constraint is currently deferred until COMMIT.
     pub fn waits(&self, constraint: u32, timing: ConstraintTiming) -> bool {
         let said = self.settings.iter().rev().find_map(|at| match self.entries[*at] {
             Entry::Set(of, deferred) if of.is_none_or(|of| of == constraint) => Some(deferred),
@@ -100,7 +100,7 @@ impl Deferred {
         timing.is_deferrable() && said.unwrap_or(timing.is_deferred())
     }
 
-    /// A statement ends: takes out what it has to ask now.
+    /// Removes and returns the checks that must run at the end of the current statement.
     pub fn end_statement(&mut self) -> Vec<Arc<dyn PendingCheck>> {
         let mut now = Vec::new();
         for entry in self.entries.split_off(self.ended) {
@@ -113,7 +113,7 @@ impl Deferred {
         now
     }
 
-    /// What waits and is not to wait any longer, by the settings of now; of COMMIT, all. It counts as asked.
+    /// Returns the queued checks that are no longer deferred, or all of them at commit, and marks them as done.
     pub fn due(&mut self, at_commit: bool) -> Vec<Arc<dyn PendingCheck>> {
         let asked = self.asked();
         let mut due = Vec::new();
@@ -132,7 +132,7 @@ impl Deferred {
         due
     }
 
-    /// Whether a change of the table is still to be asked about.
+    /// Whether the table has pending checks.
     pub fn concerns(&self, table: u32) -> bool {
         let asked = self.asked();
         let mut entries = self.entries.iter().enumerate();

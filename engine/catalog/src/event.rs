@@ -1,4 +1,4 @@
-//! What a statement changed in the catalog, for event triggers: told by comparing the catalog before it with the one behind it.
+//! Finds the objects that a statement changed, for event triggers, by comparing the catalog before and after the statement.
 
 use std::sync::Arc;
 
@@ -8,28 +8,28 @@ use super::model::{CatalogView, Relation};
 use crate::lookup::Names;
 use crate::{TEMPORARY, quoted, signature, system_tables};
 
-/// What an event trigger is called for.
+/// The DDL event for which an event trigger fires.
 #[derive(Debug, Default)]
 pub struct CatalogEvent {
-    /// `ddl_command_end`
+    /// The event name, such as `ddl_command_end`.
     pub name: String,
-    /// `CREATE TABLE`
+    /// The command tag, such as `CREATE TABLE`.
     pub tag: String,
-    /// What was made or changed, each with the command that would do just that.
+    /// The created or altered objects, each with the tag of the command for that change alone.
     pub changed: Vec<(String, EventObject)>,
     pub dropped: Vec<EventObject>,
 }
 
-/// An object of the catalog.
+/// A catalog object as reported to an event trigger.
 #[derive(Debug, Clone)]
 pub struct EventObject {
-    /// The catalog's table, the OID there, and the column.
+    /// The object's address: system table OID, object OID and column number.
     pub place: (u32, u32, i32),
-    /// `table`
+    /// The object type, such as `table`.
     pub kind: &'static str,
-    /// Its schema, name, and the column's name.
+    /// The schema name, the object name and, for a column, the column name.
     pub address: Vec<String>,
-    /// Its whole name as SQL writes it.
+    /// The fully qualified name in SQL syntax.
     pub identity: String,
     /// The types of a function's arguments.
     pub args: Vec<String>,
@@ -41,7 +41,7 @@ impl EventObject {
         EventObject { place, kind, address, identity, args: Vec::new() }
     }
 
-    /// The schema, for what is in one.
+    /// Returns the object's schema, or `None` if the object is itself a schema.
     pub fn schema(&self) -> Option<&str> {
         self.address.first().filter(|_| self.kind != "schema").map(String::as_str)
     }
@@ -62,7 +62,7 @@ fn is_same(one: &Relation, other: &Relation) -> bool {
 }
 
 impl CatalogView {
-    /// What there is in this state of the catalog that another one has not, or not so: each is true when it is not there at all.
+    /// Returns the objects in this snapshot that are missing or different in `other`. The flag is true for missing ones.
     pub fn beyond(&self, other: &CatalogView) -> Vec<(bool, EventObject)> {
         let schema = |oid: u32| self.namespace_name(oid).unwrap_or_default().to_owned();
         let mut found = Vec::new();
@@ -124,7 +124,7 @@ impl CatalogView {
                 found.push((known.is_none(), EventObject { identity, ..object }));
             }
         }
-        // As they were made.
+        // Sorting by OID yields the order of creation.
         found.sort_by_key(|(_, object)| object.place.1);
         found
     }

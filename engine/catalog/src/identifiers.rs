@@ -1,32 +1,32 @@
-//! Names and types as syntax trees have them.
+//! Parses, quotes and generates SQL identifiers, and resolves built-in type names from syntax trees.
 
 use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, TypeName};
 use sextant_values::{IntervalFields, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-/// A schema, if it was named, and a name.
+/// An object name with its optional schema.
 pub type QualifiedName = (Option<String>, String);
 
-/// Bytes that a name may have.
+/// The maximum length of an identifier in bytes.
 pub(crate) const NAME_BYTES_MAX: usize = 63;
 
-/// A name as it must be written: in quotes, unless it comes out of the grammar as it is.
+/// Returns an identifier as it must be written in SQL, quoted if necessary.
 pub fn quoted(name: &str) -> String {
     sextant_parser::quote_identifier(name).into_owned()
 }
 
-/// The parts of a name that count: its schema, if it was written, and itself.
+/// Returns the schema, if specified, and the object name of a parsed name.
 pub fn qualified(name: &ObjectName) -> QualifiedName {
     (name.schema().map(str::to_owned), name.name().to_owned())
 }
 
-/// The names of a text like `s."T"`, as regclass reads it; `None` if it is no such text.
+/// Splits a qualified name such as `s."T"` into its parts, as regclass input does. Returns `None` on invalid syntax.
 pub fn split(text: &str) -> Option<Vec<String>> {
     let mut names = Vec::new();
     let mut rest = text.trim();
     loop {
         let (name, behind) = match rest.strip_prefix('"') {
             Some(quoted) => {
-                // Inside, a quote is doubled.
+                // A quote inside a quoted identifier is doubled.
                 let bytes = quoted.as_bytes();
                 let mut end = quoted.find('"')?;
                 while bytes.get(end + 1) == Some(&b'"') {
@@ -51,7 +51,7 @@ pub fn split(text: &str) -> Option<Vec<String>> {
     }
 }
 
-/// The names in the value of a setting like `a, "B, c"`, in lower case where they are not quoted.
+/// Splits a setting value such as `a, "B, c"` into identifiers, folding unquoted ones to lower case.
 pub fn list(value: &str) -> Vec<String> {
     let (mut names, mut name, mut quoted) = (Vec::new(), String::new(), false);
     let mut chars = value.chars().peekable();
@@ -69,15 +69,15 @@ pub fn list(value: &str) -> Vec<String> {
     names
 }
 
-/// The schemas that a value of `search_path` names for a user, without pg_catalog, which is always searched.
+/// Returns the schemas in a `search_path` value, with `$user` expanded. pg_catalog is left out, because it is always searched.
 #[must_use]
 pub fn search_path(value: &str, user: &str) -> Vec<String> {
     let names = list(value).into_iter().map(|name| if name == "$user" { user.to_owned() } else { name });
     names.filter(|name| !name.is_empty() && name != "pg_catalog").collect()
 }
 
-/// Names for an object that was given none, until one is free: `t_a_key`, `t_a_key1` ... Where they would be longer than a name
-/// can be, the longer one of `first` and `second` is cut, as in PostgreSQL.
+/// Generates candidate names for an unnamed object: `t_a_key`, `t_a_key1` and so on. If a name would be too long, the longer of
+/// `first` and `second` is truncated, as in PostgreSQL.
 pub fn made_up(first: &str, second: &str, label: &str) -> impl Iterator<Item = String> {
     (0usize..).map(move |n| {
         let number = if n == 0 { String::new() } else { n.to_string() };
@@ -92,12 +92,12 @@ pub fn made_up(first: &str, second: &str, label: &str) -> impl Iterator<Item = S
     })
 }
 
-/// A name as messages show it: without quotes.
+/// Returns a name without quotes, for use in messages.
 pub fn shown(name: &ObjectName) -> String {
     name.parts.join(".")
 }
 
-/// The type of the system that a name means; `None` when only a user can have made one.
+/// Resolves a type name to a built-in type. Returns `None` if it can only name a user-defined type.
 pub fn system_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
     let rare = [(name.set_of, "SETOF"), (name.of_column, "%TYPE")];
     if let Some((_, what)) = rare.iter().find(|(there, _)| *there) {
@@ -108,7 +108,7 @@ pub fn system_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
         return Ok(None);
     }
     let Some(ty) = SqlType::from_name(name.name.name()) else {
-        // What the grammar spells in keywords, as INTERVAL, is PostgreSQL's own.
+        // The parser qualifies types spelled with keywords, such as INTERVAL, with pg_catalog, so they are never user-defined.
         return match schema {
             Some(_) => Err(SqlError::unsupported(format!("type {}", name.name.name()))),
             None => Ok(None),
@@ -118,7 +118,8 @@ pub fn system_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
     array_of(ty, name).map(Some)
 }
 
-/// The type, or that of arrays of it where its name has brackets. Bounds and the number of dimensions mean nothing, as in PostgreSQL.
+/// Returns the array type of `ty` if the type name has brackets, and otherwise `ty`. Bounds and dimensions are ignored, as in
+/// PostgreSQL.
 pub fn array_of(ty: SqlType, name: &TypeName) -> SqlResult<SqlType> {
     if name.array_bounds.is_empty() || ty.is_array() {
         return Ok(ty);
@@ -129,7 +130,7 @@ pub fn array_of(ty: SqlType, name: &TypeName) -> SqlResult<SqlType> {
     })
 }
 
-/// `interval`, `interval(3)`, `interval day to second`.
+/// Resolves an interval type name such as `interval`, `interval(3)` or `interval day to second`.
 fn interval(name: &TypeName) -> SqlResult<SqlType> {
     use sextant_parser::ast::IntervalFields as F;
     let fields = name.interval.map(|fields| match fields {
@@ -256,7 +257,7 @@ mod tests {
         assert_eq!(names, ["t_a_key", "t_a_key1"]);
         let first = |a: &str, b: &str, label| made_up(a, b, label).next().unwrap();
         assert_eq!(first("t", "", "pkey"), "t_pkey");
-        // As PostgreSQL 15 names them.
+        // The expected names are those that PostgreSQL 15 generates.
         let (a, b) = ("a".repeat(40), "b".repeat(30));
         assert_eq!(first(&a, &b, "key"), format!("{}_{}_key", "a".repeat(29), "b".repeat(29)));
         assert_eq!(first(&"é".repeat(40), "", "check").len(), 62);

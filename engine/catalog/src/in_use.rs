@@ -1,5 +1,7 @@
-//! A statement writes a table by the description that it began with. A function or trigger of it may change that description, and the
-//! rows behind would be lost or miss an index: such a statement fails.
+//! Detects a table whose definition changed while a statement was writing to it.
+//!
+//! A statement writes with the table definition that it started with. If one of its functions or triggers alters the table, later
+//! rows could be lost or miss an index, so the statement fails.
 
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -7,7 +9,8 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::{Catalog, CatalogView, IndexInfo, Overlay, TableInfo};
 
 impl Catalog {
-    /// To be called when a statement has written these tables of `before`; 55006 if its own transaction has remade one of them meanwhile.
+    /// Fails with 55006 if the transaction has restructured one of the `written` tables since the snapshot `before`. Call it after
+    /// a statement has written those tables.
     pub fn refuse_remade(
         &self,
         txn: &mut Transaction,
@@ -19,7 +22,7 @@ impl Catalog {
         }
         let view = self.view(Some(txn));
         let is_remade = |then: &&TableInfo| {
-            // Others may attach partitions meanwhile.
+            // Other transactions may attach partitions concurrently.
             let parts = view.children_of(then.oid);
             let is_divided_alike =
                 parts == before.children_of(then.oid) || parts == self.view(None).children_of(then.oid);
@@ -37,8 +40,8 @@ impl Catalog {
     }
 }
 
-/// Whether rows that were written by one description are right by the other. An index that is not valid is somebody else's, who builds it
-/// concurrently.
+/// Whether rows written with the definition `then` are still correct under `now`. Invalid indexes are ignored, because another
+/// transaction is building them concurrently.
 fn is_written_alike(then: &TableInfo, now: &TableInfo) -> bool {
     let was_there = |index: &IndexInfo| then.indexes.iter().any(|known| known.store.tree == index.store.tree);
     let rules = |table: &TableInfo| {

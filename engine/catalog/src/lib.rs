@@ -1,11 +1,11 @@
-//! The catalog: what tables, indexes, sequences and schemas there are.
+//! The system catalog: the definitions of tables, indexes, sequences, schemas and other objects.
 //!
-//! It is kept in tables of PostgreSQL's names (`system_tables`), versioned like all others, so DDL is transactional. Statements
-//! do not read those: they use a [`CatalogView`], an immutable state in memory. What a transaction has changed is kept
-//! with it as an overlay and joins the committed state when it commits, before its locks are released.
+//! The catalog is stored in multi-versioned tables with PostgreSQL's names (`system_tables`), so DDL is transactional. Statements
+//! do not read those tables. They use a [`CatalogView`], an immutable in-memory snapshot. A transaction holds its own changes in
+//! an overlay, which is published at commit, before its locks are released.
 //!
-//! What must hold: whoever changes a relation holds its lock AccessExclusive to the end of the transaction; whoever
-//! uses one locks it first and then looks again whether the view it was planned with is still current.
+//! Invariants: a transaction that changes a relation holds an AccessExclusive lock on it until the transaction ends. A statement
+//! that uses a relation locks it first, and then checks that the snapshot it was planned with is still current.
 
 mod bootstrap;
 mod broken;
@@ -117,32 +117,33 @@ pub struct Catalog {
     state: Arc<State>,
     pub sequences: Sequences,
     joint: Arc<Joint>,
-    /// The other engines of the volume, which must know what is written.
+    /// The volume's other engines, which must understand every format that this engine writes.
     pub others: OnceLock<Arc<dyn Replication>>,
-    /// They know large objects.
+    /// Whether the other engines are known to support large objects.
     pub(crate) has_objects: AtomicBool,
 }
 
-/// What commits change.
+/// The committed state of a database's catalog.
 struct State {
-    /// Version of `committed`, readable without its lock.
+    /// The version of `committed`, readable without taking its lock.
     version: AtomicU64,
-    /// Where the newest change was committed.
+    /// The commit LSN of the latest catalog change.
     lsn: AtomicU64,
     committed: RwLock<Arc<CatalogView>>,
 }
 
-/// A transaction's own changes.
+/// A transaction's uncommitted catalog changes.
 struct Overlay {
     state: Arc<State>,
     joint: Arc<Joint>,
     changes: Vec<Change>,
-    /// The committed version that `view` stands on.
+    /// The committed version on which `view` is based.
     base: u64,
     view: Arc<CatalogView>,
 }
 
-/// No two catalogs of the process have a version in common: a session that goes from one database to another takes no plan with it.
+/// The source of catalog versions. They are unique across all databases of the process, so a session that switches databases never
+/// reuses a cached plan.
 static NEXT_VERSION: AtomicU64 = AtomicU64::new(1);
 
 fn fresh_version() -> u64 {
@@ -154,7 +155,8 @@ impl Attached for Overlay {
         !self.changes.is_empty()
     }
 
-    /// Runs before the transaction's locks are released, so nobody can use a changed relation by its old description.
+    /// Publishes the changes. This runs before the transaction's locks are released, so no session can use a changed relation with
+    /// its old definition.
     fn committed(&mut self, lsn: Lsn) {
         self.joint.publish(&self.state, &self.changes, lsn);
     }
@@ -174,7 +176,7 @@ impl Attached for Overlay {
 }
 
 impl Catalog {
-    /// Opens the catalog; makes it in a new volume.
+    /// Opens the catalog, creating it first in a new volume.
     pub async fn open(
         system: Arc<TransactionSystem>,
         query_layer: &'static dyn QueryLayer,
@@ -222,7 +224,7 @@ impl Catalog {
         Ok(Catalog { system, state, sequences, joint, others, has_objects })
     }
 
-    /// What `txn` sees: the newest committed state with its own changes.
+    /// Returns the catalog snapshot that `txn` sees: the latest committed state plus its own changes.
     #[must_use]
     pub fn view(&self, txn: Option<&mut Transaction>) -> Arc<CatalogView> {
         if let Some(kept) = txn.as_ref().and_then(|t| t.attached::<replica::Kept>()) {
@@ -240,8 +242,8 @@ impl Catalog {
         overlay.view.clone()
     }
 
-    /// The version of [`Catalog::view`], without making one; 0, which no plan is made for, when it would have to be made
-    /// anew.
+    /// Returns the version of [`Catalog::view`] without building the snapshot. Returns 0, which matches no plan, if the snapshot
+    /// would have to be rebuilt.
     #[must_use]
     pub fn version(&self, txn: Option<&Transaction>) -> u64 {
         if let Some(kept) = txn.and_then(|t| t.attached::<replica::Kept>()) {
@@ -255,8 +257,8 @@ impl Catalog {
         }
     }
 
-    /// Waits until the newest state is durable: what a statement shows must not be taken back by a crash, and a snapshot
-    /// taken afterwards sees the rows that were committed with it.
+    /// Waits until the latest catalog change is durable. A crash then cannot undo what a statement shows, and a later snapshot
+    /// sees the rows committed with the change.
     pub async fn settled(&self) -> SqlResult<()> {
         let lsn = Lsn(self.state.lsn.load(Ordering::Acquire));
         let store = self.system.pool().store();
@@ -266,7 +268,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// The definitions that could not be loaded in any open database of the volume, each with the OID of its database.
+    /// Returns the definitions that could not be loaded in any open database of the volume, each with the OID of its database.
     pub fn broken_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
         let in_one = |view: Arc<CatalogView>| {
             let database = view.own_database();
@@ -275,7 +277,7 @@ impl Catalog {
         self.joint.views().into_iter().flat_map(in_one).collect()
     }
 
-    /// The database that it is of, as something that has an owner.
+    /// Returns the object address of this catalog's database, for looking up its owner and privileges.
     pub fn this_database(&self) -> Commented {
         self.state.committed.read().this_database()
     }

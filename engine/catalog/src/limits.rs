@@ -1,36 +1,35 @@
-//! How much a statement may ask for. What is past a limit is refused with 54001, before it costs anything.
+//! Limits on the complexity of a statement. A statement that exceeds one fails with 54001 before it consumes resources.
 //!
-//! The parser bounds how deep a text nests ([`sextant_parser`], 1000 levels); what follows bounds what else makes trees deep.
-//! Trees are bound, planned, evaluated and dropped on the stack: a thread that runs statements has [`STACK_BYTES`] of it.
+//! The parser limits the nesting depth of the text ([`sextant_parser`], 1000 levels). The limits here cover the other causes of
+//! deep trees. Trees are bound, planned, evaluated and dropped recursively, on a stack of [`STACK_BYTES`].
 
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// The stack of a thread that runs statements. Only what a statement uses takes memory; unoptimised code needs more.
+/// The stack size of a thread that runs statements. Only the part in use takes memory. Unoptimised builds need more.
 pub const STACK_BYTES: usize = if cfg!(debug_assertions) { 256 << 20 } else { 64 << 20 };
 
-/// Operators in one chain: `a + b + c` has two. AND, OR and IN lists have no limit of their own.
+/// The maximum number of operators in one chain, where `a + b + c` has two. AND, OR and IN lists have no limit of their own.
 pub const CHAIN_MAX: usize = 10_000;
 
-/// UNION, INTERSECT and EXCEPT in one query without parentheses.
+/// The maximum number of UNION, INTERSECT and EXCEPT operations in one query without parentheses.
 pub const SET_OPERATIONS_MAX: usize = 2000;
 
-/// Queries within queries, those of views included.
+/// The maximum nesting depth of subqueries, including expanded views.
 pub const QUERY_DEPTH_MAX: usize = 200;
 
-/// Relations of one FROM clause: the tree of joins is as deep as that.
+/// The maximum number of relations in one FROM clause, which bounds the depth of the join tree.
 pub const RELATIONS_MAX: usize = 64;
 
-/// How deep an expression may be that an index has: vacuum and the start of the engine evaluate it, too, on threads with less
-/// stack.
+/// The maximum depth of an index expression. Vacuum and engine startup also evaluate these, on threads with smaller stacks.
 pub const INDEX_EXPRESSION_DEPTH_MAX: usize = 100;
 
-/// Calls within calls. Each takes stack for all that is between one and the next.
+/// The maximum depth of nested routine calls. Each level uses stack for all the frames between one call and the next.
 pub const CALL_DEPTH_MAX: u32 = 200;
 
-/// As many parameters as the protocol can carry.
+/// The maximum number of statement parameters, which is the most that the wire protocol can carry.
 pub const PARAMETERS_MAX: usize = 65_535;
 
-/// Refuses more than `max` of something.
+/// Fails with 54001 if `count` exceeds `max`.
 pub fn check(count: usize, max: usize, what: &str) -> SqlResult<()> {
     if count <= max {
         return Ok(());

@@ -1,16 +1,18 @@
-//! Names of more than 63 bytes. The parser cuts names as PostgreSQL does, but did not always: where the catalog has a longer
-//! one it is cut when it is read, so that statements find it. It stays whole where the short one is another's.
+//! Truncates stored names that are longer than 63 bytes.
+//!
+//! The parser truncates identifiers as PostgreSQL does, but earlier builds did not. A longer stored name is truncated on load, so
+//! that statements can find the object. It stays whole if another object already has the truncated name.
 
 use std::collections::{HashMap, HashSet};
 
 use sextant_parser::truncate_identifier;
 
-/// The short names of what has a long one, by the table, schema ... that it is in.
+/// Maps each overlong name, with the OID of its table or schema, to the truncated name.
 #[derive(Debug, Default)]
 pub(super) struct ShortNames(HashMap<(u32, String), String>);
 
 impl ShortNames {
-    /// Of all names of a kind, each with what it is in.
+    /// Builds the map from all names of one object kind, each paired with the OID of its table or schema.
     pub(super) fn of<I: Iterator<Item = (u32, String)>>(names: impl Fn() -> I) -> ShortNames {
         let long: Vec<(u32, String)> =
             names().filter(|(_, name)| truncate_identifier(name) != name).collect();
@@ -25,7 +27,7 @@ impl ShortNames {
         ShortNames(long.into_iter().filter_map(free).collect())
     }
 
-    /// The name that statements know it by.
+    /// Returns the name by which statements refer to the object.
     pub(super) fn short(&self, place: u32, name: String) -> String {
         if self.0.is_empty() {
             return name;

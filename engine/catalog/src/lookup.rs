@@ -1,4 +1,4 @@
-//! What values need of the catalog: types that users made, and names that stand for OIDs.
+//! Catalog lookups for the value layer: user-defined types, and conversion between names and OIDs for regclass and similar types.
 
 use std::sync::Arc;
 
@@ -17,13 +17,13 @@ use super::{
 use crate::identifiers::{quoted, split, system_type};
 use crate::operators;
 
-/// The rows of `_pg_expandarray`, whose fields drivers ask for outside of the query that calls it. No relation has this OID.
+/// The row type of `_pg_expandarray`, whose fields drivers select outside the query that calls it. No relation has this OID.
 pub const NUMBERED: u32 = ROW_OF + 13_999;
 
-/// The names of the schemas of temporary tables begin so.
+/// The name prefix of the schemas that hold temporary tables.
 pub const TEMPORARY: &str = "pg_temp_";
 
-/// A state of the catalog, looked at along a search path.
+/// Resolves object names in a catalog snapshot along a search path.
 #[derive(Clone, Copy)]
 pub struct Names<'a> {
     view: Option<&'a CatalogView>,
@@ -31,18 +31,18 @@ pub struct Names<'a> {
 }
 
 impl<'a> Names<'a> {
-    /// Of a state, or of none: then nothing has a name.
+    /// Creates a resolver. Without a snapshot, it finds no objects.
     #[must_use]
     pub fn new(view: Option<&'a CatalogView>, path: &'a [String]) -> Names<'a> {
         Names { view, path }
     }
 
-    /// The schemas in which names are looked for, pg_catalog first.
+    /// Returns the schemas to search, starting with pg_catalog.
     fn namespaces(&self, view: &'a CatalogView) -> impl Iterator<Item = u32> {
         std::iter::once(PG_CATALOG).chain(self.path.iter().filter_map(|schema| view.namespace(schema)))
     }
 
-    /// A name, with its schema's unless the name alone finds it.
+    /// Returns the quoted name, schema-qualified unless the search path finds the object.
     fn shown(
         &self,
         view: &'a CatalogView,
@@ -56,7 +56,7 @@ impl<'a> Names<'a> {
         format!("{}.{}", quoted(schema), quoted(name))
     }
 
-    /// Whether the path finds what has this name in this schema, and not another one before it.
+    /// Whether `namespace` is the first schema in the search path that has an object of this name.
     fn finds(
         &self,
         view: &'a CatalogView,
@@ -66,18 +66,18 @@ impl<'a> Names<'a> {
         self.namespaces(view).find(|n| has(*n, name)) == Some(namespace)
     }
 
-    /// Whether a relation is found by its name alone; `None` when there is none of this OID.
+    /// Whether a relation is visible in the search path. Returns `None` if the OID does not exist.
     pub fn finds_relation(&self, oid: u32) -> Option<bool> {
         let view = self.view?;
         if view.builtin_relation_name(oid).is_some() {
             return Some(true);
         }
-        // A composite type has its fields by a relation of its own.
+        // A composite type also counts as a relation, which holds its fields.
         let Some(relation) = view.relation(oid) else { return self.finds_type(oid) };
         Some(self.finds(view, relation.name(), |n, name| view.find(n, name).is_some()))
     }
 
-    /// The name of a collation, with its schema's unless the name alone finds it.
+    /// Returns the parts of a collation's name, including the schema unless the search path finds the collation.
     pub(crate) fn collation_parts(&self, oid: u32) -> Option<Vec<String>> {
         let view = self.view?;
         let (namespace, name) = view.collation_name(oid)?;
@@ -91,13 +91,13 @@ impl<'a> Names<'a> {
         Some(vec![view.namespace_name(namespace)?.to_owned(), name])
     }
 
-    /// The same as it has to be written.
+    /// Returns a collation's name quoted for SQL, schema-qualified if necessary.
     pub fn collation_shown(&self, oid: u32) -> Option<String> {
         let parts = self.collation_parts(oid)?;
         Some(parts.iter().map(|part| quoted(part)).collect::<Vec<_>>().join("."))
     }
 
-    /// The same of a type that a user made.
+    /// Whether a user-defined type is visible in the search path. Returns `None` if the OID does not exist.
     pub fn finds_type(&self, oid: u32) -> Option<bool> {
         let view = self.view?;
         let info = view.type_info(oid)?;
@@ -134,7 +134,7 @@ impl<'a> Names<'a> {
         }
         let bare = name.name.name();
         let in_schema = |n: u32, bare: &str| {
-            // A relation's rows have a type of its name.
+            // Each relation has a row type of the same name.
             let row =
                 || view.find(n, bare).filter(|found| found.has_rows()).map(|found| found.oid() + ROW_OF);
             view.find_type(n, bare).map(|info| info.oid).or_else(row)
@@ -143,7 +143,7 @@ impl<'a> Names<'a> {
             Some(schema) => view.namespace(schema).and_then(|n| in_schema(n, bare)),
             None => self.namespaces(view).find_map(|n| in_schema(n, bare)),
         };
-        // Arrays have a type with a name, too.
+        // An array type is named like its element type, with a leading underscore.
         if let (None, Some(element)) = (find(bare), bare.strip_prefix('_').and_then(find)) {
             return Ok(element + ARRAY_OF);
         }
@@ -153,7 +153,7 @@ impl<'a> Names<'a> {
         Ok(if name.array_bounds.is_empty() { found } else { found + ARRAY_OF })
     }
 
-    /// A routine that a user made, by its name or by its name and the types of its arguments.
+    /// Looks up a user-defined routine by name, or by name and argument types if `signed` is set.
     fn routine_named(&self, view: &'a CatalogView, text: &str, signed: bool) -> SqlResult<Option<u32>> {
         let (name, args) = text.split_once('(').map_or((text, None), |(name, args)| (name, Some(args)));
         let parts = split(name).unwrap_or_default();
@@ -189,7 +189,8 @@ impl<'a> Names<'a> {
         Ok(found.into_iter().find(|routine| routine.input_oids() == types).map(|routine| routine.oid))
     }
 
-    /// An operator: its symbol, with its sides' types behind it as `regoperator`. What the search path does not find has its schema.
+    /// Formats an operator as its symbol, followed by the operand types if `signed` is set (`regoperator`). The schema is added if
+    /// the search path does not find the operator.
     fn operator_name(&self, view: &'a CatalogView, oid: u32, signed: bool) -> Option<String> {
         let (namespace, symbol, sides) = match view.routine(oid) {
             Some(routine) => (routine.namespace, routine.name.as_str(), routine.input_oids()),
@@ -198,7 +199,7 @@ impl<'a> Names<'a> {
                 (PG_CATALOG, known.symbol, known.sides.iter().map(|side| side.oid).collect())
             }
         };
-        // Without types a symbol says enough only where it is one operator's.
+        // Without operand types, the bare symbol is enough only if it identifies a single operator.
         let is_found = match signed {
             true => namespace == PG_CATALOG || self.namespaces(view).any(|one| one == namespace),
             false => self.operator_named(view, symbol, false).is_ok_and(|found| found == oid),
@@ -218,7 +219,7 @@ impl<'a> Names<'a> {
         Some(format!("{schema}{symbol}({})", types.join(",")))
     }
 
-    /// The operator that a text means, as [`Names::operator_name`] writes it.
+    /// Looks up an operator by a name in the format of [`Names::operator_name`].
     fn operator_named(&self, view: &'a CatalogView, text: &str, signed: bool) -> SqlResult<u32> {
         let (name, sides) = text.split_once('(').map_or((text, None), |(name, sides)| (name, Some(sides)));
         let name = name.trim();
@@ -260,7 +261,7 @@ impl<'a> Names<'a> {
 
     fn relation_named(&self, view: &'a CatalogView, text: &str) -> SqlResult<u32> {
         let mut parts = split(text).unwrap_or_default();
-        // There is one database, so its name says nothing.
+        // Ignore the database part of a three-part name.
         if parts.len() == 3 {
             parts.remove(0);
         }
@@ -283,7 +284,7 @@ impl<'a> Names<'a> {
     }
 }
 
-/// The fields of a table's rows.
+/// Returns the fields of a table's row type.
 pub fn row_shape(table: &TableInfo) -> RowShape {
     let field =
         |(_, column): (usize, &super::ColumnInfo)| RowField { name: column.name.clone(), ty: column.ty };
@@ -326,7 +327,7 @@ impl TypeCatalog for Names<'_> {
 
     fn rights_given(&self, item: &str) -> SqlResult<Vec<RightGiven>> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.rights_given(item) };
-        // A session may know the first superuser by a name that is no role's.
+        // A session may know the bootstrap superuser by a name that no role has.
         let role = |name: &str| {
             let known = view.role_named(name).map(|role| role.oid).or_else(|| name.parse().ok());
             Some(known.unwrap_or(SUPERUSER))
@@ -397,7 +398,7 @@ impl TypeCatalog for Names<'_> {
             oids::REGTYPE => self.type_named(view, name),
             oids::REGCONFIG | oids::REGDICTIONARY => {
                 let parts = split(name).unwrap_or_default();
-                // It is wherever its extension was made.
+                // The unaccent dictionary is in whichever schema its extension was created in.
                 if ty.oid == oids::REGDICTIONARY && parts.last().is_some_and(|bare| bare == "unaccent") {
                     return Ok(UNACCENT_DICTIONARY);
                 }
@@ -454,7 +455,7 @@ impl TypeCatalog for Names<'_> {
     }
 }
 
-/// Of the dictionary that takes endings away, or leaves words as they are.
+/// Returns the name of a built-in text search dictionary.
 fn dictionary_name(oid: u32) -> Option<String> {
     if oid == UNACCENT_DICTIONARY {
         return Some("unaccent".to_owned());
@@ -467,7 +468,7 @@ fn no_function(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_FUNCTION, format!("function \"{name}\" does not exist"))
 }
 
-/// A routine's name with the types of its arguments, as regprocedure shows it.
+/// Returns a routine's name and argument types in regprocedure format.
 pub fn signature(names: &Names<'_>, routine: &RoutineInfo) -> String {
     let shown = |of: DeclaredType| names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_default();
     let args: Vec<String> = routine.inputs().map(|input| shown(input.of)).collect();
@@ -475,7 +476,7 @@ pub fn signature(names: &Names<'_>, routine: &RoutineInfo) -> String {
     format!("{}({})", name.unwrap_or_else(|| crate::quoted(&routine.name)), args.join(","))
 }
 
-/// Whether a relation is seen by one session alone.
+/// Whether a relation is in a temporary schema, and so is visible to only one session.
 pub fn is_temporary(view: &CatalogView, oid: u32) -> bool {
     let schema = view.relation(oid).and_then(|relation| view.namespace_name(relation.name().0));
     schema.is_some_and(|schema| schema.starts_with(TEMPORARY))

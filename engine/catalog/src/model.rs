@@ -1,4 +1,4 @@
-//! What the catalog says about relations, as statements use it: immutable, shared, built from the catalog's tables.
+//! The in-memory definitions of relations that statements use. They are immutable, shared, and built from the system tables.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -26,72 +26,69 @@ use crate::objects::view::{Materialized, ViewDefinition, ViewInfo};
 use crate::privileges::ownership::{Ownership, OwnershipChange};
 use crate::privileges::role::{RoleChange, Roles};
 
-/// The schema of the system's own tables.
+/// The OID of the pg_catalog schema.
 pub const PG_CATALOG: u32 = 11;
-/// The schema that everybody has.
+/// The OID of the public schema.
 pub const PUBLIC: u32 = 2200;
-/// The OIDs below are the system's.
+/// OIDs below this value are reserved for system objects.
 pub use sextant_tables::txn::FIRST_USER_OID;
 
 /// A column of a table.
 #[derive(Debug, Clone)]
 pub struct ColumnInfo {
-    /// Its name.
     pub name: String,
-    /// Its type; of a domain, the type below.
+    /// The column's type, or the base type if it was declared with a domain.
     pub ty: SqlType,
-    /// The type that it was declared with, or of whose values it holds arrays, if a user made that.
+    /// The user-defined type that the column was declared with, if any. For an array, this is the element type.
     pub declared: Option<Arc<TypeInfo>>,
-    /// NULL is refused.
     pub not_null: bool,
-    /// DEFAULT, as SQL text; of a generated column, its value over the others.
+    /// The DEFAULT expression as SQL text, or the generation expression of a generated column.
     pub default: Option<String>,
-    /// GENERATED ALWAYS AS (...) STORED.
+    /// Whether the column is GENERATED ALWAYS AS (...) STORED.
     pub generated: bool,
-    /// GENERATED ALWAYS ('a') or BY DEFAULT ('d') AS IDENTITY.
+    /// The kind of identity column: 'a' for GENERATED ALWAYS, 'd' for BY DEFAULT.
     pub identity: Option<char>,
-    /// Its value in rows that are older than it.
+    /// The value in rows that were written before the column was added (`attmissingval`).
     pub missing: Datum,
-    /// Dropped: its place stays.
+    /// Whether the column was dropped. A dropped column keeps its position.
     pub dropped: bool,
-    /// An heir has defined it itself: it stays when that of a parent goes.
+    /// Whether a child table also defines the column locally, so that it remains when the parent's column is dropped.
     pub merged: bool,
 }
 
 /// A CHECK constraint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CheckInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its name, the only one among the table's constraints.
+    /// The name, which is unique among the table's constraints.
     pub name: String,
-    /// Its condition, as SQL text.
+    /// The condition as SQL text.
     pub condition: String,
-    /// False while rows that are older than it may break it (NOT VALID).
+    /// False if the constraint is NOT VALID, so that older rows may violate it.
     pub valid: bool,
-    /// NO INHERIT: tables below do not have it.
+    /// Whether the constraint is NO INHERIT, so that child tables do not have it.
     pub alone: bool,
-    /// As [`ColumnInfo::merged`].
+    /// Whether a child table also defines the constraint locally. See [`ColumnInfo::merged`].
     pub merged: bool,
 }
 
-/// What a foreign key does to the rows that refer to a key which goes or changes.
+/// The action that a foreign key takes on referencing rows when the referenced key is deleted or updated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ForeignAction {
-    /// 23503 unless the key is there again at the end of the statement.
+    /// Fails with 23503 unless the referenced key exists again at the end of the statement.
     NoAction,
-    /// 23503.
+    /// Fails with 23503 if referencing rows exist.
     Restrict,
-    /// They are deleted, or follow the key.
+    /// Deletes the referencing rows, or updates them to the new key.
     Cascade,
-    /// They refer to nothing.
+    /// Sets the referencing columns to NULL.
     SetNull,
-    /// They refer to what their columns' DEFAULTs say.
+    /// Sets the referencing columns to their defaults.
     SetDefault,
 }
 
 impl ForeignAction {
-    /// As pg_constraint spells it.
+    /// Returns the letter that pg_constraint stores for the action.
     #[must_use]
     pub fn letter(self) -> &'static str {
         match self {
@@ -103,7 +100,7 @@ impl ForeignAction {
         }
     }
 
-    /// What pg_constraint spells so.
+    /// Returns the action for a letter stored in pg_constraint.
     #[must_use]
     pub fn of_letter(letter: &str) -> Option<ForeignAction> {
         use ForeignAction as A;
@@ -112,27 +109,27 @@ impl ForeignAction {
             .find(|action| action.letter() == letter)
     }
 
-    /// Whether it changes rows.
+    /// Whether the action modifies the referencing rows.
     #[must_use]
     pub fn changes(self) -> bool {
         !matches!(self, ForeignAction::NoAction | ForeignAction::Restrict)
     }
 }
 
-/// When a constraint is asked.
+/// Specifies when a constraint is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum ConstraintTiming {
-    /// NOT DEFERRABLE: a unique key row by row, a foreign key at the end of each statement.
+    /// NOT DEFERRABLE: a unique key is checked for each row, and a foreign key at the end of each statement.
     #[default]
     Fixed,
-    /// DEFERRABLE INITIALLY IMMEDIATE: at the end of each statement, unless SET CONSTRAINTS says at COMMIT.
+    /// DEFERRABLE INITIALLY IMMEDIATE: checked at the end of each statement, unless SET CONSTRAINTS defers it.
     Immediate,
-    /// DEFERRABLE INITIALLY DEFERRED: at COMMIT, unless SET CONSTRAINTS says otherwise.
+    /// DEFERRABLE INITIALLY DEFERRED: checked at COMMIT, unless SET CONSTRAINTS makes it immediate.
     Deferred,
 }
 
 impl ConstraintTiming {
-    /// Of pg_constraint's condeferrable and condeferred.
+    /// Converts pg_constraint's `condeferrable` and `condeferred` flags.
     #[must_use]
     pub fn of_flags(deferrable: bool, deferred: bool) -> ConstraintTiming {
         match (deferrable, deferred) {
@@ -142,135 +139,121 @@ impl ConstraintTiming {
         }
     }
 
-    /// DEFERRABLE.
     #[must_use]
     pub fn is_deferrable(self) -> bool {
         self != ConstraintTiming::Fixed
     }
 
-    /// INITIALLY DEFERRED.
+    /// Whether the constraint is INITIALLY DEFERRED.
     #[must_use]
     pub fn is_deferred(self) -> bool {
         self == ConstraintTiming::Deferred
     }
 }
 
-/// A FOREIGN KEY constraint, listed with the table that refers.
+/// A FOREIGN KEY constraint, stored with the referencing table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForeignKeyInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its name, the only one among the table's constraints.
+    /// The name, which is unique among the table's constraints.
     pub name: String,
-    /// The columns that refer, from 0.
+    /// The zero-based referencing columns.
     pub columns: Vec<usize>,
-    /// The table that they refer to.
+    /// The OID of the referenced table.
     pub parent: u32,
-    /// Its columns, in the order of `columns`.
+    /// The referenced columns, in the order of `columns`.
     pub parent_columns: Vec<usize>,
-    /// Its unique index over these.
+    /// The OID of the unique index on the referenced columns.
     pub index: u32,
-    /// When a key that is referred to goes.
     pub on_delete: ForeignAction,
-    /// The columns that this sets, where these are not all.
+    /// The columns that ON DELETE SET NULL or SET DEFAULT changes, if only some of the key's columns.
     pub set_on_delete: Vec<usize>,
-    /// When it changes.
     pub on_update: ForeignAction,
-    /// MATCH FULL: NULL in all columns or in none.
+    /// Whether the key is MATCH FULL, which requires all of its columns or none to be NULL.
     pub full: bool,
-    /// When it is asked.
+    /// Whether the constraint is deferrable, and when it is checked.
     pub timing: ConstraintTiming,
-    /// False while rows that are older than it may break it (NOT VALID).
+    /// False if the constraint is NOT VALID, so that older rows may violate it.
     pub valid: bool,
 }
 
-/// A table.
+/// The definition of a table or materialized view.
 #[derive(Debug, Clone)]
 pub struct TableInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its schema's name.
+    /// The name of the schema.
     pub schema: String,
-    /// Its name.
     pub name: String,
-    /// Its columns; column n has attnum n + 1.
+    /// The columns, where column `n` has attnum `n + 1`.
     pub columns: Vec<ColumnInfo>,
-    /// Its rows.
+    /// The storage that holds the table's rows.
     pub store: Table,
-    /// How its rows are stored.
+    /// The binary layout of the table's rows.
     pub layout: RowLayout,
-    /// Its indexes, the primary key's first.
+    /// The indexes, with the primary key first.
     pub indexes: Vec<Arc<IndexInfo>>,
-    /// Its CHECK constraints by name, the order in which they are asked.
+    /// The CHECK constraints sorted by name, which is the order in which they are evaluated.
     pub checks: Vec<CheckInfo>,
-    /// Its FOREIGN KEY constraints, the oldest first.
+    /// The table's foreign keys, oldest first.
     pub foreign_keys: Vec<Arc<ForeignKeyInfo>>,
-    /// Its storage parameters: `fillfactor=70`.
+    /// The storage parameters, such as `fillfactor=70`.
     pub options: Vec<String>,
-    /// How it is divided: then all of its rows are in its partitions.
+    /// The partitioning scheme, if the table is partitioned. All rows are then stored in its partitions.
     pub partitioning: Option<Arc<Partitioning>>,
-    /// What it is of a partitioned table.
+    /// The parent table and partition bound, if the table is a partition.
     pub partition_of: Option<Arc<PartitionOf>>,
-    /// The tables that it inherits, by OID.
+    /// The OIDs of the parent tables in the INHERITS clause.
     pub inherits: Vec<u32>,
-    /// What it shows, if it is a materialized view.
+    /// The query and population state, if the table is a materialized view.
     pub materialized: Option<Materialized>,
-    /// The type whose columns it has (CREATE TABLE OF), or 0.
+    /// The OID of the composite type of a typed table (CREATE TABLE OF), or 0.
     pub of_type: u32,
-    /// Whether policies choose its rows.
+    /// Whether row-level security is enabled and forced.
     pub security: RowSecurity,
-    /// What ANALYZE learned of it; see [`TableInfo::analyzed`].
+    /// The statistics collected by ANALYZE. See [`TableInfo::analyzed`].
     pub statistics: Option<Arc<KeptStatistics>>,
-    /// What happens to its rows.
+    /// The counter of updated and deleted rows, which triggers automatic ANALYZE.
     pub activity: Arc<Activity>,
 }
 
-/// A sequence.
+/// The definition of a sequence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SequenceInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its name.
     pub name: String,
-    /// What its values are kept under: RESTART IDENTITY gives it a new one, which a rollback takes back.
+    /// The key under which the current value is stored (`relfilenode`). RESTART IDENTITY assigns a new key, which a rollback
+    /// discards.
     pub file: u32,
-    /// The type that bounds it.
+    /// The integer type that limits the range of values.
     pub ty: SqlType,
-    /// The first value.
     pub start: i64,
-    /// Added for the next.
     pub increment: i64,
-    /// The least value.
     pub min: i64,
-    /// The greatest value.
     pub max: i64,
-    /// Starts over at the end.
+    /// Whether the sequence wraps around at its limit.
     pub cycle: bool,
-    /// CACHE. It is kept and shown; values are reserved in blocks anyway.
+    /// The CACHE option. It is only stored and displayed, because values are always reserved in blocks.
     pub cache: i64,
-    /// The column that it goes with: dropped together.
+    /// The table OID and attribute number of the OWNED BY column. The sequence is dropped with that column.
     pub owner: Option<(u32, i16)>,
 }
 
-/// Anything that pg_class lists.
+/// Any object listed in pg_class.
 #[derive(Debug, Clone)]
 pub enum Relation {
-    /// A table.
     Table(Arc<TableInfo>),
-    /// An index, listed with its table too.
+    /// An index. It also appears in its table's list of indexes.
     Index(Arc<IndexInfo>),
-    /// A sequence.
     Sequence(Arc<SequenceInfo>),
-    /// A view.
     View(Arc<ViewInfo>),
 }
 
 impl Relation {
-    /// Its schema and name.
+    /// Returns the schema OID and the relation name.
     #[must_use]
     pub fn name(&self) -> (u32, &str) {
         match self {
@@ -281,7 +264,7 @@ impl Relation {
         }
     }
 
-    /// Its columns, the dropped ones too; none where it has no rows.
+    /// Returns the columns, including dropped ones. Indexes and sequences have none.
     #[must_use]
     pub fn columns(&self) -> &[ColumnInfo] {
         match self {
@@ -291,13 +274,12 @@ impl Relation {
         }
     }
 
-    /// Whether it has rows, and so a type for them.
+    /// Whether the relation is a table or view, and so has a row type.
     #[must_use]
     pub fn has_rows(&self) -> bool {
         matches!(self, Relation::Table(_) | Relation::View(_))
     }
 
-    /// Its OID.
     #[must_use]
     pub fn oid(&self) -> u32 {
         match self {
@@ -308,7 +290,7 @@ impl Relation {
         }
     }
 
-    /// What it is, as messages call it.
+    /// Returns the relation kind as messages name it, such as "table".
     #[must_use]
     pub fn word(&self) -> &'static str {
         match self {
@@ -319,7 +301,7 @@ impl Relation {
         }
     }
 
-    /// The query of a view, materialized or not.
+    /// Returns the query of a view or materialized view.
     #[must_use]
     pub fn definition(&self) -> Option<&Arc<ViewDefinition>> {
         match self {
@@ -329,7 +311,7 @@ impl Relation {
         }
     }
 
-    /// Whether it is a view that looks at a relation or at a column of it (from 0), or uses a type.
+    /// Whether this is a view that depends on the relation or type `oid`, or on the given zero-based column of that relation.
     fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
         match self {
             Relation::View(view) => view.depends_on(oid, column),
@@ -339,7 +321,7 @@ impl Relation {
 }
 
 impl ColumnInfo {
-    /// A column of a type, and nothing else about it.
+    /// Creates a column with the given name and type, and no default or constraints.
     #[must_use]
     pub fn of_type(name: &str, ty: SqlType) -> ColumnInfo {
         ColumnInfo {
@@ -356,13 +338,13 @@ impl ColumnInfo {
         }
     }
 
-    /// What it is of, if that is a domain.
+    /// Returns the column's domain, if it was declared with one.
     #[must_use]
     pub fn domain(&self) -> Option<&Arc<DomainInfo>> {
         self.declared.as_ref().filter(|declared| !declared.is_element_of(self.ty))?.domain()
     }
 
-    /// Its type as errors spell it.
+    /// Returns the name of the column's type for error messages.
     #[must_use]
     pub fn type_name(&self) -> String {
         match &self.declared {
@@ -374,7 +356,7 @@ impl ColumnInfo {
 }
 
 impl TableInfo {
-    /// The layout of rows with these columns.
+    /// Returns the row layout for these columns.
     #[must_use]
     pub fn layout_of(columns: &[ColumnInfo]) -> RowLayout {
         let (mut enums, mut rows) = (Vec::new(), Vec::new());
@@ -384,24 +366,24 @@ impl TableInfo {
         layout.with_user_types(UserTypes::new(enums, rows))
     }
 
-    /// A column by its name.
+    /// Returns the zero-based position of the named column, ignoring dropped columns.
     #[must_use]
     pub fn column(&self, name: &str) -> Option<usize> {
         self.columns.iter().position(|c| c.name == name && !c.dropped)
     }
 
-    /// What it is, as messages call it.
+    /// Returns "table" or "materialized view", for use in messages.
     #[must_use]
     pub fn word(&self) -> &'static str {
         if self.materialized.is_some() { "materialized view" } else { "table" }
     }
 
-    /// The columns that are there, by number from 0.
+    /// Returns the columns that are not dropped, with their zero-based positions.
     pub fn live_columns(&self) -> impl Iterator<Item = (usize, &ColumnInfo)> {
         self.columns.iter().enumerate().filter(|(_, c)| !c.dropped)
     }
 
-    /// Whether one of its constraints has the name.
+    /// Whether the table has a constraint with this name.
     #[must_use]
     pub fn has_constraint(&self, name: &str) -> bool {
         self.checks.iter().any(|check| check.name == name)
@@ -409,7 +391,7 @@ impl TableInfo {
             || self.foreign_keys.iter().any(|key| key.name == name)
     }
 
-    /// The expressions that it keeps as text.
+    /// Returns the SQL text of all the table's stored expressions: defaults, checks, index expressions and partition keys.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         let defaults = self.columns.iter().filter_map(|column| column.default.as_deref());
         let checks = self.checks.iter().map(|check| check.condition.as_str());
@@ -417,60 +399,60 @@ impl TableInfo {
         defaults.chain(checks).chain(indexes).chain(self.partition_key_texts())
     }
 
-    /// The expressions of its partition key, as text.
+    /// Returns the SQL text of the expressions in the partition key.
     pub fn partition_key_texts(&self) -> impl Iterator<Item = &str> {
         self.partitioning.iter().flat_map(|by| &by.keys).filter_map(|key| Some(key.formula()?.text()))
     }
 
-    /// The index trees that vacuum removes entries from. It must not judge the entries of an index whose keys cannot be computed.
+    /// Returns the index trees that vacuum removes entries from. Vacuum must skip an index whose keys cannot be computed.
     pub fn indexes_to_vacuum(&self) -> Vec<Index> {
         let with_entries = self.indexes.iter().filter(|index| index.entries != Entries::None);
         with_entries.map(|index| index.store.clone()).collect()
     }
 
-    /// The primary key's index.
+    /// Returns the primary key's index.
     #[must_use]
     pub fn primary_key(&self) -> Option<&Arc<IndexInfo>> {
         self.indexes.iter().find(|i| i.primary)
     }
 
-    /// True for the system's own tables.
+    /// Whether this is a system table.
     #[must_use]
     pub fn is_system(&self) -> bool {
         self.oid < FIRST_USER_OID
     }
 }
 
-/// A state of the catalog.
+/// An immutable in-memory snapshot of a database's catalog.
 #[derive(Debug, Clone, Default)]
 pub struct CatalogView {
-    /// Different for every different state that a plan can have been made for.
+    /// A number that differs between any two snapshots, used to invalidate cached plans.
     pub version: u64,
     relations: HashMap<u32, Relation>,
     names: HashMap<u32, HashMap<String, u32>>,
     namespaces: HashMap<String, u32>,
-    /// By table, the tables whose foreign keys refer to it.
+    /// Maps each table to the tables whose foreign keys reference it.
     referrers: HashMap<u32, BTreeSet<u32>>,
-    /// By partitioned table, its partitions.
+    /// Maps each partitioned table to its partitions.
     parts: HashMap<u32, BTreeSet<u32>>,
-    /// By table, those that inherit it.
+    /// Maps each table to the child tables that inherit from it.
     pub(super) heirs: HashMap<u32, BTreeSet<u32>>,
     types: HashMap<u32, Arc<TypeInfo>>,
     pub(super) routines: HashMap<u32, Arc<RoutineInfo>>,
     pub(super) routines_by_name: HashMap<String, Vec<Arc<RoutineInfo>>>,
-    /// Those routines that are rules, by their relations.
+    /// The rewrite rules, which are stored as routines, by relation OID.
     pub(super) rules: HashMap<u32, Vec<Arc<RoutineInfo>>>,
-    /// By the relation that they are of.
+    /// The triggers by relation OID.
     pub(super) triggers: HashMap<u32, Vec<Arc<TriggerInfo>>>,
-    /// By the table that they are on.
+    /// The row-level security policies by table OID.
     pub(super) policies: HashMap<u32, Vec<Arc<PolicyInfo>>>,
     pub(super) comments: Comments,
     pub(super) roles: Arc<Roles>,
     pub(super) ownership: Arc<Ownership>,
-    /// The OID of the database that it is the catalog of.
+    /// The OID of the database that this catalog describes.
     pub(super) database: u32,
     pub(super) databases: Arc<Databases>,
-    /// What the database orders text by, which never changes.
+    /// The database's default collation, which never changes.
     pub(super) default_collation: Collation,
     /// The definitions that could not be loaded.
     pub(super) load_failures: Arc<LoadFailures>,
@@ -478,7 +460,6 @@ pub struct CatalogView {
 }
 
 impl CatalogView {
-    /// A relation by its OID.
     #[must_use]
     pub fn relation(&self, oid: u32) -> Option<&Relation> {
         self.relations.get(&oid)
@@ -488,7 +469,6 @@ impl CatalogView {
         self.relations.get_mut(&oid)
     }
 
-    /// A table by its OID.
     #[must_use]
     pub fn table(&self, oid: u32) -> Option<&Arc<TableInfo>> {
         match self.relations.get(&oid) {
@@ -497,25 +477,26 @@ impl CatalogView {
         }
     }
 
-    /// A relation by schema and name.
+    /// Looks up a relation by schema OID and name.
     #[must_use]
     pub fn find(&self, namespace: u32, name: &str) -> Option<&Relation> {
         self.relations.get(self.names.get(&namespace)?.get(name)?)
     }
 
-    /// A type that a user made, by its OID.
+    /// Looks up a user-defined type by OID.
     #[must_use]
     pub fn type_info(&self, oid: u32) -> Option<&Arc<TypeInfo>> {
         self.types.get(&oid)
     }
 
-    /// The type that a user made whose values are of this type; domains have none of their own.
+    /// Returns the user-defined type for values of type `ty`. Domains are never found, because their values have the base type.
     #[must_use]
     pub fn type_of_values(&self, ty: SqlType) -> Option<&Arc<TypeInfo>> {
         self.types.get(&if ty.is_composite() { ty.oid - ROW_OF } else { ty.oid })
     }
 
-    /// The OID that a type has in `pg_type`. Values of a composite type are numbered as rows of its relation would be.
+    /// Returns the `pg_type` OID of a type. It differs from `ty.oid` for a composite type, whose values are numbered like a
+    /// relation's row type.
     #[must_use]
     pub fn type_oid(&self, ty: SqlType) -> u32 {
         let of = ty.element().unwrap_or(ty);
@@ -526,18 +507,18 @@ impl CatalogView {
         }
     }
 
-    /// A type that a user made, by schema and name.
+    /// Looks up a user-defined type by schema OID and name.
     #[must_use]
     pub fn find_type(&self, namespace: u32, name: &str) -> Option<&Arc<TypeInfo>> {
         self.types.values().find(|info| info.namespace == namespace && info.name == name)
     }
 
-    /// Every type that a user made, in no order.
+    /// Returns all user-defined types, in no particular order.
     pub fn types(&self) -> impl Iterator<Item = &Arc<TypeInfo>> {
         self.types.values()
     }
 
-    /// The schemas, the types and the routines, without anything that is in the schemas.
+    /// Returns a copy of the snapshot with only its schemas, types, routines and collations, and no relations.
     #[must_use]
     pub fn types_alone(&self) -> CatalogView {
         CatalogView {
@@ -553,7 +534,7 @@ impl CatalogView {
         }
     }
 
-    /// The same with a type as it is described.
+    /// Returns a copy of the snapshot with the type `info` added or replaced.
     #[must_use]
     pub fn with_type(&self, info: TypeInfo) -> CatalogView {
         let mut view = self.clone();
@@ -561,24 +542,24 @@ impl CatalogView {
         view
     }
 
-    /// A schema by its name.
+    /// Returns the OID of the named schema.
     #[must_use]
     pub fn namespace(&self, name: &str) -> Option<u32> {
         self.namespaces.get(name).copied()
     }
 
-    /// Every schema's name and OID, in no order.
+    /// Returns the name and OID of every schema, in no particular order.
     pub fn namespaces(&self) -> impl Iterator<Item = (&str, u32)> {
         self.namespaces.iter().map(|(name, oid)| (name.as_str(), *oid))
     }
 
-    /// A schema's name.
     #[must_use]
     pub fn namespace_name(&self, oid: u32) -> Option<&str> {
         self.namespaces.iter().find(|(_, o)| **o == oid).map(|(n, _)| n.as_str())
     }
 
-    /// The foreign keys that refer to a table, or to one that it is a partition of, each with its own table, the oldest first.
+    /// Returns the foreign keys that reference a table or one of its partition ancestors, oldest first, each with its referencing
+    /// table.
     #[must_use]
     pub fn referring(&self, parent: u32) -> Vec<(Arc<TableInfo>, Arc<ForeignKeyInfo>)> {
         let (mut keys, mut level) = (Vec::new(), Some(parent));
@@ -593,13 +574,13 @@ impl CatalogView {
         keys
     }
 
-    /// The partitions of a table, the oldest first.
+    /// Returns the direct partitions of a table, oldest first.
     #[must_use]
     pub fn parts_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
         self.parts.get(&table).into_iter().flatten().filter_map(|oid| self.table(*oid)).cloned().collect()
     }
 
-    /// The views that look at a relation or use a type, or look at a column (from 0), the oldest first.
+    /// Returns the views that depend on the relation or type `oid`, or on the given zero-based column, oldest first.
     #[must_use]
     pub fn views_on(&self, oid: u32, column: Option<usize>) -> Vec<Relation> {
         let looking = self.relations().filter(|relation| relation.looks_at(oid, column));
@@ -608,7 +589,7 @@ impl CatalogView {
         views
     }
 
-    /// Every relation, in no order.
+    /// Returns all relations, in no particular order.
     pub fn relations(&self) -> impl Iterator<Item = &Relation> {
         self.relations.values()
     }
@@ -668,7 +649,7 @@ impl CatalogView {
         self.forget_repaired(change);
     }
 
-    /// Whatever is in a schema knows its name.
+    /// Renames a schema, and updates the schema name cached in its tables, views and types.
     fn rename_namespace(&mut self, from: &str, to: &str) {
         let Some(oid) = self.namespaces.remove(from) else { return };
         self.namespaces.insert(to.to_owned(), oid);
@@ -684,7 +665,7 @@ impl CatalogView {
         moved.into_iter().for_each(|info| self.put_type(&Arc::new(info)));
     }
 
-    /// What is there of a type describes it as it is now.
+    /// Adds or replaces a type, and updates the domains and tables that use it.
     fn put_type(&mut self, info: &Arc<TypeInfo>) {
         let info = &Arc::new(info.current(&|oid| self.types.get(&oid).cloned()));
         self.types.insert(info.oid, info.clone());
@@ -705,7 +686,7 @@ impl CatalogView {
         }
     }
 
-    /// A relation with the types of its columns as they are in this state.
+    /// Returns the relation with its column types updated to their definitions in this snapshot.
     fn current(&self, relation: &Relation) -> Relation {
         let Relation::Table(table) = relation else { return relation.clone() };
         let of = |column: &ColumnInfo| self.types.get(&column.declared.as_ref()?.oid).cloned();
@@ -719,7 +700,7 @@ impl CatalogView {
         let mut table = TableInfo::clone(table);
         for column in &mut table.columns {
             if let Some(new) = of(column) {
-                // The name of a label may be another one.
+                // The enum label may have been renamed.
                 if let (Datum::Enum(label), Some(of)) = (&column.missing, new.enum_type())
                     && let Some(label) = of.label(label.oid)
                 {
@@ -758,7 +739,7 @@ impl CatalogView {
     }
 }
 
-/// A change of the catalog's state.
+/// A single change to a catalog snapshot.
 #[derive(Debug, Clone)]
 pub(crate) enum Change {
     Put(Relation),
@@ -781,7 +762,7 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    /// The change as others see it once it is committed.
+    /// Returns the change as other transactions see it after the commit.
     pub(super) fn settled(&self) -> Change {
         match self {
             Change::PutType(info) => Change::PutType(Arc::new(info.settled())),

@@ -1,7 +1,7 @@
-//! The system's operators, as PostgreSQL lists them, and the functions that they go by: `int4pl` is `+` of two integers.
+//! The built-in operators as PostgreSQL lists them, with their function names. For example, `int4pl` is `+` on two integers.
 //!
-//! `operators.txt` has a line for each: OID, symbol, types of the left side, the right side and the result, function, commutator,
-//! negator, and whether it can merge (`m`) and hash (`h`). Which operators there are is for the binder to say: it finds some of them
+//! `operators.txt` has one line per operator: OID, symbol, left, right and result types, function, commutator, negator, and
+//! whether it supports merge (`m`) and hash (`h`) joins. The binder decides which operators exist, and resolves some of them
 //! without a table.
 
 use std::collections::HashMap;
@@ -10,12 +10,12 @@ use std::sync::LazyLock;
 use sextant_values::SqlType;
 use sextant_values::functions::resolve::{Callable, Chosen, resolve};
 
-/// A line of the list.
+/// A built-in operator, parsed from one line of `operators.txt`.
 #[derive(Debug)]
 pub struct Operator {
     pub oid: u32,
     pub symbol: &'static str,
-    /// One or two.
+    /// The operand types: one for a prefix operator, otherwise two.
     pub sides: Vec<SqlType>,
     pub result: SqlType,
     pub function: &'static str,
@@ -43,7 +43,7 @@ impl Callable for Operator {
     }
 }
 
-/// Those over types that there are.
+/// The listed operators whose types are all supported.
 static ALL: LazyLock<Vec<Operator>> =
     LazyLock::new(|| include_str!("operators.txt").lines().filter_map(read).collect());
 
@@ -66,17 +66,17 @@ fn read(line: &'static str) -> Option<Operator> {
     Some(Operator { oid, symbol, sides, result, function, commutator, negator, merges, hashes })
 }
 
-/// All of them, in the order of their OIDs.
+/// Returns all built-in operators, sorted by OID.
 pub fn all() -> &'static [Operator] {
     &ALL
 }
 
-/// One by its OID.
+/// Looks up a built-in operator by OID.
 pub(crate) fn by_oid(oid: u32) -> Option<&'static Operator> {
     ALL.binary_search_by_key(&oid, |operator| operator.oid).ok().map(|n| &ALL[n])
 }
 
-/// The one with just these types.
+/// Looks up the built-in operator with exactly this symbol and these operand types.
 pub fn exact(symbol: &str, sides: &[SqlType]) -> Option<&'static Operator> {
     let is_it = |operator: &&Operator| {
         let same = operator.sides.iter().zip(sides).all(|(own, given)| own.oid == given.oid);
@@ -85,7 +85,7 @@ pub fn exact(symbol: &str, sides: &[SqlType]) -> Option<&'static Operator> {
     ALL.iter().find(is_it)
 }
 
-/// The one whose function a call with these types means.
+/// Resolves a call of an operator's function, such as `int4pl`, to the operator.
 pub fn of_function(name: &str, given: &[SqlType]) -> Option<Chosen<'static, Operator>> {
     resolve(BY_FUNCTION.get(name)?.iter().copied(), given).ok()
 }

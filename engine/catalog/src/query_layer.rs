@@ -1,4 +1,4 @@
-//! What the catalog needs from the query layer above it: binding of stored expressions, and the names of built-in objects.
+//! The interface through which the catalog calls the query layer above it, to bind stored expressions and name built-in objects.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -77,7 +77,7 @@ pub trait QueryLayer: Debug + Sync {
 }
 
 impl CatalogView {
-    /// Fails only for an empty snapshot, which was not loaded from a volume.
+    /// Returns the query layer. Fails only for an empty snapshot, which was not loaded from a volume.
     pub fn query_layer(&self) -> SqlResult<&'static dyn QueryLayer> {
         self.query_layer.ok_or_else(|| SqlError::internal("the catalog has not been loaded"))
     }

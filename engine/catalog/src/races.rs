@@ -1,5 +1,5 @@
-//! What DDL needs to know to be safe beside other DDL: which objects its changes depend on or remove, and whether a catalog row was
-//! changed under it. `sextant_sql::ddl` takes the locks, and runs a statement again that has lost a race.
+//! Detects conflicts between concurrent DDL statements: which objects a statement's changes depend on or remove, and whether
+//! another transaction changed a catalog row. `sextant_sql::ddl` takes the locks and retries a statement that lost a race.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::privileges::role::RoleChange;
 
 const CONCURRENT_DDL: &str = "could not serialize access due to a concurrent change of the catalog";
 
-/// 40001: another transaction has changed a definition that the statement had read.
+/// Returns the 40001 error for a definition that another transaction changed after the statement read it.
 pub fn concurrent_ddl() -> SqlError {
     SqlError::new(sqlstate::SERIALIZATION_FAILURE, CONCURRENT_DDL)
         .hint("The statement might succeed if retried.")
@@ -30,8 +30,8 @@ pub fn is_concurrent_ddl(error: &SqlError) -> bool {
     error.message == CONCURRENT_DDL
 }
 
-/// Locks a catalog row that was read as `row`; [`concurrent_ddl`] if it has changed since. The transaction's snapshot does not matter:
-/// DDL works on the newest catalog at every isolation level.
+/// Locks a catalog row that was read as `row`, and fails with [`concurrent_ddl`] if it has changed since. The transaction's
+/// snapshot is ignored, because DDL uses the latest catalog at every isolation level.
 pub(super) async fn lock_unchanged(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -47,36 +47,37 @@ pub(super) async fn lock_unchanged(
     }
 }
 
-/// An object that others can depend on.
+/// A catalog object that other objects can depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Object {
-    /// A schema, relation, type, routine or collation of this database. Their OIDs are all different.
+    /// A schema, relation, type, routine or collation of this database. OIDs are unique across these kinds.
     Local(u32),
     /// A role, which all databases share.
     Role(u32),
 }
 
-/// The objects that one statement's changes concern.
+/// The objects that one statement's catalog changes depend on or remove.
 #[derive(Default)]
 pub struct Concerned {
-    /// Objects that were there before the statement, and that something depends on since.
+    /// The pre-existing objects on which the statement created a dependency.
     pub needed: BTreeSet<Object>,
-    /// Objects that it has removed.
+    /// The objects that the statement removed.
     pub removed: BTreeSet<Object>,
 }
 
 impl Catalog {
-    /// The version of the committed state, whatever a transaction has changed itself.
+    /// Returns the version of the committed catalog, ignoring any transaction's own changes.
     pub fn committed_version(&self) -> u64 {
         self.state.version.load(Ordering::Acquire)
     }
 
-    /// How many changes a transaction has made.
+    /// Returns the number of catalog changes that a transaction has made.
     pub fn changes_made(&self, txn: &Transaction) -> usize {
         txn.attached::<Overlay>().map_or(0, |overlay| overlay.changes.len())
     }
 
-    /// What a transaction's changes from number `first` on concern. `before` is the state that they were made in.
+    /// Returns the objects that a transaction's changes from index `first` on depend on or remove. `before` is the snapshot from
+    /// before those changes.
     pub fn concerned(&self, txn: &mut Transaction, first: usize, before: &CatalogView) -> Concerned {
         let now = self.view(Some(txn));
         let mut concerned = Concerned::default();
@@ -107,8 +108,9 @@ impl Catalog {
         concerned
     }
 
-    /// A table with the user types of its columns as they are now, if these have changed since the statement was planned. A type gets
-    /// labels and attributes without a lock on the table, so a row version that a statement has waited for may have them.
+    /// Returns the table with the current definitions of its columns' user-defined types, if they changed after the statement was
+    /// planned. A type can gain labels or attributes without a lock on the table, so a row version that the statement waited for
+    /// may use them.
     pub fn with_newest_types(&self, txn: &Transaction, table: &TableInfo) -> Option<Arc<TableInfo>> {
         table.columns.iter().find(|column| column.declared.is_some())?;
         let mut view = self.view(None);
@@ -121,7 +123,7 @@ impl Catalog {
 }
 
 impl CatalogView {
-    /// The object that has an OID, if it can be dropped. An index stands for its table, whose lock covers it.
+    /// Returns the object with this OID, if it can be dropped. An index is represented by its table, whose lock covers it.
     fn object(&self, oid: u32) -> Option<Object> {
         if self.namespace_name(oid).is_some() {
             return Some(Object::Local(oid));
@@ -133,13 +135,13 @@ impl CatalogView {
         }
     }
 
-    /// The name of a schema, if it is no longer `name`.
+    /// Returns the current name of a schema, if it is no longer `name`.
     pub(super) fn new_schema_name(&self, namespace: u32, name: &str) -> Option<String> {
         let is_renamed = self.namespace(name) != Some(namespace);
         is_renamed.then(|| self.namespace_name(namespace).map(str::to_owned))?
     }
 
-    /// A relation with the present name of its schema, which another transaction may have renamed since it was described.
+    /// Returns the relation with the current name of its schema, which another transaction may have renamed.
     pub(super) fn with_schema_name(&self, mut relation: Relation) -> Relation {
         match &mut relation {
             Relation::Table(table) => {
@@ -208,7 +210,8 @@ impl References {
                 self.0.extend(&policy.roles);
                 policy.conditions().for_each(|condition| self.definition(&condition.definition));
             }
-            // Collations, extensions and event triggers are stored as comments; the part of the first two is their schema.
+            // Collations, extensions and event triggers are stored as comments. For the first two, the sub-object number is the
+            // schema's OID.
             Change::Comment((class, oid, part), Some(text)) => {
                 self.0.extend([*oid, part.cast_unsigned()]);
                 if *class == PG_EVENT_TRIGGER {
@@ -239,7 +242,7 @@ impl References {
         relation.columns().iter().for_each(|column| self.column(column));
         relation.definition().into_iter().for_each(|definition| self.definition(definition));
         match relation {
-            // An index goes with its table, which is locked.
+            // An index is covered by the lock on its table.
             Relation::Index(_) => return,
             Relation::Table(table) => {
                 self.add(table.of_type);

@@ -1,4 +1,5 @@
-//! Rows of a table as values, with all of its indexes: what DML and the catalog itself write through.
+//! Reads and writes table rows as values, and maintains the table's indexes. Both DML and the catalog itself write through this
+//! module.
 
 use std::ops::Bound;
 
@@ -15,7 +16,7 @@ use crate::deferred::{Deferred, UniqueCheck};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::inverted;
 
-/// Inserts a row and its index entries. 23505 names the constraint.
+/// Inserts a row and its index entries. A duplicate key fails with 23505, which names the constraint.
 pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> SqlResult<RowId> {
     let id = table.store.row_ids(1).await?;
     let bytes = stored::encode_new(txn, table, id, row).await?;
@@ -33,8 +34,8 @@ pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> 
     Ok(id)
 }
 
-/// Inserts a row unless another one has its key in one of the `arbiters`, or excludes it there: that one then. The row is there only while it waits for
-/// nothing; other unique indexes answer with 23505.
+/// Inserts a row, or returns the existing row that conflicts with it in one of the `arbiters` indexes (ON CONFLICT). The new row
+/// is not in the table while it waits for an arbiter. Other unique indexes fail with 23505.
 pub async fn insert_or_find(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -66,7 +67,7 @@ pub async fn insert_or_find(
         let bytes = stored::encode_new(txn, table, id, row).await?;
         let inserted = table.store.insert_as(txn, id, stored::row_bytes(&bytes)).await;
         inserted.map_err(|e| too_big(e, table))?;
-        // In one order whatever decides: two who insert the same keys never wait for each other.
+        // Use the same index order whatever the arbiters are, so that two transactions inserting the same keys cannot deadlock.
         for (index, key, has_null, decides) in &keys {
             if !decides {
                 enter(txn, table, index, key, *has_null, id, row).await?;
@@ -85,7 +86,7 @@ pub async fn insert_or_find(
     }
 }
 
-/// Whether two rows have the same key in one of some indexes.
+/// Whether two rows have the same key in any of the given indexes.
 pub fn share_key(table: &TableInfo, indexes: &[u32], a: &[Datum], b: &[Datum]) -> SqlResult<bool> {
     for index in table.indexes.iter().filter(|index| indexes.contains(&index.oid)) {
         let (mut one, mut other) = (Vec::new(), Vec::new());
@@ -97,7 +98,7 @@ pub fn share_key(table: &TableInfo, indexes: &[u32], a: &[Datum], b: &[Datum]) -
     Ok(false)
 }
 
-/// Inserts rows without index entries; the id of the first, behind which the others' come.
+/// Inserts rows without index entries. Returns the first row's id, which the others follow consecutively.
 pub async fn insert_unindexed(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -117,7 +118,7 @@ pub async fn insert_unindexed(
     Ok(first)
 }
 
-/// Enters rows that were just inserted, the first of them under this id, into indexes that have several entries for a row.
+/// Adds newly inserted rows, whose ids start at `first`, to the table's GIN indexes.
 pub async fn enter_parts(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -130,7 +131,7 @@ pub async fn enter_parts(
     inverted::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect()).await
 }
 
-/// Replaces a row that the transaction has locked; only indexes whose keys changed are touched.
+/// Updates a row that the transaction has locked. Only indexes whose keys changed are modified.
 pub async fn update(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -160,7 +161,7 @@ pub async fn update(
     Ok(())
 }
 
-/// Enters a key of a row that was just inserted, or updated to have it: 23505 when another row has it.
+/// Inserts the index entry of a newly inserted or updated row. Fails with 23505 if another row has the same unique key.
 #[allow(clippy::too_many_arguments, reason = "one call of one function, with what both callers have at hand")]
 pub async fn enter(
     txn: &mut Transaction,
@@ -186,7 +187,7 @@ pub async fn enter(
     })
 }
 
-/// Asks a deferrable unique index of a row, in its newest version: 23505 when another has its key.
+/// Runs the deferred unique check for the latest version of a row. Fails with 23505 if another row has its key.
 pub async fn ask_unique(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -210,12 +211,12 @@ pub async fn ask_unique(
     })
 }
 
-/// `23505` for a row whose key exists.
+/// Returns the `23505` error for a row with a duplicate key.
 pub fn duplicate(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> SqlError {
     let plain = Formatting::default();
     let name = |part: &IndexColumn| part.shown(&table.columns);
     let names: Vec<String> = index.columns.iter().map(name).collect();
-    // A row that could be entered has a value for each column.
+    // The row's key was computed before, so these expressions do not fail.
     let value = |part: &IndexColumn| match part.value(row).unwrap_or_default() {
         Datum::Null => "null".to_owned(),
         value => text_of(&value, part.ty, &plain),
@@ -240,7 +241,7 @@ fn too_big(error: TxnError, table: &TableInfo) -> SqlError {
     }
 }
 
-/// `54000` for a key that is longer than an index takes, and for whatever else kept a row from its index.
+/// Converts an index insertion error to a SQL error. An oversized key becomes `54000`.
 pub fn key_too_big(error: TxnError, table: &TableInfo, index: &IndexInfo) -> SqlError {
     let name = &index.name;
     match error {
@@ -256,7 +257,7 @@ fn limit_of(message: String, table: &TableInfo) -> SqlError {
     SqlError::new(sqlstate::PROGRAM_LIMIT, message).schema(table.schema.clone()).table(table.name.clone())
 }
 
-/// The rows whose leading index columns equal `values`, as the snapshot sees them, decoded, large values too.
+/// Returns the visible rows whose leading index columns equal `values`, fully decoded, including out-of-line values.
 pub async fn find(
     snapshot: &Snapshot,
     table: &TableInfo,
@@ -266,7 +267,7 @@ pub async fn find(
     find_with(snapshot, table, index, values, usize::MAX, |_| true).await
 }
 
-/// The first of them, with what the index has of them; other large values may be left out.
+/// Like `find`, but returns at most `limit` rows and fetches only the out-of-line values that the index reads.
 pub async fn find_keys(
     snapshot: &Snapshot,
     table: &TableInfo,
@@ -312,7 +313,7 @@ async fn find_with(
     Ok(found)
 }
 
-/// Every row as the snapshot sees it, decoded: for the small tables of the catalog.
+/// Returns all visible rows, decoded. It is meant for the small system tables.
 pub async fn scan(snapshot: Snapshot, table: &TableInfo) -> SqlResult<Vec<Vec<Datum>>> {
     let mut scan = TableScan::new(snapshot);
     let (mut batch, mut rows) = (RowBatch::new(), Vec::new());
@@ -324,7 +325,7 @@ pub async fn scan(snapshot: Snapshot, table: &TableInfo) -> SqlResult<Vec<Vec<Da
     Ok(rows)
 }
 
-/// Locks a row that was found and is about to be changed; false when somebody deleted it meanwhile.
+/// Locks a row that is about to be changed. Returns false if another transaction deleted it in the meantime.
 pub async fn lock(txn: &mut Transaction, table: &TableInfo, id: RowId) -> SqlResult<bool> {
     let mut newest = Vec::new();
     let outcome = table.store.lock_row(txn, id, RowLock::Update, LockWait::Block, &mut newest).await?;

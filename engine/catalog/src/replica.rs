@@ -1,7 +1,8 @@
-//! The catalog of a replica: read again whenever the writer has changed it.
+//! The catalog of a read replica, which is reloaded whenever the writer has changed it.
 //!
-//! What must hold: a statement sees a snapshot and the catalog of that same moment. No lock keeps the writer's changes out between the
-//! two as it does on the writer, so both move together, behind `pairing`; a transaction that keeps its snapshot keeps the catalog, too.
+//! Invariant: a statement's data snapshot and catalog snapshot are from the same moment. A replica has no relation locks that hold
+//! back the writer's changes, so both advance together under the `pairing` lock. A transaction that keeps its data snapshot also
+//! keeps its catalog snapshot.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -15,7 +16,7 @@ use super::query_layer::QueryLayer;
 use super::{Catalog, CatalogView, bootstrap, builtin, load};
 use crate::shared::Joint;
 
-/// The catalog of a transaction that keeps its snapshot.
+/// The catalog snapshot of a transaction that uses one data snapshot throughout.
 pub(super) struct Kept(pub(super) Arc<CatalogView>);
 
 impl Attached for Kept {
@@ -40,8 +41,8 @@ impl Catalog {
         Catalog::with(system, view, next_oid, Joint::new(Some(RwLock::default()))).await
     }
 
-    /// Reads the catalog as of `at`, and those of the other databases that are open. `show` runs when statements are given them: what is
-    /// visible moves then.
+    /// Reloads this catalog and those of the other open databases as of `at`. `show` runs while they are being published, and must
+    /// advance the replica's visible LSN.
     pub async fn read_again(
         &self,
         others: &[&Catalog],
@@ -55,7 +56,7 @@ impl Catalog {
             read.push((*catalog, catalog.as_of(at, root, &newest).await?));
         }
         let _both = self.joint.pairing.as_ref().map(RwLock::write);
-        // Hints lead to pages of trees that are gone; whoever uses such a tree has an older snapshot, for which it was kept.
+        // Leaf hints may point into dropped trees. A reader of such a tree has an older snapshot, for which the tree was retained.
         self.system.pool().forget_hints();
         for (catalog, mut view) in read {
             view.version = super::fresh_version();
@@ -67,7 +68,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Its state as of `at`, when the catalog at `root` was `newest`. A database that is gone stays as it was, but for what all share.
+    /// Returns this database's catalog as of `at`, given `newest`, the catalog at page `root`. A dropped database keeps its last
+    /// state, apart from shared objects.
     async fn as_of(&self, at: Lsn, root: PageId, newest: &CatalogView) -> SqlResult<CatalogView> {
         let own = self.view(None).own_database();
         match newest.database(own) {
@@ -83,12 +85,12 @@ impl Catalog {
         }
     }
 
-    /// Whether this is a replica's.
+    /// Whether this catalog belongs to a replica.
     pub fn follows(&self) -> bool {
         self.joint.pairing.is_some()
     }
 
-    /// On a replica: takes the snapshot of a statement if the catalog that goes with it is of `version`.
+    /// Takes a statement's snapshot on a replica. Returns false instead if the catalog no longer has the given `version`.
     pub fn begin_statement(&self, txn: &mut Transaction, version: u64) -> SqlResult<bool> {
         if txn.isolation() == sextant_tables::txn::Isolation::Serializable {
             let message = "cannot use serializable mode in a hot standby";
@@ -103,13 +105,13 @@ impl Catalog {
             txn.attach(Box::new(Kept(self.state.committed.read().clone())));
         }
         txn.begin_statement();
-        // Values that were read of sequences are the writer's of that time.
+        // The writer may have advanced the sequences since their values were cached.
         self.sequences.forget();
         Ok(true)
     }
 }
 
-/// The answer where a statement saw what the writer no longer keeps.
+/// Returns the recovery conflict error for a statement that needs row versions that the writer has removed.
 pub fn conflict() -> SqlError {
     let message = "canceling statement due to conflict with recovery";
     SqlError::new(sqlstate::SERIALIZATION_FAILURE, message)

@@ -1,4 +1,4 @@
-//! The other engines of a volume, as SQL shows them and as statements ask them.
+//! The interface through which SQL views and statements access a volume's other engines.
 
 use std::net::SocketAddr;
 
@@ -6,65 +6,65 @@ use sextant_redo::Lsn;
 use sextant_values::SqlResult;
 use sextant_volume::BoxFuture;
 
-/// What an engine knows of the others.
+/// An engine's view of replication to or from the volume's other engines.
 pub trait Replication: std::fmt::Debug + Send + Sync {
-    /// On the engine that writes: those that follow it, for `pg_stat_replication`.
+    /// Returns the writer's connected replicas, for `pg_stat_replication`.
     fn followers(&self) -> Vec<FollowerState>;
 
-    /// On a replica: how far it is, for `pg_stat_wal_receiver`; `None` on the engine that writes.
+    /// Returns a replica's progress, for `pg_stat_wal_receiver`, or `None` on the writer.
     fn receiver(&self) -> Option<ReceiverState>;
 
-    /// The end of the log here: durable on the engine that writes, applied on a replica.
+    /// Returns this engine's end of the log: the durable LSN on the writer, or the applied LSN on a replica.
     fn end(&self) -> Lsn;
 
-    /// Everything that was acknowledged before the call is at or below this, by the word of the engine that writes.
+    /// Returns an LSN, confirmed by the writer, that covers every commit acknowledged before the call.
     fn newest(&self) -> BoxFuture<'_, SqlResult<Lsn>>;
 
-    /// On the engine that writes: makes sure that every process of the cluster knows volumes with several databases, now and later.
+    /// On the writer, ensures that every current and future process of the cluster supports volumes with several databases.
     ///
     /// # Errors
-    /// 55000 while one does not.
+    /// 55000 while some process does not.
     fn adopt_databases(&self) -> BoxFuture<'_, SqlResult<()>>;
 
-    /// The same of text that is ordered by the rules of a language.
+    /// On the writer, ensures that every current and future process of the cluster supports ICU collations.
     ///
     /// # Errors
-    /// 55000 while one does not.
+    /// 55000 while some process does not.
     fn adopt_collations(&self) -> BoxFuture<'_, SqlResult<()>>;
 
-    /// The same of large objects.
+    /// On the writer, ensures that every current and future process of the cluster supports large objects.
     ///
     /// # Errors
-    /// 55000 while one does not.
+    /// 55000 while some process does not.
     fn adopt_large_objects(&self) -> BoxFuture<'_, SqlResult<()>>;
 }
 
-/// A replica, as the engine that writes knows it.
+/// The state of a replica as seen by the writer.
 #[derive(Debug, Clone)]
 pub struct FollowerState {
-    /// Its name.
+    /// The replica's instance name.
     pub instance: String,
-    /// Where it comes from.
+    /// The address from which the replica connected.
     pub peer: SocketAddr,
-    /// Log that it has applied.
+    /// The LSN up to which the replica has applied the log.
     pub applied: Lsn,
-    /// What new snapshots see there.
+    /// The LSN that new snapshots on the replica see.
     pub visible: Lsn,
-    /// How long after it was durable that became visible, in milliseconds.
+    /// The delay between a commit becoming durable and becoming visible on the replica, in milliseconds.
     pub lag_ms: f64,
-    /// For how long it has followed, in seconds.
+    /// The time since the replica connected, in seconds.
     pub since_s: f64,
 }
 
-/// A replica, as it knows itself.
+/// A replica's own view of its replication progress.
 #[derive(Debug, Clone)]
 pub struct ReceiverState {
-    /// `host:port` of the engine that it follows.
+    /// The `host:port` of the engine that the replica follows.
     pub from: String,
-    /// Log that it has applied.
+    /// The LSN up to which the replica has applied the log.
     pub applied: Lsn,
-    /// What new snapshots see.
+    /// The LSN that new snapshots see.
     pub visible: Lsn,
-    /// When the engine that writes was as far, in microseconds since 1970 of its clock.
+    /// The time at which the writer reached this position, in microseconds since 1970 by the writer's clock.
     pub said_at: i64,
 }

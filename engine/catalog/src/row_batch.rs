@@ -1,9 +1,9 @@
-//! Rows of equal width, as operators pass them to each other and to the client.
+//! Batches of rows, which executor operators pass to each other and to the client.
 
 use sextant_tables::turn::Pace;
 use sextant_values::Datum;
 
-/// Rows, stored one after the other.
+/// A batch of rows of equal width, stored contiguously.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct RowBatch {
     width: usize,
@@ -11,7 +11,7 @@ pub struct RowBatch {
     data: Vec<Datum>,
 }
 
-/// How far [`RowBatch::sift`] is.
+/// The progress of an interrupted [`RowBatch::sift`].
 #[derive(Debug, Default)]
 pub struct Sifted {
     asked: usize,
@@ -19,37 +19,34 @@ pub struct Sifted {
 }
 
 impl RowBatch {
-    /// No rows, with room for some of so many columns.
+    /// Creates an empty batch for rows with `width` columns.
     #[must_use]
     pub fn new(width: usize) -> RowBatch {
         RowBatch { width, count: 0, data: Vec::new() }
     }
 
-    /// The number of columns.
+    /// Returns the number of columns.
     #[must_use]
     pub fn width(&self) -> usize {
         self.width
     }
 
-    /// The number of rows.
+    /// Returns the number of rows.
     #[must_use]
     pub fn len(&self) -> usize {
         self.count
     }
 
-    /// True when there are no rows.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// Row `n`.
     #[must_use]
     pub fn row(&self, n: usize) -> &[Datum] {
         &self.data[n * self.width..(n + 1) * self.width]
     }
 
-    /// The rows in order.
     pub fn rows(&self) -> impl Iterator<Item = &[Datum]> {
         (0..self.count).map(|n| self.row(n))
     }
@@ -60,7 +57,7 @@ impl RowBatch {
         debug_assert_eq!(self.data.len(), self.count * self.width, "a row has the batch's width");
     }
 
-    /// Appends a row that `fill` writes; taken back when it fails or answers false.
+    /// Appends the row that `fill` writes. The row is discarded if `fill` fails or returns false.
     pub fn push_with<E>(&mut self, fill: impl FnOnce(&mut Vec<Datum>) -> Result<bool, E>) -> Result<bool, E> {
         let start = self.data.len();
         match fill(&mut self.data) {
@@ -76,7 +73,7 @@ impl RowBatch {
         }
     }
 
-    /// The last row, for a caller that looks at it before it stays.
+    /// Removes the last row, so that a caller can reject a row after inspecting it.
     pub fn pop(&mut self) {
         if self.count > 0 {
             self.count -= 1;
@@ -84,7 +81,7 @@ impl RowBatch {
         }
     }
 
-    /// Keeps the rows for which `keep` answers true.
+    /// Keeps only the rows for which `keep` returns true.
     pub fn retain<E>(&mut self, mut keep: impl FnMut(&[Datum]) -> Result<bool, E>) -> Result<(), E> {
         let mut kept = 0;
         for n in 0..self.count {
@@ -99,7 +96,7 @@ impl RowBatch {
         Ok(())
     }
 
-    /// The same as long as the turn lasts: false when it is over and rows are left, to go on with behind `sifted`.
+    /// Like `retain`, but stops when the task's time slice ends. It then returns false, and the next call resumes from `sifted`.
     pub fn sift<E>(
         &mut self,
         sifted: &mut Sifted,
@@ -122,7 +119,7 @@ impl RowBatch {
         Ok(true)
     }
 
-    /// These columns, each named once.
+    /// Projects the batch onto the given columns, each of which may be listed only once.
     pub fn into_columns(mut self, columns: &[usize]) -> RowBatch {
         if self.width == columns.len() && columns.iter().copied().eq(0..self.width) {
             return self;

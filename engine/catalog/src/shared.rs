@@ -1,7 +1,8 @@
-//! What the open catalogs of a volume's databases have in common: OIDs, and the way by which a change of what they share reaches all.
+//! The state shared by the open catalogs of a volume's databases: the OID counter, and the propagation of changes to shared
+//! objects.
 //!
-//! What must hold: a catalog is listed from the moment at which it can be asked, and takes what is shared from one that is listed, so no
-//! commit passes it by.
+//! Invariant: a catalog is registered before it can be used, and copies the shared objects from an already registered one, so it
+//! misses no commit.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
@@ -12,12 +13,12 @@ use sextant_redo::Lsn;
 use super::State;
 use super::model::{CatalogView, Change};
 
-/// See the module.
+/// The state shared by all open catalogs of a volume.
 pub(super) struct Joint {
     next_oid: AtomicU32,
-    /// Those that are open. One commit at a time changes them.
+    /// The open catalogs. The lock also serializes the commits that change them.
     open: Mutex<Vec<Weak<State>>>,
-    /// On a replica: held while what is visible moves.
+    /// On a replica, the lock held while the visible LSN and the catalogs advance together.
     pub(super) pairing: Option<RwLock<()>>,
 }
 
@@ -30,7 +31,7 @@ impl Joint {
         self.next_oid.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Lists a catalog that has just been read; its OIDs are below `next_oid`.
+    /// Registers a newly loaded catalog, whose OIDs are all below `next_oid`.
     pub(super) fn enter(&self, state: &Arc<State>, next_oid: u32) {
         self.next_oid.fetch_max(next_oid, Ordering::Relaxed);
         let mut open = self.open.lock();
@@ -42,7 +43,7 @@ impl Joint {
         open.push(Arc::downgrade(state));
     }
 
-    /// The committed state of every open catalog.
+    /// Returns the committed snapshot of every open catalog.
     pub(super) fn views(&self) -> Vec<Arc<CatalogView>> {
         self.open
             .lock()
@@ -52,7 +53,8 @@ impl Joint {
             .collect()
     }
 
-    /// Makes the changes of a transaction that was committed at `lsn` in its database, and in the others what concerns them.
+    /// Applies the changes of a transaction committed at `lsn` to its own database's catalog, and its changes of shared objects to
+    /// all others.
     pub(super) fn publish(&self, own: &Arc<State>, changes: &[Change], lsn: Lsn) {
         let open = self.open.lock();
         own.publish(changes.iter(), lsn);

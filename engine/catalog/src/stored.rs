@@ -1,4 +1,4 @@
-//! Rows between values and bytes where some values are too large for a page: writing these first, and fetching them.
+//! Encodes and decodes rows, storing values that are too large for a page out of line, as TOAST does.
 
 use sextant_tables::table::{MAX_ROW, RowBytes, RowId};
 use sextant_tables::txn::Transaction;
@@ -8,17 +8,17 @@ use sextant_values::{Datum, SqlError, SqlResult, large};
 
 use super::model::TableInfo;
 
-/// An encoded row, to write.
+/// Wraps an encoded row for writing.
 pub(super) fn row_bytes(bytes: &[u8]) -> RowBytes<'_> {
     RowBytes { bytes, large: has_large(bytes) }
 }
 
-/// Whether a row fits a page with all of its values.
+/// Whether a row fits in a page with all its values inline.
 pub(super) fn fits(table: &TableInfo, row: &[Datum]) -> bool {
     table.layout.too_large(row, MAX_ROW).is_empty()
 }
 
-/// A new row's bytes; its largest values are written if it would be too long with them.
+/// Encodes a new row. If it is too long, its largest values are first written out of line.
 pub(super) async fn encode_new(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -31,7 +31,7 @@ pub(super) async fn encode_new(
     }
 }
 
-/// Appends a new row's bytes to those of others.
+/// Encodes a new row like `encode_new` and appends it to `out`.
 pub(super) async fn append_new(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -46,7 +46,7 @@ pub(super) async fn append_new(
     Ok(())
 }
 
-/// The same for a row that replaces `old`: a large value that it leaves as it was is not written again.
+/// Encodes a row that replaces `old`. Unchanged out-of-line values are not written again.
 pub(super) async fn encode_changed(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -103,7 +103,7 @@ async fn encode_with(
     encode(table, &row)
 }
 
-/// The bytes of a row that fits a page with all of its values.
+/// Encodes a row with all its values inline, or returns `None` if it does not fit in a page.
 fn encode_whole(table: &TableInfo, row: &[Datum]) -> SqlResult<Option<Vec<u8>>> {
     if fits(table, row) { encode(table, row).map(Some) } else { Ok(None) }
 }
@@ -114,7 +114,7 @@ fn encode(table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A stored row's values; those of unwanted columns that lie elsewhere are not fetched ([`Datum::Large`]).
+/// Decodes a stored row. Out-of-line values of unwanted columns are not fetched and remain [`Datum::Large`].
 pub async fn decode(
     table: &TableInfo,
     id: RowId,

@@ -1,13 +1,13 @@
-//! The system's own tables: their OIDs and columns, with PostgreSQL's names for what exists here too.
+//! The OIDs and columns of the system tables, which use PostgreSQL's names wherever it has an equivalent.
 //!
-//! Columns that PostgreSQL does not have: `pg_class.relroot` (the root page of the relation's tree),
-//! `pg_sequence.seqowner` and `seqownatt` (the column that a sequence goes with; PostgreSQL says it in pg_depend),
-//! `pg_enum.enumkey` (what a label is in an index's key).
-//! Columns that are arrays there are text here; `sextant_query::system` shows them as PostgreSQL does.
+//! These columns do not exist in PostgreSQL: `pg_class.relroot` (the root page of the relation's tree), `pg_sequence.seqowner` and
+//! `seqownatt` (the column that owns the sequence, which PostgreSQL records in pg_depend), and `pg_enum.enumkey` (a label's
+//! encoding in index keys). Columns that are arrays in PostgreSQL are stored as text, and `sextant_query::system` presents them as
+//! PostgreSQL does.
 
 use sextant_values::{Datum, SqlType};
 
-/// A system table.
+/// The static definition of a system table.
 #[derive(Debug)]
 pub struct SystemTable {
     pub oid: u32,
@@ -16,7 +16,7 @@ pub struct SystemTable {
     pub indexes: &'static [SystemIndex],
 }
 
-/// An index of a system table; all are unique.
+/// The static definition of an index on a system table. All such indexes are unique.
 #[derive(Debug)]
 pub struct SystemIndex {
     pub oid: u32,
@@ -283,7 +283,7 @@ pub(crate) static PG_PARTITIONED_TABLE: SystemTable = SystemTable {
     indexes: &[index(3351, "pg_partitioned_table_partrelid_index", &["partrelid"])],
 };
 
-/// `inhbound` is the partition's bound, which PostgreSQL has in pg_class.
+/// The parents of child tables and partitions. `inhbound` is the partition bound, which PostgreSQL stores in pg_class.
 pub(crate) static PG_INHERITS: SystemTable = SystemTable {
     oid: 2611,
     name: "pg_inherits",
@@ -297,8 +297,8 @@ pub(crate) static PG_INHERITS: SystemTable = SystemTable {
     indexes: &[index(2680, "pg_inherits_relid_seqno_index", &["inhrelid", "inhseqno"])],
 };
 
-/// Routines that users made. `proargmodes` has a letter for each parameter; names, defaults and settings are lists in JSON, and so is
-/// `prosqlbody`, of statements that were read when the routine was made.
+/// The user-defined routines. `proargmodes` has one letter per parameter. Parameter names, defaults and settings are JSON lists,
+/// as is `prosqlbody`, which holds the statements parsed at creation.
 pub(crate) static PG_PROC: SystemTable = SystemTable {
     oid: 1255,
     name: "pg_proc",
@@ -335,7 +335,7 @@ pub(crate) static PG_PROC: SystemTable = SystemTable {
     ],
 };
 
-/// `tgargs` is a list in JSON.
+/// The triggers. `tgargs` is a JSON list.
 pub(crate) static PG_TRIGGER: SystemTable = SystemTable {
     oid: 2620,
     name: "pg_trigger",
@@ -396,7 +396,7 @@ pub(crate) static PG_AUTH_MEMBERS: SystemTable = SystemTable {
     indexes: &[index(2694, "pg_auth_members_role_member_index", &["roleid", "member"])],
 };
 
-/// `setconfig` is a list in JSON.
+/// The session defaults per role and database. `setconfig` is a JSON list.
 pub(crate) static PG_DB_ROLE_SETTING: SystemTable = SystemTable {
     oid: 2964,
     name: "pg_db_role_setting",
@@ -404,8 +404,8 @@ pub(crate) static PG_DB_ROLE_SETTING: SystemTable = SystemTable {
     indexes: &[index(2965, "pg_db_role_setting_databaseid_rol_index", &["setdatabase", "setrole"])],
 };
 
-/// Who owns an object (0: nobody in particular), and what was given on it as [`crate::privileges::acl::Acl::stored`] has it. PostgreSQL keeps both
-/// with the object, and says here only that it depends on roles.
+/// Each object's owner (0 if none is stored) and its ACL, in the format of [`crate::privileges::acl::Acl::stored`]. PostgreSQL
+/// stores both with the object, and uses this table only for dependencies on roles.
 pub(crate) static PG_SHDEPEND: SystemTable = SystemTable {
     oid: 1214,
     name: "pg_shdepend",
@@ -413,7 +413,7 @@ pub(crate) static PG_SHDEPEND: SystemTable = SystemTable {
     indexes: &[index(1232, "pg_shdepend_depender_index", &["objid", "classid", "objsubid"])],
 };
 
-/// `defaclacl` is kept in the same way.
+/// The default privileges. `defaclacl` has the same format as the ACLs in pg_shdepend.
 pub(crate) static PG_DEFAULT_ACL: SystemTable = SystemTable {
     oid: 826,
     name: "pg_default_acl",
@@ -425,7 +425,7 @@ pub(crate) static PG_DEFAULT_ACL: SystemTable = SystemTable {
     )],
 };
 
-/// The conditions are kept as a view's query is.
+/// The row-level security policies. Their conditions are stored like view queries.
 pub(crate) static PG_POLICY: SystemTable = SystemTable {
     oid: 3256,
     name: "pg_policy",
@@ -445,7 +445,7 @@ pub(crate) static PG_POLICY: SystemTable = SystemTable {
     ],
 };
 
-/// The parts of large objects, of 2 KiB each.
+/// The data of large objects, in chunks of 2 KiB.
 pub(crate) static PG_LARGEOBJECT: SystemTable = SystemTable {
     oid: 2613,
     name: "pg_largeobject",
@@ -453,7 +453,7 @@ pub(crate) static PG_LARGEOBJECT: SystemTable = SystemTable {
     indexes: &[index(2683, "pg_largeobject_loid_pn_index", &["loid", "pageno"])],
 };
 
-/// Whose they are, and what was given on them as [`crate::privileges::acl::Acl::stored`] has it.
+/// The owner of each large object, and its ACL in the format of [`crate::privileges::acl::Acl::stored`].
 pub(crate) static PG_LARGEOBJECT_METADATA: SystemTable = SystemTable {
     oid: 2995,
     name: "pg_largeobject_metadata",
@@ -461,13 +461,13 @@ pub(crate) static PG_LARGEOBJECT_METADATA: SystemTable = SystemTable {
     indexes: &[index(2996, "pg_largeobject_metadata_oid_index", &["oid"])],
 };
 
-/// Those that hold what users keep in them: they are read when somebody asks, and not with the catalog.
+/// Whether a system table holds user data, and so is read on demand instead of being loaded with the catalog.
 pub fn is_read_apart(oid: u32) -> bool {
     oid == PG_LARGEOBJECT.oid || oid == PG_LARGEOBJECT_METADATA.oid
 }
 
-/// The databases of a volume that has had several: who owns each, what was given on it as [`crate::privileges::acl::Acl::stored`] has it, and the
-/// root pages of its pg_class and of the values of its sequences.
+/// The databases of a volume that has had more than one. Each row has the owner, the ACL in the format of
+/// [`crate::privileges::acl::Acl::stored`], and the root pages of the database's pg_class and sequence values.
 pub(crate) static PG_DATABASE: SystemTable = SystemTable {
     oid: 1262,
     name: "pg_database",
@@ -488,7 +488,7 @@ pub(crate) static PG_DATABASE: SystemTable = SystemTable {
     ],
 };
 
-/// Comments on databases and roles, which are in pg_description as long as there is one database.
+/// The comments on databases and roles. While the volume has only one database, they are in pg_description instead.
 pub(crate) static PG_SHDESCRIPTION: SystemTable = SystemTable {
     oid: 2396,
     name: "pg_shdescription",
@@ -496,19 +496,19 @@ pub(crate) static PG_SHDESCRIPTION: SystemTable = SystemTable {
     indexes: &[index(2397, "pg_shdescription_o_c_index", &["objoid", "classoid", "objsubid"])],
 };
 
-/// Those that there are from the second database on.
+/// The system tables that are created together with a volume's second database.
 pub(crate) static OF_SEVERAL: [&SystemTable; 2] = [&PG_DATABASE, &PG_SHDESCRIPTION];
 
-/// Those that all databases share: the catalog of each names the same trees.
+/// The system tables that all databases share. Every database's catalog points to the same trees for them.
 pub(crate) static SHARED: [&SystemTable; 5] =
     [&PG_AUTHID, &PG_AUTH_MEMBERS, &PG_DB_ROLE_SETTING, &PG_DATABASE, &PG_SHDESCRIPTION];
 
-/// All that each database has of its own.
+/// Returns the system tables of which each database has its own copy.
 pub(crate) fn own() -> impl Iterator<Item = &'static SystemTable> {
     ALL.into_iter().filter(|table| !SHARED.iter().any(|shared| shared.oid == table.oid))
 }
 
-/// All that there is in every volume, pg_class first, and each behind those that are older.
+/// The system tables that every volume has, starting with pg_class, in the order in which they were introduced.
 pub static ALL: [&SystemTable; 23] = [
     &PG_CLASS,
     &PG_ATTRIBUTE,
@@ -535,13 +535,14 @@ pub static ALL: [&SystemTable; 23] = [
     &PG_LARGEOBJECT_METADATA,
 ];
 
-/// Those that the format's first version did not have, at the end of [`ALL`]: a volume that is older than one of them has none.
+/// Returns the system tables that were added after the first format version, and that an older volume may lack. They are at the
+/// end of [`ALL`].
 pub(crate) fn added() -> &'static [&'static SystemTable] {
     &ALL[8..]
 }
 
 impl SystemTable {
-    /// A column's number.
+    /// Returns the zero-based position of a column.
     pub fn column(&self, name: &str) -> usize {
         self.columns
             .iter()
@@ -549,7 +550,7 @@ impl SystemTable {
             .expect("code names only columns that a system table has")
     }
 
-    /// A row with the given columns; the others are what "nothing special" is for their type, nullable ones NULL.
+    /// Builds a row with the given column values. Other columns get their type's zero value, or NULL if nullable.
     pub fn row(&self, set: &[(&str, Datum)]) -> Vec<Datum> {
         let mut row: Vec<Datum> = self.columns.iter().map(|(_, ty)| nothing(*ty)).collect();
         for (name, datum) in set {
@@ -571,7 +572,7 @@ fn nothing(ty: SqlType) -> Datum {
     }
 }
 
-/// A row of a system table being read.
+/// A system table row with access to its columns by name.
 pub(crate) struct SystemRow<'a> {
     pub(crate) table: &'static SystemTable,
     pub(crate) row: &'a [Datum],
@@ -601,7 +602,7 @@ impl SystemRow<'_> {
         self.get(name).is_true()
     }
 
-    /// The numbers of an int2vector.
+    /// Parses an int2vector column.
     pub(crate) fn numbers(&self, name: &str) -> Vec<i16> {
         let text = self.text(name);
         text.split_ascii_whitespace().filter_map(|n| n.parse().ok()).collect()

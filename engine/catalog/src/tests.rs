@@ -1,4 +1,4 @@
-//! The catalog as transactions see it: definitions made, changed, rolled back and loaded again.
+//! Tests how transactions see definitions that are created, changed, rolled back and reloaded.
 
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::space;
@@ -236,7 +236,7 @@ async fn sequences_go_on_after_a_crash_and_do_not_roll_back() {
     assert_eq!(next(&again, &sequence).await.unwrap_err().sqlstate, sqlstate::SEQUENCE_LIMIT);
 }
 
-/// Takes a system table out of what the catalog lists.
+/// Removes a system table's entry from the catalog.
 async fn unlist(catalog: &Catalog, gone: &SystemTable) {
     let view = catalog.view(None);
     let mut txn = begin(catalog);

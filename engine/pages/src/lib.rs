@@ -1,15 +1,15 @@
-//! Pages of a volume: the cache that holds them, changes of several pages at once, and the B+trees that everything lives in.
+//! The engine's page layer: the page cache, atomic multi-page changes, and the B+trees that store all data.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`buffer`] | the page cache; runs steps over resident pages and fetches what they miss |
-//! | [`mtr`] | mini-transactions: changes of several pages that are seen together or not at all |
-//! | [`space`] | free pages, and the roots from which everything else is found |
+//! | [`buffer`] | the page cache, which runs steps over resident pages and fetches the missing ones |
+//! | [`mtr`] | mini-transactions, which change several pages atomically |
+//! | [`space`] | page allocation, and the roots from which all other structures are reached |
 //! | [`btree`] | B-link trees |
-//! | [`waits`] | what the statements of a session wait for |
+//! | [`waits`] | the time that a session's statements wait for pages and locks |
 //!
-//! What must hold: a step is synchronous. It latches pages, misses one or changes them, and never waits for storage with a
-//! latch held. Nothing here knows what the bytes of a key or a value mean.
+//! Invariants: a step is synchronous. It latches pages and either changes them or stops at a missing one, and never waits for
+//! storage while holding a latch. This layer does not interpret the bytes of keys or values.
 
 pub mod btree;
 pub mod buffer;

@@ -1,13 +1,12 @@
-//! Mini-transactions (MTRs): changes of several pages that storage, readers and recovery see together or not at all.
+//! Mini-transactions (MTRs), which change several pages atomically for storage, readers and recovery.
 //!
-//! Changes are **staged**: patches are recorded, the pages stay as they are until commit. Commit appends the records to
-//! the log, applies the same encoded patches to the latched frames with redo's own code, stamps the page LSNs and lets
-//! go of the latches: a cached page equals what storage makes of its records by construction. Dropping an MTR
-//! changes nothing.
+//! Changes are **staged**: patches are recorded, and the pages stay unchanged until commit. Commit appends the records to the log,
+//! applies the same encoded patches to the latched frames with the redo code, stamps the page LSNs and releases the latches. A
+//! cached page therefore always equals the page that storage builds from its records. Dropping an MTR changes nothing.
 //!
-//! Latch order, so that MTRs do not wait for each other in a circle: pages of a tree from leaf to root and left to right,
-//! then other pages, the control page last. It is a matter of speed, not of safety: whoever holds a latch waits for the
-//! next one only for some milliseconds, then lets go of all and starts over ([`Stop::Contended`]).
+//! The latch order, which avoids deadlocks between MTRs, is: tree pages from leaf to root and left to right, then other pages, and
+//! the control page last. It matters for speed, not for safety: an MTR that holds a latch waits only a few milliseconds for the
+//! next, and then releases all and restarts ([`Stop::Contended`]).
 
 use std::cell::RefCell;
 use std::ops::Deref;
@@ -19,11 +18,11 @@ use sextant_redo::{Lsn, Mtr, PAGE_HEADER, PAGE_SIZE, PageId, page};
 use crate::buffer::{BufferPool, Exclusive, LogSpace, ReadGuard, Step, Stop, StorageError, Wait};
 use crate::space::{self, Space};
 
-/// Most bytes of patches in one record.
+/// The maximum total size of the patches in one record, in bytes.
 const MAX_PATCHES: usize = MAX_RECORD - MAX_RECORD_OVERHEAD;
 
 thread_local! {
-    /// Buffers of finished MTRs: a step in steady state allocates nothing for its patches.
+    /// The reusable buffers of finished MTRs, so that steps do not allocate for their patches in steady state.
     static SPARE: RefCell<Vec<Buffers>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -33,22 +32,22 @@ struct Buffers {
     scratch: Vec<u8>,
 }
 
-/// A page latched by a [`MiniTxn`]; means something in that one only.
+/// A handle to a page latched by a [`MiniTxn`]. It is valid only in that mini-transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageHandle(usize);
 
-/// A latched page.
+/// A page that an MTR has latched.
 struct Held<'a> {
     page: PageId,
-    /// None once let go of.
+    /// The latch, or `None` after it was released.
     latch: Option<Exclusive<'a>>,
-    /// Its change in the redo MTR, if it has one.
+    /// The index of the page's record in the redo MTR, if it has staged changes.
     record: Option<usize>,
-    /// The page with the staged patches applied, kept when someone asked for it.
+    /// A copy of the page with the staged patches applied, which is created on request.
     current: Option<Box<[u8; PAGE_SIZE]>>,
 }
 
-/// A mini-transaction under construction. Not `Send`: it lives inside one synchronous step.
+/// A mini-transaction under construction. It is not `Send`, because it lives within one synchronous step.
 pub struct MiniTxn<'a> {
     pool: &'a BufferPool,
     buffers: Buffers,
@@ -56,7 +55,7 @@ pub struct MiniTxn<'a> {
     pub(crate) space: Option<Space>,
 }
 
-/// A page seen from inside an MTR: one of its own, or one that is latched for this look only.
+/// A page as an MTR reads it: either one that the MTR has latched, or one under a temporary shared latch.
 pub(crate) enum View<'v> {
     Own(&'v [u8; PAGE_SIZE]),
     Other(ReadGuard<'v>),
@@ -79,24 +78,24 @@ impl<'a> MiniTxn<'a> {
         MiniTxn { pool, buffers, held: Vec::with_capacity(8), space: None }
     }
 
-    /// The cache that it works on.
+    /// Returns the page cache that the MTR works on.
     #[inline]
     #[must_use]
     pub fn pool(&self) -> &'a BufferPool {
         self.pool
     }
 
-    /// Latches a page exclusively until commit or drop. A page that this MTR has latched already gives the same handle.
+    /// Latches a page exclusively until commit or drop. Latching the same page again returns the same handle.
     pub fn latch(&mut self, page: PageId) -> Step<PageHandle> {
         Ok(self.latch_fresh(page)?.0)
     }
 
-    /// As [`MiniTxn::latch`]; also says whether it was latched only now.
+    /// Like [`MiniTxn::latch`], but also returns whether this call took the latch.
     pub(crate) fn latch_fresh(&mut self, page: PageId) -> Step<(PageHandle, bool)> {
         self.latch_waiting(page, self.wait())
     }
 
-    /// As [`MiniTxn::latch`], but without waiting at all.
+    /// Like [`MiniTxn::latch`], but never waits.
     pub(crate) fn try_latch(&mut self, page: PageId) -> Step<(PageHandle, bool)> {
         self.latch_waiting(page, Wait::Never)
     }
@@ -133,14 +132,15 @@ impl<'a> MiniTxn<'a> {
         PageHandle(self.held.len() - 1)
     }
 
-    /// Lets go of a page that was latched in vain. A page with staged changes stays latched.
+    /// Releases the latch of a page that turned out not to be needed. A page with staged changes stays latched.
     pub(crate) fn release(&mut self, h: PageHandle) {
         if self.held[h.0].record.is_none() {
             self.held[h.0].latch = None;
         }
     }
 
-    /// A page for one look: as this MTR will leave it when it has latched it, else under a shared latch.
+    /// Returns a page for a brief read. If this MTR has latched it, the view includes the staged changes. Otherwise it is under a
+    /// shared latch.
     pub(crate) fn peek(&mut self, page: PageId) -> Step<View<'_>> {
         if let Some(h) = self.find(page) {
             self.refresh(h);
@@ -154,24 +154,24 @@ impl<'a> MiniTxn<'a> {
 
     fn latched(&self, h: PageHandle) -> &Exclusive<'a> {
         let latch = self.held[h.0].latch.as_ref();
-        latch.expect("a handle is not used after its page was let go of")
+        latch.expect("a page handle is not used after its latch was released")
     }
 
-    /// Which page this is.
+    /// Returns the page id for a handle.
     #[inline]
     #[must_use]
     pub fn page(&self, h: PageHandle) -> PageId {
         self.held[h.0].page
     }
 
-    /// Its page LSN: that of the last MTR that changed it.
+    /// Returns the page LSN, which is that of the last MTR that changed the page.
     #[inline]
     #[must_use]
     pub fn page_lsn(&self, h: PageHandle) -> Lsn {
         page::lsn(self.latched(h).bytes())
     }
 
-    /// The page's content: as it was when it was latched, without what this MTR has staged since (but see
+    /// Returns the page's contents as they were when it was latched, without this MTR's staged changes (but see
     /// [`MiniTxn::refresh`]).
     #[inline]
     #[must_use]
@@ -182,15 +182,15 @@ impl<'a> MiniTxn<'a> {
         }
     }
 
-    /// From now on [`MiniTxn::bytes`] of this page shows what is staged, too (a stamped LSN shows as zero). It costs a
-    /// copy of the page: for steps that change a page twice.
+    /// Makes [`MiniTxn::bytes`] include this page's staged changes from now on, with a stamped LSN shown as zero. It copies the
+    /// page, and is meant for steps that change a page twice.
     pub fn refresh(&mut self, h: PageHandle) {
         if self.held[h.0].record.is_some() {
             self.follow(h);
         }
     }
 
-    /// As [`MiniTxn::refresh`], also when nothing is staged yet.
+    /// Like [`MiniTxn::refresh`], but also takes effect if nothing is staged yet.
     pub(crate) fn follow(&mut self, h: PageHandle) {
         if self.held[h.0].current.is_some() {
             return;
@@ -204,33 +204,33 @@ impl<'a> MiniTxn<'a> {
         self.held[h.0].current = Some(copy);
     }
 
-    /// Stages: overwrite bytes from `offset` (of the page) on.
+    /// Stages overwriting the bytes at page offset `offset`.
     ///
     /// # Panics
-    /// As all staging calls, when the patch reaches outside the page's body: such a record would be refused by every
-    /// storage node, so it must not get into the log.
+    /// Like all staging calls, if the patch extends beyond the page body. Every storage node would reject such a record, so it
+    /// must not enter the log.
     #[inline]
     pub fn set(&mut self, h: PageHandle, offset: usize, bytes: &[u8]) {
         self.stage(h, Patch::Set { offset, bytes });
     }
 
-    /// Stages: copy `len` bytes inside the page; the ranges may overlap.
+    /// Stages copying `len` bytes within the page. The ranges may overlap.
     pub fn copy_within(&mut self, h: PageHandle, from: usize, to: usize, len: usize) {
         let (offset, source) = (to, from);
         self.stage(h, Patch::Move { offset, source, len });
     }
 
-    /// Stages: write one byte `len` times.
+    /// Stages filling `len` bytes with `byte`.
     pub fn fill(&mut self, h: PageHandle, offset: usize, len: usize, byte: u8) {
         self.stage(h, Patch::Fill { offset, len, byte });
     }
 
-    /// Stages: replace the body; behind `body` it becomes zero.
+    /// Stages replacing the page body with `body`, padded with zeros.
     pub fn image(&mut self, h: PageHandle, body: &[u8]) {
         self.stage(h, Patch::Image { body });
     }
 
-    /// Stages: write the LSN of the page's own record, 8 bytes LE, at `offset`.
+    /// Stages writing the LSN of the page's own record at `offset`, as 8 bytes LE.
     pub fn stamp_lsn(&mut self, h: PageHandle, offset: usize) {
         self.stage(h, Patch::Stamp { offset });
     }
@@ -247,8 +247,9 @@ impl<'a> MiniTxn<'a> {
         }
     }
 
-    /// The record of a page in this MTR. Storage has nothing yet of a page that is as the volume's origin had it: its first record
-    /// brings all of it, and says that it was so there. Who looks back into the branch then needs the origin no more.
+    /// Starts this MTR's record for a page. Storage has nothing yet for a page that is unchanged from the volume's origin, so the
+    /// page's first record contains its full image, marked as coming from the origin. Reads of the branch's past then no longer
+    /// need the origin.
     fn begin_record(&mut self, h: PageHandle) -> usize {
         let (page, before) = (self.held[h.0].page, self.page_lsn(h));
         let is_of_origin = before <= self.pool.begins() && before != Lsn::ZERO;
@@ -266,26 +267,26 @@ impl<'a> MiniTxn<'a> {
         record
     }
 
-    /// Stages the page as it is, if it is as the volume's origin had it: storage has it from then on. That goes for one that was never
-    /// written, too: without a record nobody could tell it from one that is to be brought yet.
+    /// Stages a full image of a page that is unchanged from the volume's origin, so that this volume's storage has it. A page that
+    /// was never written also gets a record, because it would otherwise look like one that has yet to be copied.
     pub fn bring(&mut self, h: PageHandle) {
         if self.page_lsn(h) <= self.pool.begins() && self.held[h.0].record.is_none() {
             self.begin_record(h);
         }
     }
 
-    /// A page of one's own, latched. What it holds is left over from an earlier use or zero: its first change must be an
-    /// image. The control page stays latched until commit, so allocate after everything else is latched.
+    /// Allocates and latches a page. Its contents are zeros or left over from an earlier use, so its first change must be an
+    /// image. The control page stays latched until commit, so allocate only after latching everything else.
     pub fn allocate(&mut self) -> Step<PageHandle> {
         space::allocate(self)
     }
 
-    /// Gives a page back. Nobody must be able to find it any more, or must recognise that it is dead.
+    /// Frees a page. It must be unreachable, or recognizable as dead by any reader that still reaches it.
     pub fn free(&mut self, page: PageId) -> Step<()> {
         space::free(self, page)
     }
 
-    /// A buffer to copy a value into; give it back with [`MiniTxn::return_scratch`].
+    /// Takes a reusable buffer for copying a value. Return it with [`MiniTxn::return_scratch`].
     pub(crate) fn take_scratch(&mut self) -> Vec<u8> {
         let mut scratch = std::mem::take(&mut self.buffers.scratch);
         scratch.clear();
@@ -296,7 +297,7 @@ impl<'a> MiniTxn<'a> {
         self.buffers.scratch = scratch;
     }
 
-    /// Appends what was staged, applies it and lets go of all latches. Nothing is changed when it fails.
+    /// Appends the staged changes to the log, applies them and releases all latches. On failure, nothing is changed.
     pub(crate) fn commit(mut self, log: LogSpace<'_>, on_lsn: &mut dyn FnMut(Lsn)) -> Step<Lsn> {
         space::finish(&mut self);
         if self.buffers.redo.is_empty() {
@@ -313,7 +314,7 @@ impl<'a> MiniTxn<'a> {
         };
         let lsn = store.append(reservation, &mut self.buffers.redo, on_lsn);
         self.apply();
-        // Dropping `self` lets go of the latches: every page is changed before the first one can be seen.
+        // Dropping `self` releases the latches, so all pages are changed before any of them can be read.
         Ok(lsn)
     }
 

@@ -1,11 +1,11 @@
-//! Space: the control page, which pages are in use, and the named roots from which everything else is found.
+//! Page allocation and the control page, which also holds the named roots from which all other structures are reached.
 //!
-//! Page 0 is the control page. Pages are taken from the list of free pages, else from behind the last page ever used.
-//! Free pages are listed in **trunk** pages, which are free pages themselves: each holds the numbers of up to
-//! [`TRUNK_CAPACITY`] others, so freeing a page touches it only when it becomes a trunk.
+//! Page 0 is the control page. Pages are allocated from the free list, or else after the highest page ever used. The free list
+//! consists of **trunk** pages, which are themselves free. Each lists up to [`TRUNK_CAPACITY`] other pages, so freeing a page
+//! writes to it only if it becomes a trunk.
 //!
-//! All of it changes in the MTR of the page's user, with the control page latched: an MTR that is lost in a crash, or
-//! dropped, leaves no page behind. Layouts: docs/formats/engine-pages.md.
+//! These structures change in the MTR that allocates or frees the page, with the control page latched. An MTR that is dropped or
+//! lost in a crash therefore leaks no page. The layouts are in docs/formats/engine-pages.md.
 
 use std::future::poll_fn;
 use std::task::Poll;
@@ -15,38 +15,38 @@ use sextant_redo::{Lsn, PAGE_SIZE, PageId};
 use crate::buffer::{BufferPool, Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
-/// Where every engine page says what it is.
+/// The offset of the page type byte in every engine page.
 pub const PAGE_TYPE: usize = sextant_layout::node::PAGE_TYPE;
 
-/// What an engine page is: the byte at [`PAGE_TYPE`].
+/// The values of the page type byte at [`PAGE_TYPE`].
 pub mod page_type {
-    /// Never written.
+    /// A page that was never written.
     pub const NONE: u8 = 0;
     /// The control page.
     pub const CONTROL: u8 = 1;
-    /// Lists free pages.
+    /// A trunk page of the free list.
     pub const TRUNK: u8 = 2;
     /// A node of a B+tree.
     pub const TREE: u8 = sextant_layout::node::TREE;
-    /// Was a node of a B+tree and has left it.
+    /// A former B+tree node that was removed from its tree.
     pub const DEAD: u8 = 4;
-    /// From here on: pages of the transaction layer.
+    /// The first of the page types that belong to the transaction layer.
     pub const FIRST_TXN: u8 = 16;
 }
 
 pub(crate) const CONTROL: PageId = PageId(0);
 const MAGIC: [u8; 8] = *b"SEXTANT1";
-/// Version of the page formats of the engine in a new volume.
+/// The page format version of a new volume.
 pub const FORMAT: u32 = 1;
-/// The same once an index has several entries for a row: builds that know no such index would not keep it.
+/// The format version of a volume with inverted (GIN) indexes, which older builds would not maintain.
 pub const WITH_INVERTED: u32 = 2;
-/// The same once such an index has words, or parts of words, or a table inherits another one's columns.
+/// The format version of a volume with full-text or trigram GIN indexes, or with table inheritance.
 pub const WITH_WORDS: u32 = 3;
-/// The same once the volume has several databases: builds that know one would write to it as if it were alone.
+/// The format version of a volume with several databases. Older builds would write to it as if it had only one.
 pub const WITH_DATABASES: u32 = 4;
-/// The same once text is ordered by the rules of a language: builds that know only the order of bytes would not find it.
+/// The format version of a volume with ICU collations. Builds that know only byte order would not find its index entries.
 pub const WITH_COLLATIONS: u32 = 5;
-/// The same once there are large objects, or others in the catalog that builds before them would lose.
+/// The format version of a volume with large objects, or with other catalog objects that earlier builds would lose.
 pub const WITH_LARGE_OBJECTS: u32 = 6;
 
 const FORMAT_AT: usize = 28;
@@ -59,9 +59,9 @@ const ROOTS_AT: usize = 64;
 pub(crate) const TRUNK_NEXT_AT: usize = 32;
 pub(crate) const TRUNK_COUNT_AT: usize = 40;
 pub(crate) const TRUNK_PAGES_AT: usize = 48;
-/// Page numbers in one trunk.
+/// The number of page numbers that one trunk page holds.
 pub const TRUNK_CAPACITY: usize = (PAGE_SIZE - TRUNK_PAGES_AT) / 8;
-/// Free pages that are read together.
+/// The number of free pages that are prefetched together.
 const FREE_AHEAD: usize = 32;
 
 pub(crate) fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
@@ -70,28 +70,28 @@ pub(crate) fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
     u64::from_le_bytes(raw)
 }
 
-/// The named roots of the control page: 32 numbers, each the property of one part of the engine.
+/// The 32 named root slots in the control page. Each holds a number that belongs to one part of the engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Roots;
 
 impl Roots {
-    /// Where the catalog starts.
+    /// The slot for the root page of the catalog.
     pub const CATALOG: usize = 0;
-    /// The commit table's directory.
+    /// The slot for the commit table's directory.
     pub const COMMIT_TABLE: usize = 1;
-    /// No transaction id at or above it was handed out.
+    /// The slot for the transaction id limit. No id at or above it has been allocated.
     pub const TXID_HIGH_WATER: usize = 2;
-    /// Undo.
+    /// The slot for the root of the undo log.
     pub const UNDO: usize = 3;
-    /// The values of sequences.
+    /// The slot for the tree of sequence values.
     pub const SEQUENCES: usize = 4;
-    /// Trees whose pages are to be freed.
+    /// The slot for the list of dropped trees whose pages are still to be freed.
     pub const PENDING_DROPS: usize = 5;
-    /// What the database says of itself, by name: a tree, made at first use.
+    /// The slot for the tree of named volume properties, which is created on first use.
     pub const PROPERTIES: usize = 6;
-    /// The last second (Unix time) behind which anything was logged.
+    /// The slot for the last logged wall-clock second (Unix time), which point-in-time recovery uses.
     pub const CLOCK: usize = 10;
-    /// How many there are.
+    /// The number of slots.
     pub const COUNT: usize = 32;
 
     fn at(slot: usize) -> usize {
@@ -99,7 +99,7 @@ impl Roots {
         ROOTS_AT + 8 * slot
     }
 
-    /// Reads a slot; 0 when it was never set.
+    /// Reads a slot, which is 0 if it was never set.
     ///
     /// # Panics
     /// When `slot` is not below [`Roots::COUNT`].
@@ -121,30 +121,30 @@ impl Roots {
     }
 }
 
-/// How much of the volume is in use.
+/// The page usage of a volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Usage {
-    /// Pages ever used, the control page among them.
+    /// The number of pages ever allocated, including the control page.
     pub pages: u64,
-    /// Of these, pages on the free list.
+    /// The number of those pages that are on the free list.
     pub free: u64,
 }
 
-/// Reads how much is in use.
+/// Reads the volume's page usage from the control page.
 pub fn usage(pool: &BufferPool) -> Step<Usage> {
     let page = pool.read(CONTROL)?;
     check(&page)?;
     Ok(Usage { pages: u64_at(&page, NEXT_AT), free: u64_at(&page, FREE_AT) })
 }
 
-/// Formats the control page of a new volume, or checks that of an old one. True when the volume was new. One that began as another
-/// was is not.
+/// Formats the control page of a new volume, or checks that of an existing one. Returns whether the volume was new. A clone or
+/// restored volume does not count as new.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] when page 0 is no control page, [`StorageError::Format`] when another version wrote it.
+/// [`StorageError::Corrupt`] if page 0 is not a control page, [`StorageError::Format`] if it has an unsupported format version.
 pub async fn format_if_new(pool: &BufferPool) -> Result<bool, StorageError> {
     if pool.begins() > Lsn::ZERO {
-        // Pages that the volume has from its origin are changed without being allocated: their groups are there before.
+        // Pages inherited from the origin are changed without being allocated, so their protection groups must be created first.
         let used = pool.run(|| usage(pool)).await?.pages;
         pool.store().ensure_pages(PageId(used.saturating_sub(1))).await?;
     }
@@ -155,7 +155,7 @@ pub async fn format_if_new(pool: &BufferPool) -> Result<bool, StorageError> {
     Ok(new)
 }
 
-/// Makes sure that builds which do not know `version` refuse the volume from now on.
+/// Raises the volume's format to at least `version`, so that builds that do not know it refuse the volume.
 ///
 /// # Errors
 /// As [`format_if_new`].
@@ -171,8 +171,8 @@ pub async fn raise_format(pool: &BufferPool, version: u32) -> Result<(), Storage
     pool.write(raise).await.map(drop)
 }
 
-/// Has storage take over the pages of `from` that are as the volume's origin had them, up to the last one ever used. Says from where
-/// to go on; `None` when that was all.
+/// Copies into this volume's storage the pages that are still unchanged from its origin, among the `count` pages starting at
+/// `from`. Returns the page to continue at, or `None` after the last page ever used.
 ///
 /// # Errors
 /// As [`format_if_new`].
@@ -194,15 +194,15 @@ pub async fn bring_pages(
     Ok((end < used).then_some(PageId(end)))
 }
 
-/// Reads pages that will be allocated next, together. A page that was in use before is read before it is used again, and one
-/// after the other that takes longer than filling them. To be called before `soon` pages are allocated.
+/// Prefetches the free pages that will be allocated next. A previously used page must be read before it is reused, and reading
+/// them one at a time takes longer than filling them. Call it before allocating `soon` pages.
 pub async fn read_free(pool: &BufferPool, soon: usize) -> Result<(), StorageError> {
     let pages = pool.run(|| next_free(pool, FREE_AHEAD)).await?;
     if pages.iter().take(soon).all(|page| pool.read_resident(*page).is_some()) {
         return Ok(());
     }
     let mut reads: Vec<_> = pages.into_iter().map(|page| Box::pin(pool.fetch(page))).collect();
-    // Whoever allocates a page that could not be read hears why.
+    // Ignore errors here. The allocation of an unreadable page reports them.
     poll_fn(|cx| {
         reads.retain_mut(|read| read.as_mut().poll(cx).is_pending());
         if reads.is_empty() { Poll::Ready(()) } else { Poll::Pending }
@@ -211,7 +211,7 @@ pub async fn read_free(pool: &BufferPool, soon: usize) -> Result<(), StorageErro
     Ok(())
 }
 
-/// Some of the free pages, in the order in which they are allocated.
+/// Returns up to `count` free pages, in the order in which they will be allocated.
 fn next_free(pool: &BufferPool, count: usize) -> Step<Vec<PageId>> {
     let control = pool.read(CONTROL)?;
     check(&control)?;
@@ -222,7 +222,7 @@ fn next_free(pool: &BufferPool, count: usize) -> Step<Vec<PageId>> {
     }
     let trunk = pool.read(PageId(first))?;
     let listed = (u64_at(&trunk, TRUNK_COUNT_AT) as usize).min(TRUNK_CAPACITY);
-    // Somebody may have taken it meanwhile.
+    // Another task may have allocated the trunk page meanwhile.
     let listed = if trunk[PAGE_TYPE] == page_type::TRUNK { listed } else { 0 };
     let from = listed.saturating_sub(count);
     Ok((from..listed).rev().map(|n| PageId(u64_at(&trunk, TRUNK_PAGES_AT + 8 * n))).collect())
@@ -266,7 +266,7 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
     }
 }
 
-/// What one MTR has done to the control page's numbers so far; written there by [`finish`].
+/// An MTR's pending values for the control page's allocation counters, which [`finish`] writes.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Space {
     control: PageHandle,
@@ -290,7 +290,7 @@ fn space(mtr: &mut MiniTxn<'_>) -> Step<Space> {
     })
 }
 
-/// Latches the first trunk and says how many pages it lists.
+/// Latches the first trunk page and returns it with the number of pages that it lists.
 fn trunk(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<(PageHandle, usize)> {
     let trunk = mtr.latch(page)?;
     mtr.refresh(trunk);
@@ -355,13 +355,13 @@ pub(crate) fn free(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<()> {
     Ok(())
 }
 
-/// Stages the control page's new numbers, before commit.
+/// Stages the control page's new allocation counters before the commit.
 pub(crate) fn finish(mtr: &mut MiniTxn<'_>) {
     let Some(space) = mtr.space.take() else { return };
     for (at, value) in [(NEXT_AT, space.next), (TRUNK_AT, space.trunk), (FREE_AT, space.free)] {
         let old = u64_at(mtr.bytes(space.control), at).to_le_bytes();
         let new = value.to_le_bytes();
-        // Little-endian: what differs is at the front.
+        // The values are little-endian, so the changed bytes come first.
         if let Some(last) = (0..8).rev().find(|i| old[*i] != new[*i]) {
             mtr.set(space.control, at, &new[..=last]);
         }
@@ -400,7 +400,7 @@ mod tests {
         }
         let free = free_pages(&pool).await;
         assert_eq!(free.len() as u64, many);
-        // Several at once, in one MTR with some given back.
+        // Allocate several pages and free some of them in the same MTR.
         let mut taken = std::collections::BTreeSet::new();
         while taken.len() < many as usize {
             let step = |mtr: &mut MiniTxn<'_>| {

@@ -1,8 +1,8 @@
-//! What the page cache locks, counts and waits with.
+//! The synchronization primitives that the page cache uses.
 //!
-//! The modules of pages (`buffer`, `mtr`, `space`, `btree`) take all of it from here, and nothing else from outside their
-//! layer. So `engine/models` can compile the same files over its own `sync`, whose scheduler decides who goes on at each of
-//! these operations (decision 22). For everybody else this file is names and no code.
+//! The modules `buffer`, `mtr`, `space` and `btree` import all their locks, atomics and timers from here, and nothing else from
+//! outside their layer. `engine/models` can therefore compile the same files with its own `sync`, whose scheduler chooses the next
+//! thread at each of these operations (decision 22). In normal builds, this file only re-exports names.
 
 pub(crate) use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 pub(crate) use std::time::Instant;

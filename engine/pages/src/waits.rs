@@ -1,21 +1,21 @@
-//! What the statements of a session wait for: pages from storage, and locks. Counted by the task that the session runs in, so
-//! that whatever waits need not know for whom.
+//! Measures the time that a session waits for pages from storage and for locks. The totals are task-local, so the waiting code
+//! need not know its session.
 
 use std::cell::Cell;
 use std::future::Future;
 use std::time::{Duration, Instant};
 
-/// See the module: sums since the session began.
+/// A session's cumulative wait times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Waited {
-    /// For pages that were not in the cache.
+    /// The time spent waiting for pages that were not in the cache.
     pub pages: Duration,
-    /// For locks, and for the end of others' transactions.
+    /// The time spent waiting for locks and for other transactions to end.
     pub locks: Duration,
 }
 
 impl Waited {
-    /// What was added since `before`.
+    /// Returns the wait times accumulated since `before`.
     #[must_use]
     pub fn since(self, before: Waited) -> Waited {
         Waited {
@@ -29,18 +29,18 @@ tokio::task_local! {
     static WAITED: Cell<Waited>;
 }
 
-/// Runs a session; what it waits for is counted.
+/// Runs a session's future and accumulates its wait times.
 pub async fn counted<T>(session: impl Future<Output = T>) -> T {
     WAITED.scope(Cell::default(), session).await
 }
 
-/// What this task's session has waited for; nothing where none is counted.
+/// Returns the wait times of the current task's session, or zeros outside a session.
 #[must_use]
 pub fn so_far() -> Waited {
     WAITED.try_with(Cell::get).unwrap_or_default()
 }
 
-/// Counts a wait from here to where this is dropped.
+/// A guard that counts the time until it is dropped as a wait.
 #[derive(Debug)]
 pub struct Wait {
     since: Instant,
@@ -48,13 +48,13 @@ pub struct Wait {
 }
 
 impl Wait {
-    /// For a page.
+    /// Starts timing a wait for a page.
     #[must_use]
     pub fn for_page() -> Wait {
         Wait { since: Instant::now(), add: |waited, time| waited.pages += time }
     }
 
-    /// For a lock.
+    /// Starts timing a wait for a lock.
     #[must_use]
     pub fn for_lock() -> Wait {
         Wait { since: Instant::now(), add: |waited, time| waited.locks += time }
@@ -63,7 +63,7 @@ impl Wait {
 
 impl Drop for Wait {
     fn drop(&mut self) {
-        // Background work is in no session.
+        // Background tasks have no session, so their waits are not counted.
         let _ = WAITED.try_with(|cell| {
             let mut waited = cell.get();
             (self.add)(&mut waited, self.since.elapsed());

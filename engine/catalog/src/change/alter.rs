@@ -1,5 +1,5 @@
-//! Making a table another one: the rows that describe it are compared, and those that differ are written; its own rows are
-//! copied where their bytes must change.
+//! Catalog changes for ALTER TABLE. The old and new catalog rows of the table are compared, and only the differences are written.
+//! The table's data is rewritten if its stored bytes must change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,10 +15,10 @@ use crate::objects::exclusion::must_exclude_all;
 use crate::objects::index::IndexInfo;
 use crate::system_tables::SystemTable;
 
-/// System tables by OID and key, in an order that depends on nothing else.
+/// The identity of a catalog row: the system table's OID and the encoded key. It sorts deterministically.
 type Place = (u32, Vec<u8>);
 
-/// Where a row is in its table's first index, which is unique.
+/// Returns the identity of a row and its key values in the system table's first index, which is unique.
 fn place(row: &Row) -> (Place, Vec<Datum>) {
     let (def, row) = row;
     let values: Vec<Datum> =
@@ -30,7 +30,7 @@ fn place(row: &Row) -> (Place, Vec<Datum>) {
 }
 
 impl Catalog {
-    /// Describes a table, with its indexes and constraints, as `new` does. Returns it.
+    /// Replaces the definition of a table, including its indexes and constraints, with `new`. Returns the changed table.
     pub async fn alter_table(
         &self,
         txn: &mut Transaction,
@@ -63,7 +63,7 @@ impl Catalog {
         Ok(new)
     }
 
-    /// Writes what differs between the rows that describe something before and after.
+    /// Writes the difference between an object's old and new catalog rows.
     pub(super) async fn write_changes(
         &self,
         txn: &mut Transaction,
@@ -83,7 +83,7 @@ impl Catalog {
                 Some(_) => {}
             }
         }
-        // What goes may have the name of what comes.
+        // Delete first, because an added row may reuse the name of a deleted one.
         for gone in before.into_values() {
             let def: &'static SystemTable = gone.0;
             self.delete(txn, def, 0, &place(&gone).1).await?;
@@ -95,8 +95,8 @@ impl Catalog {
         self.add(txn, added).await
     }
 
-    /// The table that `new` describes with empty trees, for the rows of `old` to be copied to; their trees go when the
-    /// transaction commits.
+    /// Returns the table `new` with empty trees, into which the caller copies the rows of `old`. The old trees are dropped when
+    /// the transaction commits.
     pub async fn empty_copy(
         &self,
         txn: &mut Transaction,
@@ -114,8 +114,8 @@ impl Catalog {
         Ok(new)
     }
 
-    /// Builds some indexes of a table anew, in trees of their own; one that was not valid is then. 23505 when there are
-    /// duplicates. Each is sorted within `memory` bytes.
+    /// Rebuilds the given indexes of a table in new trees, which also makes an invalid index valid. Each index is sorted within
+    /// `memory` bytes. Fails with 23505 on duplicates.
     pub async fn rebuild_indexes(
         &self,
         txn: &mut Transaction,
@@ -129,7 +129,7 @@ impl Catalog {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.entries_of(index.method, &index.columns).await?;
             let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.over(tree.root, &table.columns);
-            // That of a partitioned table depends on the partitions' indexes.
+            // The validity of a partitioned table's index depends on the partitions' indexes.
             let valid = index.valid || table.partitioning.is_none();
             let fresh = IndexInfo { valid, ready: true, ..IndexInfo::clone(&fresh) };
             self.build_index(txn, table, &fresh, memory).await?;
@@ -142,7 +142,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Fills the indexes of such a copy, once it has its rows; each is sorted within `memory` bytes.
+    /// Builds the indexes of a table from `empty_copy` after its rows have been copied. Each index is sorted within `memory`
+    /// bytes.
     pub async fn fill_indexes(
         &self,
         txn: &mut Transaction,

@@ -1,4 +1,4 @@
-//! CHECK constraints.
+//! Catalog changes for CHECK constraints.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::model::{CheckInfo, Relation, TableInfo};
 use crate::system_tables;
 
 impl Catalog {
-    /// A new constraint; the rows were checked if it is valid. Returns the changed table.
+    /// Adds a CHECK constraint and returns the changed table. If `valid` is set, the caller has validated the existing rows.
     pub async fn add_check(
         &self,
         txn: &mut Transaction,
@@ -26,7 +26,7 @@ impl Catalog {
         self.put_checked(txn, changed).await
     }
 
-    /// Takes a constraint away. Returns the changed table.
+    /// Drops a CHECK constraint and returns the changed table.
     pub async fn drop_check(
         &self,
         txn: &mut Transaction,

@@ -1,4 +1,4 @@
-//! Collations that are made, changed and dropped.
+//! Catalog changes that create, alter and drop collations.
 
 use sextant_tables::txn::Transaction;
 use sextant_values::SqlResult;
@@ -11,7 +11,7 @@ impl Catalog {
         self.claim(txn, Commented::Collation(made.oid), made.namespace).await
     }
 
-    /// Describes a collation as `new` does.
+    /// Replaces the definition of a collation with `new`.
     pub async fn alter_collation(
         &self,
         txn: &mut Transaction,
@@ -22,7 +22,7 @@ impl Catalog {
         self.comment(txn, new.place(), Some(&new.text())).await
     }
 
-    /// Removes a collation that nothing is ordered by, with its comment.
+    /// Drops an unused collation and its comment.
     pub async fn drop_collation(&self, txn: &mut Transaction, made: &CollationInfo) -> SqlResult<()> {
         self.drop_comments(txn, Commented::Collation(made.oid)).await
     }

@@ -1,4 +1,4 @@
-//! Changes of a table's columns.
+//! Catalog changes for table columns.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ fn key(table: &TableInfo, n: usize) -> [Datum; 2] {
 }
 
 impl Catalog {
-    /// Sets columns (from 0) NOT NULL, or takes that back; for the former the rows were checked. Returns the changed table.
+    /// Sets or clears NOT NULL on the given zero-based columns and returns the changed table. Before setting it, the caller
+    /// validates the existing rows.
     pub async fn set_not_null(
         &self,
         txn: &mut Transaction,
@@ -33,7 +34,7 @@ impl Catalog {
         Ok(changed)
     }
 
-    /// Gives a column (from 0) another DEFAULT, or none. Returns the changed table.
+    /// Sets or removes the DEFAULT of the zero-based column `n`. Returns the changed table.
     pub async fn set_default(
         &self,
         txn: &mut Transaction,
@@ -52,7 +53,7 @@ impl Catalog {
         Ok(changed)
     }
 
-    /// A new last column. Rows that are there have its `missing`. Returns the changed table.
+    /// Appends a column and returns the changed table. Existing rows read the column's `missing` value.
     pub async fn add_column(
         &self,
         txn: &mut Transaction,

@@ -1,4 +1,4 @@
-//! Comments on what the catalog has.
+//! Catalog changes for COMMENT ON.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::model::Change;
 use crate::objects::comment::{Commented, table_of};
 
 impl Catalog {
-    /// Gives something a comment, or takes it away.
+    /// Sets the comment on an object, or removes it if `text` is `None`.
     pub async fn comment(&self, txn: &mut Transaction, on: Commented, text: Option<&str>) -> SqlResult<()> {
         let (class, oid, part) = on.place();
         let key = [Datum::Oid(oid), Datum::Oid(class), Datum::Int4(part)];
@@ -30,7 +30,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Takes away what is said about something that goes and about its columns: comments, owner, rights.
+    /// Removes the comments, ownership and privileges of a dropped object and of its columns.
     pub async fn drop_comments(&self, txn: &mut Transaction, on: Commented) -> SqlResult<()> {
         self.drop_rights(txn, on).await?;
         let (class, oid, _) = on.place();

@@ -1,5 +1,5 @@
-//! An index that is built while writers go on: listed first, so that all who come keep it, filled then, used at last; and
-//! one that goes, the other way round.
+//! Builds and drops indexes without blocking writers. An index is first registered, so that new writers maintain it, then filled,
+//! and finally marked valid for queries. Dropping reverses these steps.
 
 use std::sync::Arc;
 
@@ -11,8 +11,8 @@ use crate::model::TableInfo;
 use crate::objects::index::IndexInfo;
 
 impl Catalog {
-    /// Lists an index that has no entries: whoever writes rows from this transaction's commit on keeps it, nobody reads it.
-    /// Its OID.
+    /// Registers an empty index and returns its OID. After this transaction commits, writers maintain the index, but queries do
+    /// not use it.
     pub async fn declare_index(
         &self,
         txn: &mut Transaction,
@@ -25,8 +25,8 @@ impl Catalog {
         Ok(oid)
     }
 
-    /// Enters the rows that are older than the declaration, and lets readers use the index from this transaction's commit on.
-    /// 23505 when there are duplicates. Nobody writes rows by an older description any more.
+    /// Indexes the rows written before the index was registered, and marks the index valid for queries once this transaction
+    /// commits. No transaction may still be writing with an older table definition. Fails with 23505 on duplicates.
     pub async fn complete_index(
         &self,
         txn: &mut Transaction,
@@ -36,7 +36,7 @@ impl Catalog {
         self.try_keys(txn, table, index).await?;
         index.store.enter_all(txn, &table.store).await?;
         if index.unique {
-            // Whoever comes now meets the entries of all; who came before is met here.
+            // Writers from now on see all index entries. This pass finds the duplicates of earlier writers.
             match index.store.ask_all(txn, &table.store).await {
                 Err(TxnError::UniqueViolation { row, .. }) => {
                     return Err(self.not_unique(txn, table, index, row).await);
@@ -47,7 +47,7 @@ impl Catalog {
         self.flag_index(txn, table, IndexInfo { valid: true, ..index.clone() }).await
     }
 
-    /// Keeps readers from an index from this transaction's commit on. Writers keep it.
+    /// Marks an index invalid, so that queries stop using it once this transaction commits. Writers still maintain it.
     pub async fn hide_index(
         &self,
         txn: &mut Transaction,
@@ -57,7 +57,8 @@ impl Catalog {
         self.flag_index(txn, table, IndexInfo { valid: false, ..index.clone() }).await
     }
 
-    /// Lets writers forget an index that could not be completed, or that is about to go. It stays until it is dropped.
+    /// Marks a failed or soon to be dropped index as not ready, so that writers stop maintaining it. The index remains until it is
+    /// dropped.
     pub async fn give_up_index(
         &self,
         txn: &mut Transaction,
@@ -67,7 +68,7 @@ impl Catalog {
         self.flag_index(txn, table, IndexInfo { ready: false, ..index.clone() }).await
     }
 
-    /// Gives two indexes with the same keys each other's entries.
+    /// Swaps the storage of two indexes that have the same keys.
     pub async fn exchange_entries(
         &self,
         txn: &mut Transaction,

@@ -1,4 +1,4 @@
-//! Databases that are made, changed and dropped.
+//! Catalog changes that create, alter and drop databases.
 
 use std::sync::Arc;
 
@@ -20,19 +20,19 @@ use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::SUPERUSER;
 use crate::{Commented, DatabaseLocale, bootstrap, system_tables};
 
-/// The databases that new ones are copied from: OID, name, whether anybody may connect, and what is said of them.
+/// The template databases: OID, name, whether connections are allowed, and comment.
 const TEMPLATES: [(u32, &str, bool, &str); 2] = [
     (1, "template1", true, "default template for new databases"),
     (4, "template0", false, "unmodifiable empty database"),
 ];
 
-/// Whether a volume with several databases has one of that name by itself.
+/// Whether `name` is one of the built-in template databases.
 pub fn is_template(name: &str) -> bool {
     TEMPLATES.iter().any(|(_, template, ..)| *template == name)
 }
 
 impl Catalog {
-    /// The trees that no other database has.
+    /// Returns the B-trees that belong to this database alone, which excludes those of shared catalogs.
     pub fn own_trees(&self) -> Vec<Tree> {
         let view = self.view(None);
         let is_shared = |oid: u32| system_tables::SHARED.iter().any(|shared| shared.oid == oid);
@@ -48,8 +48,8 @@ impl Catalog {
         trees
     }
 
-    /// Keeps others from changing the list of databases, and makes that list if there is none yet; `name` is what the only database is
-    /// called in it. Builds that know one database refuse the volume from then on.
+    /// Locks pg_database against concurrent changes, creating it first if the volume has only one database so far. That database
+    /// is then registered as `name`, and builds that support only one database refuse the volume from then on.
     pub async fn lock_databases(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         let list = system_tables::PG_DATABASE.oid;
         txn.lock_table(list, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
@@ -116,7 +116,7 @@ impl Catalog {
                 catalog,
                 sequences,
             };
-            // Everybody may connect, and make nothing there.
+            // PUBLIC may connect to a template but may not create objects in it.
             let given = |to, rights| Given { to, by: SUPERUSER, rights, options: Rights::NONE };
             let acl = vec![given(EVERYBODY, Rights::CONNECT), given(SUPERUSER, Kind::Database.rights())];
             self.list_database(txn, template, SUPERUSER, Some(Acl(acl))).await?;
@@ -141,7 +141,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Lists a new database over what was copied for it. Its OID is given here.
+    /// Registers a new database whose trees have already been copied, and assigns its OID.
     pub async fn create_database(
         &self,
         txn: &mut Transaction,
@@ -156,7 +156,7 @@ impl Catalog {
         self.set_locale(txn, oid, locale).await
     }
 
-    /// Says what a database orders text by.
+    /// Sets the locale by which a database sorts text.
     pub async fn set_locale(
         &self,
         txn: &mut Transaction,
@@ -169,7 +169,7 @@ impl Catalog {
         self.comment(txn, Commented::Locale(database), Some(&locale.text())).await
     }
 
-    /// Describes a database as `changed` does.
+    /// Replaces the definition of a database with `changed`.
     pub async fn alter_database(&self, txn: &mut Transaction, changed: DatabaseInfo) -> SqlResult<()> {
         let view = self.view(Some(txn));
         let on = Commented::Database(changed.oid);
@@ -181,7 +181,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Takes away a database, of which `content` is the catalog: all of its trees are freed in the background once this is committed.
+    /// Drops a database, whose catalog is `content`. All of its trees are freed in the background after the commit.
     pub async fn drop_database(
         &self,
         txn: &mut Transaction,
@@ -194,7 +194,8 @@ impl Catalog {
         let own = self.view(Some(txn)).database(self.view(None).own_database()).cloned();
         if let Some(own) = own {
             let pool = self.system.pool();
-            // The next start begins with this one; each leads to what all share.
+            // Startup needs the catalog of some database to reach the shared catalogs. If it used the dropped one, point it at the
+            // current one.
             let enter = |mtr: &mut MiniTxn<'_>| {
                 Roots::set(mtr, Roots::CATALOG, own.catalog.0)?;
                 Roots::set(mtr, Roots::SEQUENCES, own.sequences.0)

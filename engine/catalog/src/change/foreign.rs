@@ -1,4 +1,4 @@
-//! FOREIGN KEY constraints.
+//! Catalog changes for FOREIGN KEY constraints.
 
 use std::sync::Arc;
 
@@ -9,35 +9,32 @@ use super::{Catalog, rows};
 use crate::model::{ConstraintTiming, ForeignAction, ForeignKeyInfo, Relation, TableInfo};
 use crate::{Commented, system_tables};
 
-/// A FOREIGN KEY constraint to be made; its parts as in [`ForeignKeyInfo`].
+/// The definition of a new FOREIGN KEY constraint. The fields match those of [`ForeignKeyInfo`].
 #[derive(Debug, Clone)]
 pub struct NewForeignKey {
-    /// Its name.
     pub name: String,
-    /// The columns that refer, from 0.
+    /// The zero-based referencing columns.
     pub columns: Vec<usize>,
-    /// The table that they refer to.
+    /// The OID of the referenced table.
     pub parent: u32,
-    /// Its columns.
+    /// The referenced columns.
     pub parent_columns: Vec<usize>,
-    /// Its unique index over these.
+    /// The OID of the unique index on the referenced columns.
     pub index: u32,
-    /// ON DELETE.
     pub on_delete: ForeignAction,
-    /// The columns that this sets, where these are not all.
+    /// The columns that ON DELETE SET NULL or SET DEFAULT changes, if only some of the key's columns.
     pub set_on_delete: Vec<usize>,
-    /// ON UPDATE.
     pub on_update: ForeignAction,
-    /// MATCH FULL.
+    /// Whether the constraint is MATCH FULL.
     pub full: bool,
-    /// When it is asked.
+    /// Whether the constraint is deferrable, and when it is checked.
     pub timing: ConstraintTiming,
-    /// The rows that are there keep it.
+    /// Whether the existing rows are known to satisfy the constraint.
     pub valid: bool,
 }
 
 impl Catalog {
-    /// A new constraint; the rows are checked by the caller. Returns the changed table, whose last foreign key it is.
+    /// Adds a foreign key as the table's last one and returns the changed table. The caller validates the existing rows.
     pub async fn add_foreign_key(
         &self,
         txn: &mut Transaction,
@@ -66,7 +63,7 @@ impl Catalog {
         Ok(changed)
     }
 
-    /// Takes a constraint away. Returns the changed table.
+    /// Drops a foreign key and returns the changed table.
     pub async fn drop_foreign_key(
         &self,
         txn: &mut Transaction,

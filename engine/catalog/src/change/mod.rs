@@ -1,5 +1,4 @@
-//! DDL: changes of the catalog's tables, together with the changes of the state in memory. Names are resolved and
-//! locks taken by the caller.
+//! Applies DDL to the catalog tables and to the in-memory catalog. The caller resolves names and takes locks.
 
 mod alter;
 mod checks;
@@ -36,89 +35,76 @@ use crate::objects::{collation, exclusion, index};
 use crate::system_tables::SystemTable;
 use crate::{Formula, system_tables};
 
-/// A table to be made.
+/// The definition of a new table.
 #[derive(Debug, Clone)]
 pub struct NewTable {
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its name.
     pub name: String,
-    /// Its columns.
     pub columns: Vec<NewColumn>,
-    /// As [`TableInfo::options`].
+    /// See [`TableInfo::options`].
     pub options: Vec<String>,
-    /// As [`TableInfo::materialized`].
+    /// See [`TableInfo::materialized`].
     pub materialized: Option<Materialized>,
-    /// As [`TableInfo::of_type`].
+    /// See [`TableInfo::of_type`].
     pub of_type: u32,
 }
 
-/// A column to be made.
+/// The definition of a new column.
 #[derive(Debug, Clone)]
 pub struct NewColumn {
-    /// Its name.
     pub name: String,
-    /// As [`ColumnInfo::ty`].
     pub ty: SqlType,
-    /// As [`ColumnInfo::declared`].
+    /// See [`ColumnInfo::declared`].
     pub declared: Option<Arc<TypeInfo>>,
-    /// NULL is refused.
     pub not_null: bool,
-    /// As [`ColumnInfo::default`].
+    /// See [`ColumnInfo::default`].
     pub default: Option<String>,
-    /// As [`ColumnInfo::generated`].
+    /// See [`ColumnInfo::generated`].
     pub generated: bool,
-    /// As [`ColumnInfo::identity`].
+    /// See [`ColumnInfo::identity`].
     pub identity: Option<char>,
 }
 
-/// An index to be made.
+/// The definition of a new index.
 #[derive(Debug, Clone)]
 pub struct NewIndex {
-    /// Its name.
     pub name: String,
-    /// What it is made with.
     pub method: AccessMethod,
-    /// No duplicates.
     pub unique: bool,
-    /// As [`IndexInfo::nulls_equal`].
+    /// Whether the index is NULLS NOT DISTINCT.
     pub nulls_equal: bool,
-    /// The primary key.
+    /// Whether the index implements the primary key.
     pub primary: bool,
-    /// It comes with a constraint.
+    /// Whether the index implements a constraint.
     pub constraint: bool,
-    /// That is one of EXCLUDE.
+    /// The exclusion constraint that the index implements, if any.
     pub exclusion: Option<Arc<Exclusion>>,
-    /// When that is asked.
+    /// Whether the index's constraint is deferrable, and when it is checked.
     pub timing: ConstraintTiming,
-    /// Its columns.
+    /// The key columns.
     pub columns: Vec<IndexColumn>,
-    /// As [`IndexInfo::include`].
+    /// See [`IndexInfo::include`].
     pub include: Vec<usize>,
-    /// WHERE.
+    /// The WHERE clause of a partial index.
     pub predicate: Option<Arc<Formula>>,
 }
 
-/// A sequence to be made.
+/// The definition of a new sequence.
 #[derive(Debug, Clone)]
 pub struct NewSequence {
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its name.
     pub name: String,
-    /// The type that bounds it.
+    /// The integer type that limits the range of values.
     pub ty: SqlType,
-    /// The first value.
     pub start: i64,
-    /// Added for the next.
     pub increment: i64,
-    /// The least value.
     pub min: i64,
-    /// The greatest value.
     pub max: i64,
-    /// Starts over at the end.
+    /// Whether the sequence wraps around at its limit.
     pub cycle: bool,
-    /// As [`SequenceInfo::cache`].
+    /// See [`SequenceInfo::cache`].
     pub cache: i64,
 }
 
@@ -140,7 +126,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Adds a row whose predecessor, if any, was just deleted. A duplicate can only be that of a concurrent transaction.
+    /// Inserts a catalog row after the previous version, if any, was deleted. A duplicate key can therefore only come from
+    /// concurrent DDL.
     async fn add_again(&self, txn: &mut Transaction, row: Row) -> SqlResult<()> {
         self.add(txn, vec![row]).await.map_err(|error| match error.sqlstate {
             sqlstate::UNIQUE_VIOLATION => concurrent_ddl(),
@@ -165,7 +152,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Replaces the one row whose index columns are `key`.
+    /// Replaces the single catalog row whose index columns equal `key`.
     async fn replace(&self, txn: &mut Transaction, index: usize, key: &[Datum], new: Row) -> SqlResult<()> {
         let (def, new) = new;
         if collation::needs_rules(def, &new) {
@@ -181,11 +168,11 @@ impl Catalog {
 
     fn put(&self, txn: &mut Transaction, relation: Relation) {
         self.change(txn, Change::Put(relation));
-        // What follows in the same statement sees what was just written.
+        // Let the rest of the statement see the rows just written.
         txn.begin_statement();
     }
 
-    /// A new table, without indexes.
+    /// Creates a table without indexes.
     pub async fn create_table(&self, txn: &mut Transaction, new: NewTable) -> SqlResult<Arc<TableInfo>> {
         let tree = txn.create_tree().await?;
         let oid = self.fresh_oid();
@@ -205,7 +192,7 @@ impl Catalog {
                 dropped: false,
                 merged: false,
             })
-            // Of a query's columns nobody said what rows they have.
+            // Columns derived from a query do not yet carry the fields of their row types.
             .map(|column| view.with_fields(column))
             .collect();
         let table = Arc::new(TableInfo {
@@ -236,7 +223,7 @@ impl Catalog {
         Ok(table)
     }
 
-    /// A new index over the rows that are there, sorted within `memory` bytes. Returns the table with it. 23505 when there are
+    /// Creates an index on the existing rows, sorting within `memory` bytes, and returns the changed table. Fails with 23505 on
     /// duplicates.
     pub async fn create_index(
         &self,
@@ -253,7 +240,7 @@ impl Catalog {
         self.enlist(txn, table, index).await
     }
 
-    /// An index without entries.
+    /// Creates an empty index.
     async fn new_index(
         &self,
         txn: &mut Transaction,
@@ -299,7 +286,7 @@ impl Catalog {
         }))
     }
 
-    /// Lists an index with its table. Returns the table with it.
+    /// Adds an index to its table's catalog entry and returns the changed table.
     async fn enlist(
         &self,
         txn: &mut Transaction,
@@ -320,7 +307,7 @@ impl Catalog {
         Ok(changed)
     }
 
-    /// Fills an index that has no entries yet. 23505 when there are duplicates.
+    /// Fills an empty index. Fails with 23505 on duplicates.
     pub(super) async fn build_index(
         &self,
         txn: &mut Transaction,
@@ -339,7 +326,7 @@ impl Catalog {
         }
     }
 
-    /// Computes the expressions of an index once for every row, for their errors.
+    /// Evaluates the index's expressions once for every row, to raise any errors that they cause.
     async fn try_keys(&self, txn: &mut Transaction, table: &TableInfo, index: &IndexInfo) -> SqlResult<()> {
         if index.plain_columns().is_some() {
             return Ok(());
@@ -353,7 +340,7 @@ impl Catalog {
                 let row = stored::decode(table, id, bytes, wanted).await?;
                 index.key(&row, &mut key)?;
                 index.inverted_keys(table, &row)?;
-                // One key may take long.
+                // Computing a single key may take a long time.
                 turn::give_way().await;
             }
         }
@@ -386,7 +373,7 @@ impl Catalog {
         }
     }
 
-    /// Gives a table and its indexes new, empty trees; the old ones go when the transaction commits.
+    /// Gives a table and its indexes new, empty trees. The old trees are dropped when the transaction commits.
     pub async fn truncate(&self, txn: &mut Transaction, table: &TableInfo) -> SqlResult<()> {
         txn.emptied(relations(table))?;
         let mut changed = table.clone();
@@ -415,7 +402,7 @@ impl Catalog {
         Ok(tree)
     }
 
-    /// Removes a table with its indexes and the sequences that go with its columns.
+    /// Drops a table with its indexes and the sequences owned by its columns.
     pub async fn drop_table(&self, txn: &mut Transaction, table: &TableInfo) -> SqlResult<()> {
         txn.emptied(relations(table))?;
         let view = self.view(Some(txn));
@@ -477,7 +464,6 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes an index.
     pub async fn drop_index(
         &self,
         txn: &mut Transaction,
@@ -495,7 +481,6 @@ impl Catalog {
         Ok(())
     }
 
-    /// A new sequence.
     pub async fn create_sequence(
         &self,
         txn: &mut Transaction,
@@ -516,7 +501,7 @@ impl Catalog {
             cache: new.cache,
             owner: None,
         });
-        // An OID may have been used before by a transaction that rolled back: its values must not go on.
+        // A transaction that rolled back may have used the same OID, so reset the stored sequence value.
         self.sequences.set(&sequence, Some(sequence.start)).await?;
         let added = self.add(txn, rows::of_sequence(&sequence)).await;
         added.map_err(|e| name_taken(e, &sequence.name))?;
@@ -525,7 +510,7 @@ impl Catalog {
         Ok(sequence)
     }
 
-    /// Ties a sequence to a column (from 0): it is dropped with its table.
+    /// Makes the zero-based `column` the owner of a sequence, so that the sequence is dropped with the table.
     pub async fn own_sequence(
         &self,
         txn: &mut Transaction,
@@ -543,7 +528,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Describes a sequence as `new` does.
+    /// Replaces the definition of a sequence with `new`.
     pub async fn alter_sequence(
         &self,
         txn: &mut Transaction,
@@ -556,7 +541,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// The same with values of its own, which a rollback takes back: behind `value` if that counts as given, else from it on.
+    /// Alters a sequence like `alter_sequence` and gives it a new counter, which a rollback discards. The next value follows
+    /// `value` if `is_called` is set, and otherwise is `value` itself.
     pub async fn alter_values(
         &self,
         txn: &mut Transaction,
@@ -569,7 +555,7 @@ impl Catalog {
         self.alter_sequence(txn, old, new).await
     }
 
-    /// Where a sequence stands: the value given last, and true; before the first one that, and false.
+    /// Returns a sequence's `last_value` and `is_called`. Before the first call, these are the first value and false.
     pub async fn position_of(&self, sequence: &SequenceInfo) -> SqlResult<(i64, bool)> {
         loop {
             match self.sequences.position(sequence) {
@@ -579,7 +565,7 @@ impl Catalog {
         }
     }
 
-    /// Starts a sequence over.
+    /// Restarts a sequence at its start value.
     pub async fn restart_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
         let again = Arc::new(SequenceInfo { file: self.fresh_oid(), ..sequence.clone() });
         self.sequences.set(&again, Some(again.start)).await?;
@@ -590,7 +576,6 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes a sequence.
     pub async fn drop_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
         let oid = [Datum::Oid(sequence.oid)];
         self.drop_comments(txn, Commented::Relation(sequence.oid, 0)).await?;
@@ -601,7 +586,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// A new schema.
+    /// Creates a schema.
     pub async fn create_namespace(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         let oid = self.fresh_oid();
         self.add(txn, vec![rows::of_namespace(name, oid)]).await?;
@@ -610,7 +595,7 @@ impl Catalog {
         self.claim(txn, Commented::Schema(oid), 0).await
     }
 
-    /// Gives a schema another name.
+    /// Renames a schema.
     pub async fn rename_namespace(&self, txn: &mut Transaction, from: &str, to: &str) -> SqlResult<()> {
         let oid = self.view(Some(txn)).namespace(from).unwrap_or_default();
         self.replace(txn, 0, &[Datum::text(from)], rows::of_namespace(to, oid)).await?;
@@ -619,7 +604,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes an empty schema.
+    /// Drops an empty schema.
     pub async fn drop_namespace(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         if let Some(oid) = self.view(Some(txn)).namespace(name) {
             self.drop_comments(txn, Commented::Schema(oid)).await?;
@@ -631,7 +616,8 @@ impl Catalog {
     }
 }
 
-/// Two transactions that make relations of the same name meet at pg_class's index.
+/// Converts a unique violation on pg_class's name index into "relation already exists". It occurs when two transactions create the
+/// same relation name.
 fn name_taken(error: SqlError, name: &str) -> SqlError {
     if error.constraint.as_deref() == Some("pg_class_relname_nsp_index") {
         return SqlError::new(sqlstate::DUPLICATE_TABLE, format!("relation \"{name}\" already exists"));
@@ -639,13 +625,13 @@ fn name_taken(error: SqlError, name: &str) -> SqlError {
     error
 }
 
-/// An index of a system table by its place in the definition: the table has them in the order of their OIDs.
+/// Returns the `n`th index in a system table's definition. The loaded table orders its indexes by OID instead.
 fn system_index<'t>(table: &'t TableInfo, def: &SystemTable, n: usize) -> SqlResult<&'t IndexInfo> {
     let found = table.indexes.iter().find(|index| index.oid == def.indexes[n].oid);
     found.map(|index| &**index).ok_or_else(|| SqlError::corrupt(format!("{} misses an index", def.name)))
 }
 
-/// A table and its indexes, by oid.
+/// Returns the OIDs of a table and its indexes.
 fn relations(table: &TableInfo) -> impl Iterator<Item = u32> {
     table.indexes.iter().map(|index| index.oid).chain([table.oid])
 }

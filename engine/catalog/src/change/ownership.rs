@@ -1,4 +1,4 @@
-//! Owners and rights that are given, changed and dropped.
+//! Catalog changes for object owners and privileges.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::privileges::ownership::{DefaultPlace, OwnershipChange};
 use crate::privileges::role::SUPERUSER;
 use crate::system_tables;
 
-/// The role that owns what a transaction makes.
+/// The role that owns the objects that a transaction creates.
 struct Maker(u32);
 
 impl Attached for Maker {
@@ -28,7 +28,7 @@ impl Attached for Maker {
 }
 
 impl Catalog {
-    /// Lets a role own what is made from now on.
+    /// Makes `role` the owner of the objects that the transaction creates from now on.
     pub fn make_as(&self, txn: &mut Transaction, role: u32) {
         match txn.attached_mut::<Maker>() {
             Some(maker) => maker.0 = role,
@@ -37,7 +37,7 @@ impl Catalog {
         }
     }
 
-    /// Gives something new its owner, and the rights that this one wants to be given on it.
+    /// Records the owner of a new object and applies that owner's default privileges.
     pub(super) async fn claim(&self, txn: &mut Transaction, on: Commented, namespace: u32) -> SqlResult<()> {
         let owner = txn.attached::<Maker>().map_or(SUPERUSER, |maker| maker.0);
         let view = self.view(Some(txn));
@@ -48,7 +48,7 @@ impl Catalog {
         self.set_rights(txn, on.place(), owner, acl).await
     }
 
-    /// Gives an object another owner, who takes the place of the old one in what was given on it and its parts.
+    /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
     pub async fn set_owner(&self, txn: &mut Transaction, on: Commented, owner: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));
         let old = view.owner_of(on);
@@ -67,7 +67,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Says what was given on an object; `None` for nothing but the usual.
+    /// Sets an object's ACL. `None` means the built-in default privileges.
     pub async fn set_acl(&self, txn: &mut Transaction, on: Commented, acl: Option<Acl>) -> SqlResult<()> {
         let owner = self.view(Some(txn)).owner_kept(on.place());
         self.set_rights(txn, on.place(), owner, acl).await
@@ -104,7 +104,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Forgets owner and rights of something that goes, and those of its columns.
+    /// Removes the ownership and privileges of a dropped object and of its columns.
     pub(super) async fn drop_rights(&self, txn: &mut Transaction, on: Commented) -> SqlResult<()> {
         let (class, oid, _) = on.place();
         let view = self.view(Some(txn));
@@ -122,7 +122,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Says what is given on later objects; `None` for nothing but the usual.
+    /// Sets the default privileges for future objects (ALTER DEFAULT PRIVILEGES). `None` means the built-in defaults.
     pub async fn set_default_acl(
         &self,
         txn: &mut Transaction,

@@ -1,4 +1,4 @@
-//! Policies that are made, changed and dropped.
+//! Catalog changes that create, alter and drop row-level security policies.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::model::Change;
 use crate::{Commented, PolicyInfo, system_tables};
 
 impl Catalog {
-    /// A policy that is new, when it has no OID yet, or not as it was.
+    /// Creates the policy if its OID is 0, and otherwise replaces the policy with that OID.
     pub async fn put_policy(&self, txn: &mut Transaction, new: PolicyInfo) -> SqlResult<()> {
         let new = match new.oid {
             0 => {
@@ -28,7 +28,6 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes a policy.
     pub async fn drop_policy(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
         self.drop_comments(txn, Commented::Policy(oid)).await?;
         self.delete(txn, &system_tables::PG_POLICY, 0, &[Datum::Oid(oid)]).await?;
@@ -37,7 +36,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes the policies on a table that goes.
+    /// Drops the policies of a table that is being dropped.
     pub(super) async fn drop_policies(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));
         for policy in view.policies_on(table) {

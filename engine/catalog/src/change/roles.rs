@@ -1,4 +1,4 @@
-//! Roles, memberships, and the settings that sessions of a role begin with.
+//! Catalog changes for roles, role memberships and per-role settings.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ impl Catalog {
         txn.begin_statement();
     }
 
-    /// A new role, whose OID is given here. Returns it.
+    /// Creates a role, assigns its OID and returns the role.
     pub async fn create_role(&self, txn: &mut Transaction, new: RoleInfo) -> SqlResult<Arc<RoleInfo>> {
         let role = Arc::new(RoleInfo { oid: self.fresh_oid(), ..new });
         self.add(txn, vec![role.row()]).await?;
@@ -24,14 +24,14 @@ impl Catalog {
         Ok(role)
     }
 
-    /// A role as it is from now on.
+    /// Replaces the definition of a role with `changed`.
     pub async fn alter_role(&self, txn: &mut Transaction, changed: RoleInfo) -> SqlResult<()> {
         self.replace(txn, 0, &[Datum::Oid(changed.oid)], changed.row()).await?;
         self.change_roles(txn, RoleChange::Put(Arc::new(changed)));
         Ok(())
     }
 
-    /// Takes away a role with its memberships, its settings and the comment on it.
+    /// Drops a role with its memberships, settings and comment.
     pub async fn drop_role(&self, txn: &mut Transaction, role: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));
         for one in view.memberships().filter(|one| one.role == role || one.member == role) {
@@ -46,7 +46,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Makes a role a member of another, or changes how it is one.
+    /// Grants a role membership, or changes the options of an existing one.
     pub async fn join_role(&self, txn: &mut Transaction, one: Membership) -> SqlResult<()> {
         let key = [Datum::Oid(one.role), Datum::Oid(one.member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
@@ -55,7 +55,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Ends a membership.
+    /// Revokes the membership of `member` in `role`.
     pub async fn leave_role(&self, txn: &mut Transaction, role: u32, member: u32) -> SqlResult<()> {
         let key = [Datum::Oid(role), Datum::Oid(member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;
@@ -63,7 +63,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// The settings, as `name=value`, that sessions begin with; none when empty.
+    /// Stores the session defaults for a database and role, as `name=value` strings. An empty list removes them.
     pub async fn set_role_settings(
         &self,
         txn: &mut Transaction,

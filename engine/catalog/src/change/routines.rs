@@ -1,4 +1,4 @@
-//! Routines and triggers that are made, changed and dropped.
+//! Catalog changes that create, alter and drop routines and triggers.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::stored_expr::to_stored;
 use crate::{Body, Catalog, Commented, RoutineInfo, TriggerInfo, system_tables};
 
 impl Catalog {
-    /// A new routine; it gets its OID.
+    /// Creates a routine and returns its new OID.
     pub async fn create_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<u32> {
         let new = RoutineInfo { oid: self.fresh_oid(), ..new };
         let (oid, namespace) = (new.oid, new.namespace);
@@ -24,7 +24,7 @@ impl Catalog {
         Ok(oid)
     }
 
-    /// Describes a routine as `new` does.
+    /// Replaces the definition of a routine with `new`.
     pub async fn alter_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<()> {
         let written = self.replace(txn, 0, &[Datum::Oid(new.oid)], of_routine(&new)).await;
         written.map_err(|error| routine_taken(error, &new.name))?;
@@ -42,7 +42,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// A new trigger, or another one in the place of `old`.
+    /// Creates a trigger, or replaces the trigger with OID `old`.
     pub async fn put_trigger(
         &self,
         txn: &mut Transaction,
@@ -61,7 +61,6 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes a trigger.
     pub async fn drop_trigger(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
         self.drop_comments(txn, Commented::Trigger(oid)).await?;
         self.delete(txn, &system_tables::PG_TRIGGER, 0, &[Datum::Oid(oid)]).await?;
@@ -70,7 +69,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes the triggers and the rules of a relation that goes.
+    /// Drops the triggers and rules of a relation that is being dropped.
     pub(super) async fn drop_triggers(&self, txn: &mut Transaction, relation: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));
         for trigger in view.triggers_on(relation) {
@@ -102,12 +101,12 @@ fn numbers(oids: impl Iterator<Item = u32>) -> Datum {
     Datum::text(oids.map(|oid| oid.to_string()).collect::<Vec<_>>().join(" "))
 }
 
-/// Several texts as one, JSON.
+/// Encodes a list of strings as a JSON array in a text datum.
 fn texts<'t>(all: impl Iterator<Item = &'t str>) -> Datum {
     Datum::text(serde_json::Value::from(all.collect::<Vec<&str>>()).to_string())
 }
 
-/// A routine in pg_proc.
+/// Returns the pg_proc row of a routine.
 pub fn of_routine(routine: &RoutineInfo) -> Row {
     let inputs = routine.input_oids();
     let defaults: Vec<String> =
@@ -158,7 +157,7 @@ pub fn of_routine(routine: &RoutineInfo) -> Row {
     (&system_tables::PG_PROC, row)
 }
 
-/// A trigger in pg_trigger.
+/// Returns the pg_trigger row of a trigger.
 pub fn of_trigger(trigger: &TriggerInfo) -> Row {
     let text = |text: &Option<String>| text.as_deref().map_or(Datum::Null, Datum::text);
     let (deferrable, deferred) = trigger.constraint.unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The rows that describe a relation in the system's tables.
+//! Builds the system table rows that describe relations, types and schemas.
 
 use sextant_values::types::ARRAY_OF;
 use sextant_values::{Datum, Formatting, SqlType, oids, row, text_of};
@@ -15,7 +15,7 @@ use crate::stored_expr::to_stored;
 use crate::system_tables::SystemTable;
 use crate::{PG_CATALOG, TEMPORARY, system_tables};
 
-/// The role that owns everything, as PostgreSQL numbers its bootstrap superuser.
+/// The OID written to the owner columns of catalog rows, which is that of PostgreSQL's bootstrap superuser.
 pub const OWNER: u32 = 10;
 
 /// A row and the system table it belongs to.
@@ -53,7 +53,7 @@ fn class(
     ]
 }
 
-/// A table's row in pg_class.
+/// Returns the pg_class row of a table.
 pub(crate) fn class_of_table(table: &TableInfo) -> Row {
     let root = table.store.tree.root.0;
     let kind = match (&table.partitioning, &table.materialized) {
@@ -83,7 +83,7 @@ fn options(options: &[String]) -> Option<(&'static str, Datum)> {
     (!options.is_empty()).then(|| ("reloptions", Datum::text(format!("{{{}}}", options.join(",")))))
 }
 
-/// An index's row in pg_class.
+/// Returns the pg_class row of an index.
 pub(crate) fn class_of_index(index: &IndexInfo) -> Row {
     let root = index.store.tree.root.0;
     let mut set = class(index.oid, &index.name, index.namespace, "i", index.columns.len(), root);
@@ -91,7 +91,7 @@ pub(crate) fn class_of_index(index: &IndexInfo) -> Row {
     (&system_tables::PG_CLASS, system_tables::PG_CLASS.row(&set))
 }
 
-/// A table with all that is its own.
+/// Returns the catalog rows of a table, including its indexes and constraints.
 pub(crate) fn of_whole_table(table: &TableInfo) -> Vec<Row> {
     let mut rows = of_table(table);
     rows.extend(table.indexes.iter().flat_map(|index| of_index(index)));
@@ -100,7 +100,7 @@ pub(crate) fn of_whole_table(table: &TableInfo) -> Vec<Row> {
     rows
 }
 
-/// A table with its columns and their defaults; indexes apart.
+/// Returns the catalog rows of a table, its columns and their defaults, without its indexes.
 pub fn of_table(table: &TableInfo) -> Vec<Row> {
     let mut rows = vec![class_of_table(table)];
     rows.extend(table.partitioning.as_ref().map(|by| of_partitioning(table, by)));
@@ -136,7 +136,7 @@ fn of_partition(table: &TableInfo, of: &PartitionOf) -> Row {
     (&system_tables::PG_INHERITS, row)
 }
 
-/// A table that another one inherits as the n-th from 0.
+/// Returns the pg_inherits row for the table's `n`th parent, counted from 0.
 fn of_heir(table: &TableInfo, n: usize, parent: u32) -> Row {
     let row = system_tables::PG_INHERITS.row(&[
         ("inhrelid", Datum::Oid(table.oid)),
@@ -146,12 +146,12 @@ fn of_heir(table: &TableInfo, n: usize, parent: u32) -> Row {
     (&system_tables::PG_INHERITS, row)
 }
 
-/// A column in pg_attribute, and its default. `n` counts from 0.
+/// Returns the pg_attribute row of the zero-based column `n`, and its pg_attrdef row if it has a default.
 pub(crate) fn of_column(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row> {
     let number = Datum::Int2(n as i16 + 1);
     let mut rows = vec![attribute(table, n, column)];
     if let Some(default) = &column.default {
-        // One OID a default is not needed: nothing refers to it.
+        // A default needs no OID, because nothing refers to it.
         let row = system_tables::PG_ATTRDEF.row(&[
             ("oid", Datum::Oid(0)),
             ("adrelid", Datum::Oid(table)),
@@ -163,11 +163,11 @@ pub(crate) fn of_column(table: u32, n: usize, column: &ColumnInfo) -> Vec<Row> {
     rows
 }
 
-/// A column in pg_attribute. `n` counts from 0.
+/// Returns the pg_attribute row of the zero-based column `n`.
 pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
     let missing = match &column.missing {
         Datum::Null => Datum::Null,
-        // A label may get another name.
+        // Store the label's OID, because the label may be renamed.
         Datum::Enum(label) => Datum::text(label.oid.to_string()),
         value if column.declared.is_some() && (column.ty.is_array() || column.ty.is_row()) => {
             let bytes = row::stored(value, column.ty);
@@ -177,7 +177,7 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
     };
     let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
     let kept = to_kept(column.ty);
-    // Arrays of a domain are arrays of its base to all but the column.
+    // Only the column knows that it is an array of a domain. Everywhere else it is an array of the base type.
     let of_domain = column.declared.as_ref().filter(|own| declared.is_none() && own.domain().is_some());
     let of_domain = of_domain.map(|domain| domain.oid + ARRAY_OF);
     let ty = declared.map_or(of_domain.unwrap_or(kept.oid), |declared| declared.oid);
@@ -200,7 +200,7 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
         ("attgenerated", Datum::text(if column.generated { "s" } else { "" })),
         ("attisdropped", Datum::Bool(column.dropped)),
         ("attislocal", Datum::Bool(true)),
-        // How many parents have it is counted when it is shown.
+        // Only a flag is stored. The number of parents that have the column is computed when it is displayed.
         ("attinhcount", Datum::Int4(column.merged.into())),
         ("attcollation", kept_collation(column.ty)),
         ("attmissingval", missing),
@@ -208,12 +208,13 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> Row {
     (&system_tables::PG_ATTRIBUTE, row)
 }
 
-/// The collation of a type; 0 for the default, which stays that wherever the definition is copied to.
+/// Returns the collation OID to store for a type. The default collation is stored as 0, so that it remains the default in a copy
+/// of the database.
 fn kept_collation(ty: SqlType) -> Datum {
     Datum::Oid(if ty.collation.is_default() { 0 } else { ty.collation.oid })
 }
 
-/// How PostgreSQL would store long values of a type.
+/// Returns the TOAST storage strategy (`attstorage`) that PostgreSQL would use for a type.
 pub fn storage(ty: SqlType) -> &'static str {
     match ty.oid {
         _ if ty.len() > 0 => "p",
@@ -235,14 +236,14 @@ fn vector(numbers: impl Iterator<Item = i64>) -> Datum {
     Datum::text(numbers.map(|n| n.to_string()).collect::<Vec<_>>().join(" "))
 }
 
-/// Several texts as one, JSON.
+/// Encodes a list of strings as a JSON array.
 fn text_list(texts: Vec<String>) -> String {
     serde_json::Value::from(texts).to_string()
 }
 
-/// An index in pg_class and pg_index, and its constraint if it has one.
+/// Returns the pg_class and pg_index rows of an index, and the pg_constraint row of its constraint, if any.
 pub fn of_index(index: &IndexInfo) -> Vec<Row> {
-    // 0 stands for an expression.
+    // Attribute number 0 stands for an expression.
     let keys = || vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)));
     let texts = index.columns.iter().filter_map(|part| match &part.source {
         KeySource::Column(_) => None,
@@ -285,7 +286,7 @@ pub fn of_index(index: &IndexInfo) -> Vec<Row> {
         };
         let exclusion = index.exclusion.as_ref();
         let row = system_tables::PG_CONSTRAINT.row(&[
-            // The index's own OID: OIDs are unique per table only.
+            // The constraint reuses the index's OID. OIDs need to be unique only within one system table.
             ("oid", Datum::Oid(index.oid)),
             ("conname", Datum::text(index.name.as_str())),
             ("connamespace", Datum::Oid(index.namespace)),
@@ -308,7 +309,7 @@ pub fn of_index(index: &IndexInfo) -> Vec<Row> {
     rows
 }
 
-/// A CHECK constraint in pg_constraint.
+/// Returns the pg_constraint row of a CHECK constraint.
 pub fn of_check(table: &TableInfo, check: &CheckInfo) -> Row {
     let row = system_tables::PG_CONSTRAINT.row(&[
         ("oid", Datum::Oid(check.oid)),
@@ -328,7 +329,7 @@ pub fn of_check(table: &TableInfo, check: &CheckInfo) -> Row {
     (&system_tables::PG_CONSTRAINT, row)
 }
 
-/// A FOREIGN KEY constraint in pg_constraint.
+/// Returns the pg_constraint row of a foreign key.
 pub fn of_foreign_key(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
     let numbers = |columns: &[usize]| vector(columns.iter().map(|n| *n as i64 + 1));
     let row = system_tables::PG_CONSTRAINT.row(&[
@@ -354,7 +355,7 @@ pub fn of_foreign_key(table: &TableInfo, key: &ForeignKeyInfo) -> Row {
     (&system_tables::PG_CONSTRAINT, row)
 }
 
-/// A view with its columns and its query.
+/// Returns the catalog rows of a view, its columns and its query.
 pub fn of_view(view: &ViewInfo) -> Vec<Row> {
     let mut set = class(view.oid, &view.name, view.namespace, "v", view.columns.len(), 0);
     set.push(("relhasrules", Datum::Bool(true)));
@@ -367,10 +368,10 @@ pub fn of_view(view: &ViewInfo) -> Vec<Row> {
     rows
 }
 
-/// The query of a view, materialized or not.
+/// Returns the pg_rewrite row that stores the query of a view or materialized view.
 fn of_query(view: u32, definition: &ViewDefinition) -> Row {
     let rule = system_tables::PG_REWRITE.row(&[
-        // The view's own OID: OIDs are unique per table only.
+        // The rule reuses the view's OID. OIDs need to be unique only within one system table.
         ("oid", Datum::Oid(view)),
         ("rulename", Datum::text("_RETURN")),
         ("ev_class", Datum::Oid(view)),
@@ -382,12 +383,12 @@ fn of_query(view: u32, definition: &ViewDefinition) -> Row {
     (&system_tables::PG_REWRITE, rule)
 }
 
-/// As pg_type.typcategory has it.
+/// Returns the `pg_type.typcategory` letter of a type.
 pub(crate) fn category(ty: SqlType) -> &'static str {
     ty.class().letter()
 }
 
-/// A type that a user made, in pg_type, with its labels.
+/// Returns the catalog rows of a user-defined type, including its enum labels, domain constraints or fields.
 pub fn of_type(info: &TypeInfo) -> Vec<Row> {
     let mut set = vec![
         ("oid", Datum::Oid(info.oid)),
@@ -438,7 +439,7 @@ pub fn of_type(info: &TypeInfo) -> Vec<Row> {
     rows
 }
 
-/// A schema.
+/// Returns the pg_namespace row of a schema.
 pub(crate) fn of_namespace(name: &str, oid: u32) -> Row {
     let row = system_tables::PG_NAMESPACE.row(&[
         ("oid", Datum::Oid(oid)),
@@ -448,7 +449,7 @@ pub(crate) fn of_namespace(name: &str, oid: u32) -> Row {
     (&system_tables::PG_NAMESPACE, row)
 }
 
-/// A sequence in pg_class and pg_sequence.
+/// Returns the pg_class and pg_sequence rows of a sequence.
 pub fn of_sequence(s: &SequenceInfo) -> Vec<Row> {
     let (owner, column) = s.owner.unwrap_or((0, 0));
     let row = system_tables::PG_SEQUENCE.row(&[

@@ -1,4 +1,4 @@
-//! Types that are made, changed and dropped.
+//! Catalog changes that create, alter and drop user-defined types.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::stored_expr::to_stored;
 use crate::{Catalog, ColumnInfo, Commented, Relation, TableInfo, system_tables};
 
 impl Catalog {
-    /// A new enum type in a schema: 23505 for a label that comes twice.
+    /// Creates an enum type in a schema. Fails with 23505 on a duplicate label.
     pub async fn create_enum(
         &self,
         txn: &mut Transaction,
@@ -39,7 +39,7 @@ impl Catalog {
         self.create_type(txn, info).await
     }
 
-    /// A new domain in a schema.
+    /// Creates a domain in a schema.
     pub async fn create_domain(
         &self,
         txn: &mut Transaction,
@@ -51,7 +51,7 @@ impl Catalog {
         self.create_type(txn, TypeInfo { oid: self.fresh_oid(), namespace, schema, name, kind }).await
     }
 
-    /// A new composite type in a schema.
+    /// Creates a composite type in a schema.
     pub async fn create_composite(
         &self,
         txn: &mut Transaction,
@@ -71,13 +71,13 @@ impl Catalog {
         self.claim(txn, Commented::Type(oid), namespace).await
     }
 
-    /// An OID for a label or constraint that is added to a type.
+    /// Allocates an OID for a new enum label or domain constraint.
     #[must_use]
     pub fn part_oid(&self) -> u32 {
         self.fresh_oid()
     }
 
-    /// Describes a type as `new` does.
+    /// Replaces the definition of a type with `new`.
     pub async fn alter_type(&self, txn: &mut Transaction, old: &TypeInfo, new: TypeInfo) -> SqlResult<()> {
         let written = self.write_changes(txn, rows::of_type(old), rows::of_type(&new)).await;
         written.map_err(|error| type_name_taken(error, &new.name))?;
@@ -85,7 +85,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Gives a table's columns the fields that the rows of other relations have by now.
+    /// Updates a table's row-typed columns with the current fields of the relations that define those row types.
     pub fn know_rows(&self, txn: &mut Transaction, table: &TableInfo) {
         let view = self.view(Some(txn));
         let known = |column: &ColumnInfo| {
@@ -107,7 +107,7 @@ impl Catalog {
     /// Removes a type that nothing depends on.
     pub async fn drop_type(&self, txn: &mut Transaction, info: &TypeInfo) -> SqlResult<()> {
         self.drop_comments(txn, Commented::Type(info.oid)).await?;
-        // All attributes of a composite type have one key.
+        // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
         for (def, row) in rows::of_type(info) {
             let key = row[def.column(def.indexes[0].columns[0])].clone();
@@ -122,7 +122,8 @@ impl Catalog {
     }
 }
 
-/// Two transactions that make types of the same name meet at pg_type's index.
+/// Converts a unique violation on pg_type's name index into "type already exists". It occurs when two transactions create the same
+/// type name.
 fn type_name_taken(error: SqlError, name: &str) -> SqlError {
     if error.constraint.as_deref() == Some(system_tables::PG_TYPE.indexes[1].name) {
         return SqlError::new(sqlstate::DUPLICATE_OBJECT, format!("type \"{name}\" already exists"));
@@ -130,7 +131,7 @@ fn type_name_taken(error: SqlError, name: &str) -> SqlError {
     error
 }
 
-/// A label's row in pg_enum.
+/// Returns the pg_enum row of an enum label.
 pub(super) fn of_label(of: &EnumType, label: &EnumLabel) -> rows::Row {
     let row = system_tables::PG_ENUM.row(&[
         ("oid", Datum::Oid(label.oid)),
@@ -142,7 +143,7 @@ pub(super) fn of_label(of: &EnumType, label: &EnumLabel) -> rows::Row {
     (&system_tables::PG_ENUM, row)
 }
 
-/// A domain's constraint in pg_constraint.
+/// Returns the pg_constraint row of a domain constraint.
 pub(super) fn of_domain_check(info: &TypeInfo, check: &DomainCheck) -> rows::Row {
     let row = system_tables::PG_CONSTRAINT.row(&[
         ("oid", Datum::Oid(check.oid)),

@@ -1,4 +1,4 @@
-//! Views that are made, changed and dropped.
+//! Catalog changes that create, alter and drop views.
 
 use std::sync::Arc;
 
@@ -11,7 +11,6 @@ use crate::objects::view::{ViewDefinition, ViewInfo};
 use crate::{Catalog, Commented, system_tables};
 
 impl Catalog {
-    /// A new view.
     pub async fn create_view(
         &self,
         txn: &mut Transaction,
@@ -35,7 +34,7 @@ impl Catalog {
         self.claim(txn, Commented::Relation(oid, 0), namespace).await
     }
 
-    /// Gives a view another name, other columns or another query.
+    /// Replaces a view's name, columns and query with those of `changed`.
     pub async fn alter_view(&self, txn: &mut Transaction, changed: ViewInfo) -> SqlResult<()> {
         self.delete_view_rows(txn, changed.oid).await?;
         txn.begin_statement();
@@ -45,7 +44,6 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes a view.
     pub async fn drop_view(&self, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
         self.drop_comments(txn, Commented::Relation(oid, 0)).await?;
         self.drop_triggers(txn, oid).await?;

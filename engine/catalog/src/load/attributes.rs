@@ -1,4 +1,4 @@
-//! The columns of relations.
+//! Loads the columns of relations from pg_attribute.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -17,9 +17,9 @@ use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
 use crate::{FIRST_USER_OID, system_tables};
 
-/// What pg_attribute has.
+/// The contents of pg_attribute and the column defaults.
 pub(super) struct Attributes<'l> {
-    /// By table and number.
+    /// The rows by table OID and attribute number.
     rows: BTreeMap<(u32, i64), SystemRow<'l>>,
     defaults: HashMap<(u32, i64), String>,
     names: ShortNames,
@@ -36,7 +36,7 @@ impl<'l> Attributes<'l> {
         Attributes { rows: rows.collect(), defaults: defaults.collect(), names }
     }
 
-    /// The fields of a composite type. The error of the first field that cannot be loaded comes with them.
+    /// Returns the fields of a composite type, and the error of the first field that cannot be loaded, if any.
     pub(super) fn fields(&self, of: u32, view: &CatalogView) -> (Vec<ColumnInfo>, Option<SqlError>) {
         let (mut fields, mut failure) = (Vec::new(), None);
         for ((_, number), row) in self.rows.range((of, i64::MIN)..=(of, i64::MAX)) {
@@ -48,7 +48,7 @@ impl<'l> Attributes<'l> {
         (fields, failure)
     }
 
-    /// The columns of every relation, in order.
+    /// Returns the columns of every relation in order, by relation OID.
     pub(super) fn columns(
         &self,
         loader: &Loader<'_>,
@@ -73,7 +73,7 @@ impl<'l> Attributes<'l> {
         Ok(by_table)
     }
 
-    /// A column that cannot be loaded, with a type that takes the same room in rows.
+    /// Returns a placeholder for a column that cannot be loaded. Its type has the same stored width.
     fn placeholder(&self, table: u32, row: &SystemRow<'_>) -> ColumnInfo {
         let builtin = SqlType::from_oid(row.oid("atttypid")).filter(|ty| !ty.is_enum());
         let ty = builtin.unwrap_or_else(|| type_of_width(row.number("attlen")));
@@ -95,7 +95,7 @@ impl<'l> Attributes<'l> {
         let known = match &declared {
             Some(declared) if of == own => Some(declared.value_type()),
             Some(declared) if declared.domain().is_some() => declared.value_type().array(),
-            // The type may be gone with the column: then it matters only how the values lie in rows.
+            // The type of a dropped column may have been dropped too. Only its stored width matters then.
             None if row.flag("attisdropped") && of >= ROW_OF => Some(type_of_width(row.number("attlen"))),
             _ => SqlType::from_stored_oid(own)
                 .or_else(|| row.flag("attisdropped").then(|| type_of_width(row.number("attlen")))),
@@ -105,7 +105,7 @@ impl<'l> Attributes<'l> {
             Some(_) => ty,
             None => from_kept(SqlType { typmod: row.number("atttypmod") as i32, ..ty }),
         };
-        // The system's own tables are the same in all databases.
+        // System tables have the same collations in all databases.
         let ty = if table < FIRST_USER_OID { ty } else { view.collated(ty, row.oid("attcollation"))? };
         let missing = missing(row.get("attmissingval"), ty, declared.as_deref()).map_err(|error| {
             SqlError::corrupt(format!("the value of column \"{name}\" in old rows: {error}"))
@@ -125,7 +125,7 @@ impl<'l> Attributes<'l> {
     }
 }
 
-/// A built-in type that takes the same room in a row as a user-defined type of this length.
+/// Returns a built-in type with the same stored width as a user-defined type of length `len`.
 pub(super) fn type_of_width(len: i64) -> SqlType {
     match len {
         1 => SqlType::BOOL,
@@ -139,7 +139,7 @@ pub(super) fn type_of_width(len: i64) -> SqlType {
     }
 }
 
-/// What a column is in rows that are older than it.
+/// Decodes `attmissingval`, the value of a column in rows written before the column was added.
 fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResult<Datum> {
     let Datum::Text(text) = stored else { return Ok(Datum::Null) };
     let of = declared.and_then(|declared| declared.enum_type());
@@ -154,7 +154,7 @@ fn missing(stored: &Datum, ty: SqlType, declared: Option<&TypeInfo>) -> SqlResul
     match of {
         Some(of) => {
             let label = text.parse().ok().and_then(|oid| of.label(oid));
-            label.map(Datum::Enum).ok_or_else(|| SqlError::corrupt("a label that is not known"))
+            label.map(Datum::Enum).ok_or_else(|| SqlError::corrupt("unknown enum label"))
         }
         None => decode_text(text, to_kept(ty).plain(), &Formatting::default()),
     }

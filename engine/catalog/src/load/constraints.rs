@@ -1,4 +1,4 @@
-//! CHECK and FOREIGN KEY constraints.
+//! Loads CHECK and FOREIGN KEY constraints from pg_constraint.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::stored_expr::from_stored;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
-/// CHECK constraints by table.
+/// Returns the CHECK constraints by table OID.
 pub(super) fn checks(loader: &Loader<'_>, names: &ShortNames) -> HashMap<u32, Vec<CheckInfo>> {
     let mut by_table: HashMap<u32, Vec<CheckInfo>> = HashMap::new();
     for row in loader
@@ -33,7 +33,7 @@ pub(super) fn checks(loader: &Loader<'_>, names: &ShortNames) -> HashMap<u32, Ve
     by_table
 }
 
-/// FOREIGN KEY constraints by table, the oldest first.
+/// Returns the foreign keys by table OID, oldest first.
 pub(super) fn foreign_keys(
     loader: &Loader<'_>,
     names: &ShortNames,
@@ -43,7 +43,7 @@ pub(super) fn foreign_keys(
         let name = names.short(row.oid("conrelid"), row.text("conname"));
         let action = |column| {
             ForeignAction::of_letter(&row.text(column)).ok_or_else(|| {
-                SqlError::corrupt(format!("foreign key \"{name}\" has an action that is not known"))
+                SqlError::corrupt(format!("foreign key \"{name}\" has an unknown referential action"))
             })
         };
         let columns = |column| row.numbers(column).iter().map(|n| (*n - 1).max(0) as usize).collect();

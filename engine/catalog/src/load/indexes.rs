@@ -1,4 +1,4 @@
-//! The indexes of all tables, out of the catalog's rows.
+//! Loads the indexes of all tables from the system tables.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
 use crate::{Formula, system_tables};
 
-/// Indexes by table.
+/// Returns the indexes by table OID.
 pub(super) fn indexes(
     loader: &Loader<'_>,
     columns: &HashMap<u32, Vec<ColumnInfo>>,
@@ -43,10 +43,11 @@ pub(super) fn indexes(
     for row in loader.rows(&system_tables::PG_INDEX) {
         let (oid, table) = (row.oid("indexrelid"), row.oid("indrelid"));
         if !classes.contains_key(&table) {
-            // Earlier builds could lose one of two indexes that were made at a time, and leave it when the table was dropped.
+            // Earlier builds could lose track of one of two concurrently created indexes, and leave it behind when the table was
+            // dropped.
             continue;
         }
-        let damaged = || SqlError::corrupt(format!("index {oid} of table {table} does not fit its table"));
+        let damaged = || SqlError::corrupt(format!("index {oid} of table {table} does not match the table's definition"));
         let class = classes.get(&oid).ok_or_else(damaged)?;
         let of_table = columns.get(&table).ok_or_else(damaged)?;
         let of = classes.get(&table).map(name_of).ok_or_else(damaged)?;
@@ -105,7 +106,7 @@ pub(super) fn indexes(
     Ok(by_table)
 }
 
-/// The columns of the table that an index names beside its own.
+/// Returns the INCLUDE columns of an index.
 fn included(row: &SystemRow<'_>, columns: &[ColumnInfo]) -> Vec<usize> {
     let own = usize::try_from(row.number("indnkeyatts")).unwrap_or_default();
     let others = row.numbers("indkey").into_iter().skip(own);
@@ -113,7 +114,8 @@ fn included(row: &SystemRow<'_>, columns: &[ColumnInfo]) -> Vec<usize> {
 }
 
 impl Loader<'_> {
-    /// Binds a stored expression of a definition over the columns of a table; a placeholder if that fails.
+    /// Binds a stored expression against a table's columns. On failure, records the definition as broken and returns a
+    /// placeholder.
     pub(super) fn formula(
         &self,
         definition: Definition,
@@ -129,8 +131,8 @@ impl Loader<'_> {
     }
 }
 
-/// The key columns for these attribute numbers, where 0 stands for the next expression; as many as there are options. `None` if the
-/// numbers are not those of the table.
+/// Returns one key column per entry of `options`. Attribute number 0 stands for the next expression in `texts`. Returns `None` if
+/// the numbers do not match the table.
 pub(super) fn key_columns(
     (attributes, options): (&[i16], &[i16]),
     texts: &str,

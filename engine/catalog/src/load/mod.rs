@@ -1,7 +1,7 @@
 //! Builds the in-memory catalog from the rows of the system tables.
 //!
-//! What must hold: a definition that cannot be loaded fails alone. It gets a placeholder and is recorded ([`super::broken`]). Only damage
-//! to the system tables themselves, which no statement can cause, keeps a database from opening.
+//! Invariant: a definition that cannot be loaded does not prevent others from loading. It gets a placeholder and is recorded
+//! ([`super::broken`]). Only damage to the system tables themselves, which no statement can cause, keeps a database from opening.
 
 mod attributes;
 mod constraints;
@@ -48,7 +48,7 @@ use crate::system_tables::{SystemRow, SystemTable};
 
 type Rows = Vec<Vec<Datum>>;
 
-/// The table that a definition describes, without indexes.
+/// Builds the `TableInfo` of a system table, without its indexes.
 pub(super) fn system_table(system: &Arc<TransactionSystem>, def: &SystemTable, root: PageId) -> TableInfo {
     let columns: Vec<ColumnInfo> = def
         .columns
@@ -93,12 +93,12 @@ impl Loader<'_> {
         self.rows.get(&def.oid).into_iter().flatten().map(move |row| SystemRow { table: def, row })
     }
 
-    /// Records that a definition could not be loaded. Its first failure counts.
+    /// Records that a definition could not be loaded. Only its first failure is stored.
     fn fail(&self, definition: Definition, cause: SqlError) {
         self.failures.borrow_mut().entry(definition).or_insert(cause);
     }
 
-    /// The value, or `None` after recording the failure.
+    /// Returns the loaded value, or records the failure and returns `None`.
     fn attempt<T>(&self, definition: Definition, loaded: SqlResult<T>) -> Option<T> {
         loaded.map_err(|cause| self.fail(definition, cause)).ok()
     }
@@ -115,7 +115,7 @@ impl Loader<'_> {
     }
 }
 
-/// Reads everything, as of `at` or now. The catalog's state, and the next free OID.
+/// Loads the whole catalog as of LSN `at`, or as of now. Returns the snapshot and the next free OID.
 pub(super) async fn load(
     system: &Arc<TransactionSystem>,
     pg_class: PageId,
@@ -138,7 +138,7 @@ pub(super) async fn load(
         match loader.roots.get(&def.oid).copied() {
             Some(_) if def.oid == system_tables::PG_CLASS.oid || system_tables::is_read_apart(def.oid) => {}
             Some(root) => loader.read(def, root, &snapshot).await?,
-            // A volume that is older than the table is given one after this.
+            // The volume predates this system table, which is created after loading.
             None if system_tables::added().iter().any(|added| added.oid == def.oid) => {}
             None => return Err(SqlError::corrupt(format!("the catalog has no {}", def.name))),
         }
@@ -178,7 +178,8 @@ fn build(
     }
     for change in ownership(loader) {
         let change = change?;
-        // Another build may have dropped it without this: nothing new may have its rights.
+        // Another build may have dropped the object but left this entry. A new object must not reuse its OID and inherit its
+        // privileges.
         if let OwnershipChange::Object((_, oid, _), ..) = &change {
             last_oid = last_oid.max(*oid);
         }
@@ -192,7 +193,7 @@ fn build(
         }
         view.apply(&Change::PutPolicy(Arc::new(policy)));
     }
-    // Collations are among them.
+    // The description tables also store collations.
     for row in
         loader.rows(&system_tables::PG_DESCRIPTION).chain(loader.rows(&system_tables::PG_SHDESCRIPTION))
     {
@@ -320,7 +321,7 @@ fn build(
     Ok((view, last_oid + 1))
 }
 
-/// Tells tables the fields of other relations' rows that are in their columns: those are known only now.
+/// Fills in the fields of columns that have another relation's row type. They are known only after all relations are loaded.
 fn know_fields(view: &mut CatalogView) {
     let tables = view.relations().filter_map(|relation| match relation {
         Relation::Table(table) if table.columns.iter().any(lacks_fields) => Some(table.clone()),
@@ -356,19 +357,19 @@ fn add_missing_schemas(loader: &Loader<'_>, view: &mut CatalogView) -> u32 {
     highest
 }
 
-/// The query of a view.
+/// Loads the query of a view, and records a failure if it cannot be parsed.
 fn definition(loader: &Loader<'_>, rules: &HashMap<u32, String>, view: u32) -> ViewDefinition {
     let definition = ViewDefinition::read(rules.get(&view).map_or("", String::as_str));
     loader.attempt(Definition::View(view), definition.query());
     definition
 }
 
-/// A list that the catalog keeps as JSON.
+/// Decodes a catalog column that stores a list of strings as JSON.
 fn list(row: &SystemRow<'_>, column: &str) -> Vec<String> {
     serde_json::from_str(&row.text(column)).unwrap_or_default()
 }
 
-/// Storage parameters: `{a=1,b=2}`.
+/// Parses the storage parameters in `reloptions`, such as `{a=1,b=2}`.
 fn options(class: &SystemRow<'_>) -> Vec<String> {
     let text = class.text("reloptions");
     let inner = text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Which tables are parts of others, and which inherit them.
+//! Loads partition keys, partition bounds and table inheritance.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::partition::{PartitionBound, PartitionOf, Partitioning, Strategy, boun
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
-/// How tables are divided, by table.
+/// Returns the partitioning scheme of each partitioned table, by OID.
 pub(super) fn partitionings(
     loader: &Loader<'_>,
     columns: &HashMap<u32, Vec<ColumnInfo>>,
@@ -25,7 +25,7 @@ pub(super) fn partitionings(
     let mut found = HashMap::new();
     for row in loader.rows(&system_tables::PG_PARTITIONED_TABLE) {
         let oid = row.oid("partrelid");
-        let damaged = || SqlError::corrupt(format!("the partitioning of table {oid} does not fit it"));
+        let damaged = || SqlError::corrupt(format!("the partition key of table {oid} does not match the table's definition"));
         let class = loader
             .rows(&system_tables::PG_CLASS)
             .find(|class| class.oid("oid") == oid)
@@ -42,7 +42,7 @@ pub(super) fn partitionings(
     Ok(found)
 }
 
-/// What tables are of partitioned ones, by table.
+/// Returns the parent and bound of each partition, by OID.
 pub(super) fn partitions(
     loader: &Loader<'_>,
     partitionings: &HashMap<u32, Arc<Partitioning>>,
@@ -51,12 +51,12 @@ pub(super) fn partitions(
     let mut found = HashMap::new();
     for row in loader.rows(&system_tables::PG_INHERITS).filter(|row| !row.get("inhbound").is_null()) {
         let (oid, parent, stored) = (row.oid("inhrelid"), row.oid("inhparent"), row.text("inhbound"));
-        // A partition that outlived its table is an ordinary table.
+        // A partition whose parent no longer exists is loaded as an ordinary table.
         let Some(by) = partitionings.get(&parent) else { continue };
         let types: Vec<SqlType> = by.keys.iter().map(|key| key.ty).collect();
         let user_types = UserTypes::needed(types.iter().copied(), &Names::new(Some(view), &[]));
         let bound = match loader.has_failed(Definition::PartitionKey(parent)) {
-            // The types of the values are not known.
+            // Without the partition key, the types of the bound's values are unknown.
             true => None,
             false => {
                 loader.attempt(Definition::PartitionBound(oid), bound::decode(&stored, &types, &user_types))
@@ -68,7 +68,7 @@ pub(super) fn partitions(
     found
 }
 
-/// By table, those that it inherits, in the order in which it names them.
+/// Returns the parents of each child table, in the order of its INHERITS clause.
 pub(super) fn heirs(loader: &Loader<'_>) -> HashMap<u32, Vec<u32>> {
     let rows = loader.rows(&system_tables::PG_INHERITS).filter(|row| row.get("inhbound").is_null());
     let mut rows: Vec<SystemRow<'_>> = rows.collect();

@@ -1,4 +1,4 @@
-//! Roles, and what belongs to them.
+//! Loads roles, object ownership and privileges.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::privileges::role::{Membership, RoleChange, RoleInfo};
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
-/// Who there is.
+/// Returns all roles, memberships and per-role settings, as changes to apply.
 pub(super) fn roles<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = RoleChange> + 'a {
     let roles = loader.rows(&system_tables::PG_AUTHID);
     let members = loader.rows(&system_tables::PG_AUTH_MEMBERS);
@@ -23,11 +23,11 @@ pub(super) fn roles<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = RoleChan
     roles.chain(members.map(|row| RoleChange::Join(Membership::of_row(&row)))).chain(settings)
 }
 
-/// Who owns what, and what was given on it.
+/// Returns all owners, ACLs and default privileges, as changes to apply.
 pub(super) fn ownership<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = SqlResult<OwnershipChange>> + 'a {
     let acl = |row: &SystemRow<'_>, column: &str| match row.get(column) {
         Datum::Text(text) => {
-            let damaged = || SqlError::corrupt(format!("the rights \"{text}\" cannot be read"));
+            let damaged = || SqlError::corrupt(format!("the stored ACL \"{text}\" cannot be parsed"));
             Acl::of_stored(text).map(|acl| Some(Arc::new(acl))).ok_or_else(damaged)
         }
         _ => Ok(None),
@@ -39,7 +39,7 @@ pub(super) fn ownership<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = SqlR
     let later = loader.rows(&system_tables::PG_DEFAULT_ACL).map(move |row| {
         let kind = row.text("defaclobjtype");
         let damaged =
-            || SqlError::corrupt(format!("there are no rights on later objects of kind \"{kind}\""));
+            || SqlError::corrupt(format!("pg_default_acl has an unknown object type \"{kind}\""));
         let kind = Kind::of_letter(&kind).ok_or_else(damaged)?;
         let place = (row.oid("defaclrole"), row.oid("defaclnamespace"), kind);
         Ok(OwnershipChange::Default(place, acl(&row, "defaclacl")?))

@@ -1,4 +1,4 @@
-//! Routines and triggers.
+//! Loads routines and triggers from pg_proc and pg_trigger.
 
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlType, sqlstate};
@@ -16,7 +16,7 @@ use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
 use crate::{CacheSlot, system_tables};
 
-/// The routines that users made.
+/// Returns the user-defined routines.
 pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineInfo> {
     let declared = |oid: u32| {
         let of_user = view.type_info(oid).map(|info| info.value_type());
@@ -40,7 +40,7 @@ pub(super) fn routines(loader: &Loader<'_>, view: &CatalogView) -> Vec<RoutineIn
             let name = (!name.is_empty()).then_some(name);
             parameters.push(Parameter { name, way, of, default: None });
         }
-        // The last ones have defaults.
+        // The defaults belong to the last input parameters.
         let defaults = list(&row, "proargdefaults");
         let inputs = parameters.iter_mut().filter(|parameter| parameter.way.is_input()).rev();
         for (parameter, default) in inputs.zip(defaults.iter().rev()) {

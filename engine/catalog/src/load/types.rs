@@ -1,4 +1,4 @@
-//! The types that users made.
+//! Loads user-defined types.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -59,7 +59,7 @@ pub(super) fn domains_and_composites(
     }
 }
 
-/// The enum types that users made, with their labels.
+/// Returns the user-defined enum types with their labels.
 pub(super) fn enum_types(loader: &Loader<'_>, view: &CatalogView) -> Vec<TypeInfo> {
     let mut labels: HashMap<u32, Vec<EnumLabel>> = HashMap::new();
     for row in loader.rows(&system_tables::PG_ENUM) {
@@ -82,7 +82,7 @@ pub(super) fn enum_types(loader: &Loader<'_>, view: &CatalogView) -> Vec<TypeInf
     .collect()
 }
 
-/// The CHECK constraints of each domain.
+/// Returns the CHECK constraints of each domain, by type OID.
 fn domain_checks(loader: &Loader<'_>) -> HashMap<u32, Vec<DomainCheck>> {
     let mut checks: HashMap<u32, Vec<DomainCheck>> = HashMap::new();
     for row in loader.rows(&system_tables::PG_CONSTRAINT).filter(|row| row.oid("contypid") != 0) {
@@ -96,7 +96,7 @@ fn domain_checks(loader: &Loader<'_>) -> HashMap<u32, Vec<DomainCheck>> {
     checks
 }
 
-/// A domain. If its base type or collation cannot be found, the error comes with a placeholder.
+/// Loads a domain. If its base type or collation is missing, returns a placeholder and the error.
 fn domain(row: &SystemRow<'_>, checks: Vec<DomainCheck>, view: &CatalogView) -> (TypeKind, Option<SqlError>) {
     let of = row.oid("typbasetype");
     let below = view.type_info(of).cloned();

@@ -1,41 +1,34 @@
-//! Access methods of indexes. What is made with `hash` or `brin` is a B-tree, which gives the same answers. `gin` has an entry for each
-//! thing that is inside of a value ([`super::inverted`]). `gist` and `spgist` are for questions that neither helps with, so these
-//! indexes are kept and shown, and have no entries.
+//! Index access methods. `hash` and `brin` indexes are stored as B-trees, which return the same results. A `gin` index has one
+//! entry per element of a value ([`super::inverted`]). `gist` and `spgist` indexes are accepted and displayed but have no entries,
+//! because neither structure supports their searches.
 
 use sextant_values::inverted::InvertedClass;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeClass, sqlstate};
 
-/// What an index was made with.
+/// The access method in an index's USING clause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum AccessMethod {
-    /// The default.
     #[default]
     Btree,
-    /// For equality.
     Hash,
-    /// Generalized search trees.
     Gist,
-    /// The elements of arrays and documents.
     Gin,
-    /// Trees that divide a space.
     Spgist,
-    /// Ranges of blocks.
     Brin,
 }
 
-/// What an index has for a row.
+/// The kind of entries that an index stores for each row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Entries {
-    /// Nothing.
+    /// The index stores no entries.
     None,
-    /// One entry, in the order of its values.
+    /// The index stores one entry per row, sorted by key.
     Ordered,
-    /// One for each thing inside of its values.
+    /// The index stores one entry per element of the indexed values, as GIN does.
     Inverted,
 }
 
 impl AccessMethod {
-    /// All of them.
     pub const ALL: [AccessMethod; 6] = [
         AccessMethod::Btree,
         AccessMethod::Hash,
@@ -45,7 +38,6 @@ impl AccessMethod {
         AccessMethod::Brin,
     ];
 
-    /// Its name.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -58,7 +50,7 @@ impl AccessMethod {
         }
     }
 
-    /// Its OID in pg_am.
+    /// Returns the method's OID in pg_am.
     #[must_use]
     pub fn oid(self) -> u32 {
         match self {
@@ -71,23 +63,23 @@ impl AccessMethod {
         }
     }
 
-    /// What has this OID; older volumes say nothing of others than the default.
+    /// Returns the method with this OID, or the default. Older volumes record no other method than the default.
     #[must_use]
     pub fn of_oid(oid: u32) -> AccessMethod {
         AccessMethod::ALL.into_iter().find(|method| method.oid() == oid).unwrap_or_default()
     }
 
-    /// The method of a name; 42704 if there is none.
+    /// Looks up an access method by name.
     ///
     /// # Errors
-    /// There is none.
+    /// 42704 if the method does not exist.
     pub fn named(name: &str) -> SqlResult<AccessMethod> {
         AccessMethod::ALL.into_iter().find(|method| method.name() == name).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("access method \"{name}\" does not exist"))
         })
     }
 
-    /// What a new index of it has.
+    /// Returns the kind of entries that a new index with this method stores.
     #[must_use]
     pub fn entries(self) -> Entries {
         match self {
@@ -97,7 +89,7 @@ impl AccessMethod {
         }
     }
 
-    /// Whether PostgreSQL has a default operator class of it for a type.
+    /// Whether PostgreSQL has a default operator class for this method and type.
     #[must_use]
     pub fn takes(self, ty: SqlType) -> bool {
         match self {

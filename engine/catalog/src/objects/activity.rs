@@ -1,29 +1,29 @@
-//! What happens to a table's rows while the engine runs: it says when statistics are due. Inserts are not counted here, for each takes
-//! a row id.
+//! Counts the rows updated or deleted in a table since the engine started, to decide when ANALYZE is due. Inserts are not counted
+//! here, because each one allocates a row id.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// See the module. Shared by all descriptions of a table.
+/// A table's counter of updated and deleted rows. All versions of the table's definition share it.
 #[derive(Debug, Default)]
 pub struct Activity {
     changed: AtomicU64,
 }
 
 impl Activity {
-    /// So many rows were updated or deleted by a statement.
+    /// Records that a statement updated or deleted this many rows.
     pub fn changed(&self, rows: u64) {
         if rows > 0 {
             self.changed.fetch_add(rows, Ordering::Relaxed);
         }
     }
 
-    /// Rows that were updated or deleted since the last [`Activity::forget`].
+    /// Returns the number of rows updated or deleted since the last [`Activity::forget`].
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changed.load(Ordering::Relaxed)
     }
 
-    /// Statistics know of so many of them.
+    /// Subtracts the `known` changes that new statistics already reflect.
     pub fn forget(&self, known: u64) {
         self.changed.fetch_sub(known.min(self.changes()), Ordering::Relaxed);
     }

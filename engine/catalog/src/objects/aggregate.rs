@@ -1,48 +1,50 @@
-//! Aggregates that users made. Each is a routine ([`crate::RoutineInfo`]) whose body says how it works: with functions, written as calls
-//! over `$1`, the state, and the arguments behind it. So they are found, renamed and missed as the functions in any kept text.
+//! User-defined aggregates. Each is a routine ([`crate::RoutineInfo`]) whose body lists its support functions as SQL calls, with
+//! the state as `$1` followed by the arguments. Lookup, renaming and dependency checks therefore treat these functions like those
+//! in any other stored expression.
 //!
-//! `pg_proc` keeps it in `prosrc`, as JSON. An engine from before there were any takes it for a function whose body cannot be read.
+//! The definition is stored as JSON in `pg_proc.prosrc`. An engine that predates aggregates sees a function whose body cannot be
+//! parsed.
 
 use serde_json::json;
 
 use crate::DeclaredType;
 use crate::stored_expr::{from_stored, to_stored};
 
-/// How an aggregate works.
+/// The definition of a user-defined aggregate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AggregateInfo {
-    /// How it takes all rows of a group.
+    /// The state and support functions for ordinary aggregation.
     pub plain: Steps,
-    /// How it takes rows that leave a window's frame again, if it can do so.
+    /// The state and support functions for moving-aggregate mode, in which rows can leave a window frame.
     pub moving: Option<Steps>,
-    /// COMBINEFUNC, SERIALFUNC, DESERIALFUNC: kept and shown.
+    /// COMBINEFUNC, SERIALFUNC and DESERIALFUNC. They are stored and displayed but never called.
     pub parts: [Option<String>; 3],
-    /// SORTOP: kept and shown.
+    /// The SORTOP option. It is stored and displayed but never used.
     pub sort_operator: Option<String>,
-    /// Of one that is called WITHIN GROUP: how many arguments are the same for a whole group, and whether it is HYPOTHETICAL.
+    /// For an ordered-set aggregate (WITHIN GROUP), the number of direct arguments and whether it is HYPOTHETICAL.
     pub direct: Option<(usize, bool)>,
 }
 
-/// A state, and what is done with it.
+/// The state type and support functions of one aggregation mode.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Steps {
-    /// STYPE, which may be `anyelement` or its kin.
+    /// The state type (STYPE), which may be polymorphic, such as `anyelement`.
     pub state: DeclaredType,
-    /// INITCOND: what it is at first, as text of that type.
+    /// The initial state (INITCOND), in the text form of the state type.
     pub initial: Option<String>,
-    /// SFUNC: the state after another row.
+    /// The call of the transition function (SFUNC), which adds a row to the state.
     pub transition: String,
-    /// MINVFUNC: the state without its first row.
+    /// The call of the inverse transition function (MINVFUNC), which removes the oldest row from the state.
     pub inverse: Option<String>,
-    /// FINALFUNC: what the state comes to.
+    /// The call of the final function (FINALFUNC), which computes the result from the state.
     pub finish: Option<String>,
-    /// FINALFUNC_MODIFY, as `aggfinalmodify` has it.
+    /// The FINALFUNC_MODIFY option, as its `aggfinalmodify` letter.
     pub modify: String,
-    /// SSPACE.
+    /// The estimated state size (SSPACE).
     pub space: i32,
 }
 
-/// What is kept of [`Steps`]: a type by its OID.
+/// The stored form of [`Steps`], with the state type as an OID.
 type StoredSteps = (u32, Option<String>, String, Option<String>, Option<String>, String, i32);
 
 impl Steps {
@@ -76,7 +78,7 @@ impl Steps {
 }
 
 impl AggregateInfo {
-    /// What is kept of it.
+    /// Serializes the definition as JSON for `prosrc`.
     pub fn stored(&self) -> String {
         let moving = self.moving.as_ref().map(Steps::stored);
         let (plain, parts) = (self.plain.stored(), &self.parts);
@@ -100,12 +102,12 @@ impl AggregateInfo {
         Some(AggregateInfo { plain: Steps::read(plain, declared), moving, parts, sort_operator, direct })
     }
 
-    /// Both ways that it may go.
+    /// Returns the ordinary mode, followed by the moving-aggregate mode if there is one.
     pub fn steps(&self) -> impl Iterator<Item = &Steps> {
         std::iter::once(&self.plain).chain(&self.moving)
     }
 
-    /// The calls that it is made of.
+    /// Returns the SQL text of all support function calls.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         self.steps().flat_map(Steps::texts).chain(self.parts.iter().flatten().map(String::as_str))
     }

@@ -1,5 +1,5 @@
-//! Built-in functions that run queries or read tables. They are part of the program and have no rows in the system tables. Those of
-//! text search are written in PL/pgSQL; `sextant_sql::check` implements the others.
+//! Built-in functions that run queries or read tables. They are compiled into the program and have no rows in the system tables.
+//! The text search functions are written in PL/pgSQL, and `sextant_sql::check` implements the others.
 
 use std::sync::{Arc, LazyLock};
 
@@ -14,7 +14,7 @@ pub const CHECK_DEFINITIONS: u32 = 9_900;
 /// The OID of `sextant_check_rows`.
 pub const CHECK_ROWS: u32 = 9_901;
 
-/// Without weights a word that has no places counts once.
+/// The body of `ts_stat`. If no weights are specified, a lexeme without positions counts once.
 const TS_STAT: &str = "BEGIN RETURN QUERY EXECUTE
     'SELECT word, count(*)::int, sum(places)::int FROM (
         SELECT one.lexeme COLLATE \"C\" AS word, CASE WHEN $1 = ''{}'' THEN coalesce(pg_catalog.cardinality(one.weights), 1)
@@ -36,7 +36,7 @@ fn declared(ty: SqlType) -> DeclaredType {
     DeclaredType { ty, oid: ty.oid }
 }
 
-/// One that gives rows where it has columns.
+/// Defines a built-in routine. It is set-returning if `columns` is not empty.
 fn routine(
     (oid, name): (u32, &str),
     inputs: &[(&str, SqlType)],
@@ -77,7 +77,7 @@ fn routine(
     })
 }
 
-/// The functions that PostgreSQL has too keep its OIDs.
+/// All built-in routines. Those that also exist in PostgreSQL have PostgreSQL's OIDs.
 static ALL: LazyLock<[Arc<RoutineInfo>; 5]> = LazyLock::new(|| {
     let (query, weights) = (("query", SqlType::TEXT), ("weights", SqlType::TEXT));
     let words =
@@ -100,13 +100,13 @@ static ALL: LazyLock<[Arc<RoutineInfo>; 5]> = LazyLock::new(|| {
     ]
 });
 
-/// Those of a name.
+/// Returns the built-in routines with this name.
 pub fn builtin_routines(name: &str) -> impl Iterator<Item = &'static Arc<RoutineInfo>> {
     ALL.iter().filter(move |routine| routine.name == name)
 }
 
 impl RoutineInfo {
-    /// Whether it is one of them: everybody may call it, and nothing depends on it.
+    /// Whether the routine is built in. Every role may call such a routine, and no dependencies on it are tracked.
     pub fn is_builtin(&self) -> bool {
         self.oid < crate::FIRST_USER_OID
     }

@@ -1,4 +1,5 @@
-//! Conversions that users made. Each is a routine of no name that a call can have, over the value and the type that it becomes.
+//! User-defined casts. Each is stored as a routine whose name no call can use, and whose two parameters have the source and target
+//! types.
 
 use serde_json::json;
 use sextant_values::cast::Context;
@@ -7,22 +8,22 @@ use super::routine::RoutineInfo;
 use crate::CatalogView;
 use crate::stored_expr::{from_stored, to_stored};
 
-/// What all of them are called.
+/// The routine name under which all user-defined casts are stored.
 pub const CAST: &str = "::";
 
-/// What there is of a conversion beside its types.
+/// The definition of a user-defined cast, apart from its source and target types.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CastInfo {
-    /// The call of its function over `$1`; `None` where the value's text is read.
+    /// The call of the cast function on `$1`, or `None` if the cast converts through the value's text form.
     pub call: Option<String>,
-    /// WITHOUT FUNCTION.
+    /// Whether the cast is WITHOUT FUNCTION.
     pub is_same: bool,
-    /// As `castcontext` has it.
+    /// The `castcontext` letter: `i` implicit, `a` assignment, or `e` explicit.
     pub context: char,
 }
 
 impl CastInfo {
-    /// What `pg_proc` keeps of it, in `prosrc`.
+    /// Serializes the definition as JSON for `pg_proc.prosrc`.
     pub fn stored(&self) -> String {
         json!([self.call.as_deref().map(to_stored), self.is_same, self.context]).to_string()
     }
@@ -32,7 +33,7 @@ impl CastInfo {
         Some(CastInfo { call: call.as_deref().map(from_stored), is_same, context })
     }
 
-    /// When it happens.
+    /// Returns the context in which the cast may be applied.
     pub fn when(&self) -> Context {
         match self.context {
             'i' => Context::Implicit,
@@ -43,7 +44,7 @@ impl CastInfo {
 }
 
 impl CatalogView {
-    /// The conversion that a user made between two types, by their OIDs.
+    /// Looks up the user-defined cast between two type OIDs.
     pub fn cast(&self, from: u32, to: u32) -> Option<&std::sync::Arc<RoutineInfo>> {
         let is_it =
             |one: &&std::sync::Arc<RoutineInfo>| one.inputs().map(|input| input.of.ty.oid).eq([from, to]);

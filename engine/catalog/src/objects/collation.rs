@@ -1,8 +1,8 @@
-//! Collations beside those that every database has ([`sextant_values::collation::known`]): what users made, and what a database orders text
-//! by where nothing else is said.
+//! User-defined collations and database locales, in addition to the built-in collations ([`sextant_values::collation::known`]).
 //!
-//! Both are kept as comments are, the ones under the catalog's table of collations, the others under that of databases; and so is what an
-//! index's text was ordered by, under the table of indexes. Before the first of them the control page gets a format that older builds refuse.
+//! Both are stored like comments, with the class OID of pg_collation or pg_database. The collations of an index's keys are stored
+//! likewise under pg_index. Before the first such row is written, the control page's format is raised, so that older builds refuse
+//! the volume.
 
 use serde_json::json;
 use sextant_pages::space;
@@ -17,32 +17,32 @@ use crate::model::CatalogView;
 use crate::system_tables::SystemTable;
 use crate::{Catalog, PG_CATALOG, system_tables};
 
-/// The catalog's table of them.
+/// The OID of pg_collation.
 pub(crate) const PG_COLLATION: u32 = 3456;
-/// The part of an index that its collations are kept under, and the part of a database for its locale. No comment has it.
+/// The `objsubid` under which an index's collations or a database's locale are stored. No real comment uses it.
 const PART: i32 = 1;
 
-/// A collation that a user made.
+/// A user-defined collation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CollationInfo {
     pub oid: u32,
     pub namespace: u32,
     pub name: String,
-    /// ICU's locale; `None` for the order of bytes.
+    /// The ICU locale, or `None` for byte order.
     pub locale: Option<String>,
-    /// Only what has the same bytes is equal.
+    /// Whether only strings with identical bytes compare equal.
     pub deterministic: bool,
-    /// Of the rules when it was made, or refreshed.
+    /// The collation version recorded at creation or at the last REFRESH VERSION.
     pub version: Option<String>,
 }
 
 impl CollationInfo {
-    /// What it is kept under.
+    /// Returns the address under which the definition is stored.
     pub fn place(&self) -> Commented {
         Commented::KeptCollation(self.oid, self.namespace)
     }
 
-    /// What is kept there.
+    /// Serializes the definition as JSON for storage.
     pub fn text(&self) -> String {
         json!([self.name, self.locale, self.deterministic, self.version]).to_string()
     }
@@ -60,7 +60,7 @@ impl CollationInfo {
         })
     }
 
-    /// With its order.
+    /// Returns the collation with its resolved sort order.
     pub fn collation(&self) -> SqlResult<Collation> {
         let locale = self.locale.as_deref();
         let order =
@@ -69,33 +69,33 @@ impl CollationInfo {
     }
 }
 
-/// What a database orders text by. One without has "C".
+/// The locale by which a database sorts text. The default is "C".
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DatabaseLocale {
-    /// `i` for ICU, `c` for the names of the C library, whose order is ICU's here.
+    /// The locale provider: `i` for ICU or `c` for libc. A libc locale name is also sorted with ICU here.
     pub provider: char,
-    /// LC_COLLATE.
+    /// The LC_COLLATE option.
     pub collate: String,
-    /// LC_CTYPE.
+    /// The LC_CTYPE option.
     pub ctype: String,
-    /// ICU_LOCALE.
+    /// The ICU_LOCALE option.
     pub icu: Option<String>,
-    /// Of the rules when it was made, or refreshed.
+    /// The collation version recorded at creation or at the last refresh.
     pub version: Option<String>,
 }
 
-/// Whether it is the type of the system's names, or of arrays of them.
+/// Whether the type is `name` or `name[]`.
 pub fn is_name(ty: SqlType) -> bool {
     ty.element().unwrap_or(ty).oid == oids::NAME
 }
 
-/// Whether the C library has the order of bytes for a name.
+/// Whether a libc locale name, such as "C" or "POSIX", means byte order.
 pub fn is_by_bytes(name: &str) -> bool {
     let bare = name.split('.').next().unwrap_or_default();
     bare.is_empty() || bare == "C" || bare == "POSIX"
 }
 
-/// ICU's locale for a name of the C library's. The encoding in it means nothing: text is UTF-8 always.
+/// Returns the ICU locale for a libc locale name. The encoding suffix is ignored, because text is always UTF-8.
 pub fn of_library(name: &str) -> Option<&'static str> {
     known::named(name.split(['.', '@']).next()?)?.locale
 }
@@ -108,7 +108,7 @@ impl Default for DatabaseLocale {
 }
 
 impl DatabaseLocale {
-    /// What is kept of it.
+    /// Serializes the locale as JSON for storage.
     pub fn text(&self) -> String {
         json!([self.provider, self.collate, self.ctype, self.icu, self.version]).to_string()
     }
@@ -118,7 +118,7 @@ impl DatabaseLocale {
         Some(DatabaseLocale { provider, collate, ctype, icu, version })
     }
 
-    /// ICU's locale of its order; `None` for that of bytes.
+    /// Returns the ICU locale used for sorting, or `None` for byte order.
     pub fn locale(&self) -> Option<&str> {
         match &self.icu {
             Some(icu) if self.provider == 'i' => Some(icu),
@@ -127,64 +127,64 @@ impl DatabaseLocale {
         }
     }
 
-    /// Whether there is such a locale.
+    /// Whether the locale is supported.
     pub fn is_known(&self) -> bool {
         self.provider == 'i' || is_by_bytes(&self.collate) || of_library(&self.collate).is_some()
     }
 
-    /// Its order.
+    /// Returns the locale's sort order.
     pub fn order(&self) -> SqlResult<TextOrder> {
         self.locale().map_or(Ok(TextOrder::BYTES), |locale| TextOrder::icu(locale, true))
     }
 }
 
 impl CatalogView {
-    /// Those that users made, the oldest first.
+    /// Returns the user-defined collations, oldest first.
     pub fn collations(&self) -> impl Iterator<Item = CollationInfo> {
         let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
         self.comments.range(all).filter_map(|(place, text)| CollationInfo::read(*place, text))
     }
 
-    /// What is kept of them.
+    /// Returns the description entries that store the user-defined collations.
     pub(crate) fn kept_collations(&self) -> Comments {
         let all = (PG_COLLATION, 0, i32::MIN)..=(PG_COLLATION, u32::MAX, i32::MAX);
         self.comments.range(all).map(|(place, text)| (*place, text.clone())).collect()
     }
 
-    /// What text is ordered by where nothing else is said.
+    /// Returns the database's default collation.
     pub fn default_collation(&self) -> Collation {
         self.default_collation
     }
 
-    /// A type with the collation that the catalog keeps for it; 0 is the default.
+    /// Applies the stored collation OID `kept` to a type. 0 means the default collation.
     pub fn collated(&self, ty: SqlType, kept: u32) -> SqlResult<SqlType> {
-        // Names are ordered by their bytes in every database.
+        // The `name` type sorts by bytes in every database.
         if !ty.is_collatable() || (kept == 0 && (self.default_collation.order.is_bytes() || is_name(ty))) {
             return Ok(ty);
         }
         Ok(ty.with_collation(self.collation(kept)?))
     }
 
-    /// A collation by its OID; 0 is the default.
+    /// Looks up a collation by OID. 0 means the default collation.
     pub fn collation(&self, oid: u32) -> SqlResult<Collation> {
         match oid {
             0 | sextant_values::collation::DEFAULT_COLLATION => Ok(self.default_collation),
             _ => match known::by_oid(oid) {
                 Some(known) => known.collation(),
                 None => self.collations().find(|made| made.oid == oid).map_or_else(
-                    || Err(SqlError::corrupt(format!("collation {oid} is not known"))),
+                    || Err(SqlError::corrupt(format!("collation with OID {oid} does not exist"))),
                     |made| made.collation(),
                 ),
             },
         }
     }
 
-    /// A collation in a schema by its name.
+    /// Looks up a user-defined collation by schema OID and name.
     pub fn find_collation(&self, namespace: u32, name: &str) -> Option<CollationInfo> {
         self.collations().find(|made| (made.namespace, made.name.as_str()) == (namespace, name))
     }
 
-    /// The schema and the name of a collation.
+    /// Returns the schema OID and name of a collation.
     pub fn collation_name(&self, oid: u32) -> Option<(u32, String)> {
         if let Some(known) = known::by_oid(oid) {
             return Some((PG_CATALOG, known.name.clone()));
@@ -192,7 +192,7 @@ impl CatalogView {
         self.collations().find(|made| made.oid == oid).map(|made| (made.namespace, made.name))
     }
 
-    /// What a database orders text by.
+    /// Returns the locale of a database.
     pub fn locale_of(&self, database: u32) -> DatabaseLocale {
         let kept = self.comments.get(&Commented::Locale(database).place());
         kept.and_then(|text| DatabaseLocale::read(text)).unwrap_or_default()
@@ -203,7 +203,7 @@ impl Commented {
     pub(crate) const KEPT_PART: i32 = PART;
 }
 
-/// Whether a place has something else than a comment.
+/// Whether a description entry stores a collation, locale or event trigger definition rather than a comment.
 pub fn is_kept((class, oid, part): Place) -> bool {
     event_trigger::is_kept((class, oid, part))
         || (class == PG_COLLATION && part != 0)
@@ -211,7 +211,7 @@ pub fn is_kept((class, oid, part): Place) -> bool {
         || (class == system_tables::PG_DATABASE.oid && part == PART)
 }
 
-/// The row that says what the text in an index is ordered by, where that is not always by its bytes.
+/// Returns the pg_description row that records an index's collations, or `None` if the index needs none.
 pub(crate) fn of_index(index: &IndexInfo) -> Option<(&'static SystemTable, Vec<Datum>)> {
     let own = |part: &IndexColumn| part.recollated.then_some(part.ty.collation.oid);
     let collations: Vec<Option<u32>> = index.columns.iter().map(own).collect();
@@ -227,24 +227,24 @@ pub(crate) fn of_index(index: &IndexInfo) -> Option<(&'static SystemTable, Vec<D
     Some((&system_tables::PG_DESCRIPTION, row))
 }
 
-/// What such a row says: the version of the rules, and the collations of columns that have their own.
+/// The collation data stored for an index: the collation version, and each column's explicit collation OID.
 pub(crate) type KeptOfIndex = (Option<String>, Vec<Option<u32>>);
 
 impl CatalogView {
-    /// What is kept of an index.
+    /// Returns the collation version and explicit column collations stored for an index.
     pub(crate) fn collations_of_index(&self, oid: u32) -> KeptOfIndex {
         let kept = self.comments.get(&Commented::OfIndex(oid).place());
         kept.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
     }
 }
 
-/// The version of the rules that new keys of these columns are made by; none if all text is ordered by its bytes.
+/// Returns the collation version for new keys of these columns, or `None` if they all sort by bytes.
 pub(crate) fn version_of(columns: &[IndexColumn]) -> Option<String> {
     let is_by_bytes = |part: &IndexColumn| part.ty.text_order().is_bytes();
     (!columns.iter().all(is_by_bytes)).then(|| ICU_VERSION.to_owned())
 }
 
-/// Whether a row means something only to builds that order text by the rules of languages.
+/// Whether a catalog row can be understood only by builds that support ICU collations.
 pub(crate) fn needs_rules(def: &SystemTable, row: &[Datum]) -> bool {
     let orders = |column: &str| match row[def.column(column)] {
         Datum::Oid(0) => false,
@@ -263,7 +263,7 @@ pub(crate) fn needs_rules(def: &SystemTable, row: &[Datum]) -> bool {
 }
 
 impl Catalog {
-    /// Before the first text that is not ordered by its bytes, builds that know no other order are shut out.
+    /// Raises the volume format to exclude builds without ICU collations. Call it before the first use of such a collation.
     pub(crate) async fn allow_languages(&self) -> SqlResult<()> {
         if let Some(others) = self.others.get() {
             others.adopt_collations().await?;
@@ -273,7 +273,7 @@ impl Catalog {
     }
 }
 
-/// `collation "x" for encoding "UTF8" does not exist`
+/// Returns the error `collation "x" for encoding "UTF8" does not exist`.
 pub fn undefined_collation(name: &str) -> SqlError {
     let message = format!("collation \"{name}\" for encoding \"UTF8\" does not exist");
     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)

@@ -1,4 +1,4 @@
-//! Comments: what has them, and where pg_description keeps them.
+//! Object addresses, and the comments stored under them in pg_description.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,22 +11,23 @@ use crate::model::CatalogView;
 use crate::system_tables;
 use crate::system_tables::SystemTable;
 
-/// The catalog's table, the object's OID there, and its part from 1 (0: all of it).
+/// The key of an object: system table OID, object OID, and sub-object number from 1, or 0 for the whole object.
 pub type Place = (u32, u32, i32);
 
-/// Comments by what they are on.
+/// The comments by object key.
 pub(crate) type Comments = BTreeMap<Place, Arc<str>>;
 
-/// The OID of the database that a volume begins with.
+/// The OID of a volume's initial database.
 pub(crate) const DATABASE: u32 = 5;
 
-/// The catalog's table of languages.
+/// The OID of pg_language.
 const LANGUAGES: u32 = 2612;
 
-/// Something that can have a comment.
+/// The address of a catalog object that can have a comment, an owner or privileges. Some variants address definitions that are
+/// stored like comments.
 #[derive(Debug, Clone, Copy)]
 pub enum Commented {
-    /// A relation, or one of its columns from 1.
+    /// A relation's OID and a column number, or 0 for the whole relation.
     Relation(u32, i32),
     Schema(u32),
     Type(u32),
@@ -36,30 +37,30 @@ pub enum Commented {
     Role(u32),
     Policy(u32),
     Language(u32),
-    /// An extension, and the schema that it was made in.
+    /// An extension's OID and the OID of the schema that it was created in.
     Extension(u32, u32),
-    /// Extended statistics: their table, and their OID.
+    /// An extended statistics object: the OID of its table, then its own OID.
     Statistics(u32, u32),
     Database(u32),
     Collation(u32),
     LargeObject(u32),
     EventTrigger(u32),
-    /// What an event trigger is.
+    /// The stored definition of an event trigger.
     KeptEventTrigger(u32),
-    /// What a collation is, and the schema that it is in.
+    /// The stored definition of a collation: its OID and that of its schema.
     KeptCollation(u32, u32),
-    /// What a database orders text by.
+    /// The stored locale of a database.
     Locale(u32),
-    /// What the text in an index is ordered by.
+    /// The stored collations of an index.
     OfIndex(u32),
-    /// Whether a foreign key is enabled, and the table for whose changes.
+    /// The enabled state of a foreign key for changes to one table: constraint OID and table OID.
     KeyState(u32, u32),
-    /// Whether a trigger is enabled, and the partition for which.
+    /// The enabled state of a trigger on one partition: trigger OID and partition OID.
     TriggerState(u32, u32),
 }
 
 impl Commented {
-    /// What a place is of that has an owner.
+    /// Converts a key back to an address, for the kinds of objects that have an owner.
     pub fn of_place((class, oid, part): Place) -> Option<Commented> {
         let all = [
             Commented::Relation(oid, part),
@@ -100,7 +101,7 @@ impl Commented {
     }
 }
 
-/// Where a comment on something of a class is kept.
+/// Returns the system table that stores the comments for objects of this class.
 pub(crate) fn table_of(view: &CatalogView, class: u32) -> &'static SystemTable {
     match view.has_several_databases() && is_shared(class) {
         true => &system_tables::PG_SHDESCRIPTION,
@@ -108,35 +109,35 @@ pub(crate) fn table_of(view: &CatalogView, class: u32) -> &'static SystemTable {
     }
 }
 
-/// Whether what a class has is the same in all databases.
+/// Whether objects of this class, namely roles and databases, are shared by all databases.
 pub fn is_shared(class: u32) -> bool {
     class == system_tables::PG_AUTHID.oid || class == system_tables::PG_DATABASE.oid
 }
 
 impl CatalogView {
-    /// A comment.
+    /// Returns the comment stored under a key.
     #[must_use]
     pub fn comment(&self, place: Place) -> Option<&Arc<str>> {
         self.comments.get(&place)
     }
 
-    /// All of them.
+    /// Returns all description entries with their keys.
     pub fn comments(&self) -> impl Iterator<Item = (&Place, &Arc<str>)> {
         self.comments.iter()
     }
 
-    /// Those on all that a table of the catalog lists.
+    /// Returns the description entries of all objects in the system table `class`.
     pub(crate) fn comments_of(&self, class: u32) -> impl Iterator<Item = (&Place, &Arc<str>)> {
         self.comments.range((class, 0, i32::MIN)..=(class, u32::MAX, i32::MAX))
     }
 
-    /// A comment on an object of that OID, whatever it is.
+    /// Returns the comment on the object with this OID, in any system table.
     #[must_use]
     pub fn comment_on(&self, oid: u32) -> Option<&Arc<str>> {
         self.comments.iter().find(|((_, on, part), _)| (*on, *part) == (oid, 0)).map(|(_, text)| text)
     }
 
-    /// The parts of an object that have comments.
+    /// Returns the sub-object numbers of an object that have comments.
     pub(crate) fn comments_on(&self, class: u32, oid: u32) -> Vec<i32> {
         let all = (class, oid, i32::MIN)..=(class, oid, i32::MAX);
         self.comments.range(all).map(|((.., part), _)| *part).collect()

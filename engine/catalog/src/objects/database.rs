@@ -1,8 +1,8 @@
-//! The databases of a volume, as every catalog of it knows them.
+//! The databases of a volume, as seen from each database's catalog.
 //!
-//! As long as there is one, nothing lists it: it has the OID [`DATABASE`] and the name in the volume's properties. From the second one on
-//! all are in `pg_database`. What databases share (roles, their settings, the list itself, comments on these) is kept once, and a change
-//! of it reaches every open catalog as it is committed ([`crate::shared`]).
+//! While there is only one database, it is not listed anywhere: it has the OID [`DATABASE`], and its name is in the volume's
+//! properties. Once there is a second, all are listed in `pg_database`. Shared objects (roles, their settings, the database list,
+//! and comments on these) are stored once, and changes to them reach every open catalog at commit ([`crate::shared`]).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,29 +18,26 @@ use crate::rows::Row;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
-/// What is said of a database outside of it.
+/// A database's entry in `pg_database`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DatabaseInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its name.
     pub name: String,
-    /// Whoever may make databases may copy it.
+    /// Whether any role with CREATEDB may use the database as a template.
     pub is_template: bool,
-    /// ALLOW_CONNECTIONS.
     pub allows_connections: bool,
-    /// CONNECTION LIMIT; -1 for none.
+    /// The CONNECTION LIMIT, or -1 for no limit.
     pub connection_limit: i32,
-    /// The root page of its pg_class.
+    /// The root page of the database's pg_class.
     pub catalog: PageId,
-    /// The root page of the values of its sequences.
+    /// The root page of the database's sequence values.
     pub sequences: PageId,
 }
 
-/// All of them by OID; none while there is one.
+/// The databases by OID. The map is empty while the volume has only its initial database.
 pub(crate) type Databases = BTreeMap<u32, Arc<DatabaseInfo>>;
 
-/// A change of them.
+/// A change to the list of databases.
 #[derive(Debug, Clone)]
 pub(crate) enum DatabaseChange {
     Put(Arc<DatabaseInfo>),
@@ -60,7 +57,7 @@ impl DatabaseInfo {
         }
     }
 
-    /// Its row in `pg_database`, with its owner and what was given on it.
+    /// Returns the `pg_database` row, with the given owner and ACL.
     pub fn row(&self, owner: u32, acl: Option<&Acl>) -> Row {
         let row = system_tables::PG_DATABASE.row(&[
             ("oid", Datum::Oid(self.oid)),
@@ -78,7 +75,7 @@ impl DatabaseInfo {
 }
 
 impl Change {
-    /// Whether it is of something that all databases share.
+    /// Whether the change affects an object shared by all databases.
     pub(crate) fn is_shared(&self) -> bool {
         match self {
             Change::Role(_) | Change::Database(_) => true,
@@ -91,41 +88,41 @@ impl Change {
 }
 
 impl CatalogView {
-    /// Whether the databases are listed, because there has been more than one.
+    /// Whether `pg_database` lists the databases, which it does once the volume has had more than one.
     #[must_use]
     pub fn has_several_databases(&self) -> bool {
         !self.databases.is_empty()
     }
 
-    /// Those that are listed.
+    /// Returns the databases listed in `pg_database`.
     pub fn databases(&self) -> impl Iterator<Item = &Arc<DatabaseInfo>> {
         self.databases.values()
     }
 
-    /// One that is listed, by its OID.
+    /// Looks up a database in `pg_database` by OID.
     #[must_use]
     pub fn database(&self, oid: u32) -> Option<&Arc<DatabaseInfo>> {
         self.databases.get(&oid)
     }
 
-    /// The same by its name.
+    /// Looks up a database in `pg_database` by name.
     #[must_use]
     pub fn database_named(&self, name: &str) -> Option<&Arc<DatabaseInfo>> {
         self.databases.values().find(|database| database.name == name)
     }
 
-    /// The OID of the database that this is the catalog of.
+    /// Returns the OID of the database that this catalog describes.
     #[must_use]
     pub fn own_database(&self) -> u32 {
         self.database
     }
 
-    /// That database, as something that has an owner.
+    /// Returns the object address of this catalog's database, for looking up its owner and privileges.
     pub fn this_database(&self) -> Commented {
         Commented::Database(self.database)
     }
 
-    /// Which of the databases has its pg_class at `root`.
+    /// Returns the OID of the database whose pg_class has the root page `root`.
     pub(crate) fn database_at(&self, root: PageId) -> u32 {
         self.databases.values().find(|database| database.catalog == root).map_or(DATABASE, |found| found.oid)
     }
@@ -138,7 +135,7 @@ impl CatalogView {
         }
     }
 
-    /// Takes what databases share from another one's catalog.
+    /// Copies the shared objects, such as roles and databases, from another database's snapshot.
     pub fn share(&mut self, other: &CatalogView) {
         self.roles = other.roles.clone();
         self.databases = other.databases.clone();

@@ -1,4 +1,4 @@
-//! Domains: types whose values are those of another type that meet conditions.
+//! Domains, which are base types with additional constraints.
 
 use std::sync::Arc;
 
@@ -6,41 +6,39 @@ use sextant_values::SqlType;
 
 use super::types::TypeInfo;
 
-/// What a domain adds to the type below it.
+/// The base type, default and constraints of a domain.
 #[derive(Debug, Clone)]
 pub struct DomainInfo {
-    /// The type of the values, with its modifier.
+    /// The underlying type of the values, including its type modifier.
     pub base: SqlType,
-    /// The type below, if a user made that.
+    /// The type that the domain was declared over, if that type is user-defined.
     pub below: Option<Arc<TypeInfo>>,
-    /// NULL is refused.
     pub not_null: bool,
-    /// DEFAULT, as SQL text: that of the domain below, as it was when this one was made, if it was given none.
+    /// The DEFAULT as SQL text. If none was specified, it is copied from the underlying domain at creation.
     pub default: Option<String>,
-    /// Its CHECK constraints by name, the order in which they are asked.
+    /// The CHECK constraints sorted by name, which is the order in which they are evaluated.
     pub checks: Vec<DomainCheck>,
 }
 
 /// A CHECK constraint of a domain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DomainCheck {
-    /// Its OID.
     pub oid: u32,
-    /// Its name, the only one in the domain.
+    /// The name, which is unique within the domain.
     pub name: String,
-    /// Its condition over VALUE, as SQL text.
+    /// The condition on VALUE, as SQL text.
     pub condition: String,
-    /// False while values that are older than it may break it (NOT VALID).
+    /// False if the constraint is NOT VALID, so that older values may violate it.
     pub valid: bool,
 }
 
 impl DomainInfo {
-    /// The expressions that it keeps as text.
+    /// Returns the SQL text of the default and the CHECK conditions.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         self.default.as_deref().into_iter().chain(self.checks.iter().map(|check| check.condition.as_str()))
     }
 
-    /// The same with its CHECK constraints in order.
+    /// Returns a copy of the domain with these CHECK constraints, sorted by name.
     #[must_use]
     pub fn with_checks(&self, mut checks: Vec<DomainCheck>) -> DomainInfo {
         checks.sort_by(|a, b| a.name.cmp(&b.name));

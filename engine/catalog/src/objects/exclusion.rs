@@ -1,11 +1,11 @@
-//! EXCLUDE: a table has no two rows for which all of some operators are true.
+//! Exclusion constraints, which forbid two rows for which all of the given operators return true.
 //!
-//! The constraint has an index in which the columns compared by `=` come first. So the rows that a new one may be in conflict with lie
-//! together; and where ranges of one more column must not overlap they lie there in their order, none over the next, so that a new one has
-//! to be compared with its neighbours alone. Columns that have no order leave nothing but to read the table.
+//! The constraint's index puts the columns compared with `=` first, so the rows that may conflict with a new row are adjacent. If
+//! one further column holds ranges that must not overlap, they are sorted and disjoint, so a new row is compared only with its
+//! neighbours. Columns without a sort order require a table scan.
 //!
-//! What must hold: whoever asks for a row has locked what is equal of it to the end of the transaction. So of two transactions that bring
-//! rows which exclude each other the second one waits, and sees the other's.
+//! Invariant: a transaction that checks a row holds a lock on the row's equality columns until it ends. If two transactions write
+//! conflicting rows, the second waits and then sees the first one's row.
 
 use std::cmp::Ordering;
 use std::collections::hash_map::DefaultHasher;
@@ -26,32 +26,32 @@ use crate::model::{CatalogView, TableInfo};
 use crate::query_layer::RowExpr;
 use crate::stored;
 
-/// What a constraint says beside its columns.
+/// The definition of an exclusion constraint, apart from its columns.
 #[derive(Debug)]
 pub struct Exclusion {
-    /// USING.
+    /// The access method named in the USING clause.
     pub method: AccessMethod,
     /// The operator of each column of the index.
     pub operators: Vec<String>,
-    /// The places of the columns as they were written.
+    /// The index column position of each element, in the order in which the constraint was written.
     pub written: Vec<usize>,
-    /// The operators, each over a value and that of another row.
+    /// The bound operators. Each compares a value with the corresponding value of another row.
     tests: Vec<Box<dyn RowExpr>>,
 }
 
-/// What was found beside a row.
+/// The rows found by a conflict search.
 #[derive(Default)]
 struct Found {
-    /// The row itself.
+    /// Whether the checked row itself was found, or need not be.
     has_own: bool,
-    /// The row that was taken for it: of rows with equal values, the first.
+    /// The row treated as the checked row, which is the first one found with equal values.
     own: Option<RowId>,
-    /// Another one that it excludes, with its values.
+    /// A conflicting row and its index values.
     other: Option<(RowId, Vec<Datum>)>,
 }
 
 impl Exclusion {
-    /// Of an index with these columns.
+    /// Binds the constraint's operators for an index with these columns.
     pub fn new(
         method: AccessMethod,
         operators: Vec<String>,
@@ -66,7 +66,7 @@ impl Exclusion {
         Ok(Exclusion { method, operators, written, tests })
     }
 
-    /// What pg_constraint keeps of it.
+    /// Serializes the definition as JSON for pg_constraint.
     pub fn stored(&self) -> String {
         json!([self.method.name(), self.operators, self.written]).to_string()
     }
@@ -81,12 +81,12 @@ impl Exclusion {
         Exclusion::new(AccessMethod::named(&method)?, operators, written, columns, view)
     }
 
-    /// How many columns are compared by `=`.
+    /// Returns the number of leading columns that are compared with `=`.
     fn equal(&self) -> usize {
         self.operators.iter().take_while(|symbol| *symbol == "=").count()
     }
 
-    /// The start of the index key: the columns that are compared by `=`.
+    /// Returns the index key prefix formed by the columns that are compared with `=`.
     fn prefix(&self, index: &IndexInfo, values: &[Datum]) -> Vec<u8> {
         let mut prefix = Vec::new();
         for (part, value) in index.columns.iter().zip(values).take(self.equal()) {
@@ -95,7 +95,7 @@ impl Exclusion {
         prefix
     }
 
-    /// Whether two rows exclude each other. NULL excludes nothing.
+    /// Whether two rows conflict. NULL conflicts with nothing.
     fn excludes(&self, one: &[Datum], other: &[Datum]) -> bool {
         self.tests.iter().zip(one.iter().zip(other)).all(|(test, (one, other))| {
             test.value(&[one.clone(), other.clone()]).is_ok_and(|result| result.is_true())
@@ -103,7 +103,7 @@ impl Exclusion {
     }
 }
 
-/// The values of a row in an index; `None` for one that is not in it, or excludes nothing for a NULL.
+/// Returns a row's index values. Returns `None` if the row fails the index predicate or has a NULL, and so cannot conflict.
 fn values_of(index: &IndexInfo, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
     if let Some(predicate) = &index.predicate
         && !predicate.value(row)?.is_true()
@@ -114,7 +114,7 @@ fn values_of(index: &IndexInfo, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> 
     Ok((!values.iter().any(Datum::is_null)).then_some(values))
 }
 
-/// A search for rows that exclude one.
+/// A search for rows that conflict with a given row.
 struct Search<'a> {
     table: &'a TableInfo,
     index: &'a IndexInfo,
@@ -125,11 +125,11 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Looks at a row that is there; whether it and the new one exclude each other.
+    /// Examines an existing row and returns whether it conflicts with the new one.
     fn see(&mut self, id: RowId, there: &[Datum]) -> SqlResult<bool> {
         let Some(other) = values_of(self.index, there)? else { return Ok(false) };
         let excludes = self.of.excludes(self.values, &other);
-        // With an operator such as <>, a row does not exclude itself.
+        // With an operator such as <>, a row does not conflict with itself.
         let mut parts = self.index.columns.iter().zip(self.values.iter().zip(&other));
         if !self.found.has_own
             && parts.all(|(part, (a, b))| a == b || compare(a, b, part.ty).is_some_and(Ordering::is_eq))
@@ -141,7 +141,7 @@ impl Search<'_> {
         Ok(excludes)
     }
 
-    /// Looks at the rows of some entries; with `neighbours` as far as they exclude the new one.
+    /// Examines the rows in a range of the index. With `neighbours`, stops at the first row that does not conflict.
     async fn along(
         &mut self,
         (lower, upper): (Bound<Vec<u8>>, Bound<Vec<u8>>),
@@ -159,7 +159,7 @@ impl Search<'_> {
                 }
                 let row = stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?;
                 let mut key = Vec::new();
-                // Entries of other versions lie elsewhere.
+                // Skip entries that belong to other versions of the row.
                 if index.key(&row, &mut key)?.is_none() || key != entry {
                     continue;
                 }
@@ -187,13 +187,13 @@ impl Search<'_> {
     }
 }
 
-/// What is known of a row beside those that are there.
+/// The index values of a checked row and the result of its conflict search.
 struct Looked {
     values: Vec<Datum>,
     found: Found,
 }
 
-/// Like [`look_once`], but first waits for a transaction that is changing or deleting the row in conflict.
+/// Like [`look_once`], but first waits for any transaction that is updating or deleting the conflicting row.
 async fn look(
     txn: &mut Transaction,
     (table, index): (&TableInfo, &IndexInfo),
@@ -219,7 +219,8 @@ async fn look(
     }
 }
 
-/// Looks for rows that exclude one, which `is_there` itself or not. `is_alone`: nobody else writes to the table.
+/// Searches for rows that conflict with `row`. `is_there` means that the row is already stored, and `is_alone` that no other
+/// transaction can write to the table.
 async fn look_once(
     txn: &mut Transaction,
     (table, index): (&TableInfo, &IndexInfo),
@@ -238,7 +239,7 @@ async fn look_once(
     search((table, index, of), (row, values), is_there, &txn.newest()).await
 }
 
-/// Whether the snapshot sees a row that excludes this one, and that was inserted before it. Takes no locks.
+/// Whether the snapshot sees a conflicting row that was inserted before this one. Takes no locks.
 pub async fn is_excluded_by_earlier_row(
     (table, index): (&TableInfo, &IndexInfo),
     (id, row): (RowId, &[Datum]),
@@ -247,11 +248,11 @@ pub async fn is_excluded_by_earlier_row(
     let Some(of) = index.exclusion.as_deref() else { return Ok(false) };
     let Some(values) = values_of(index, row)? else { return Ok(false) };
     let looked = search((table, index, of), (row, values), true, snapshot).await?;
-    // Of two equal rows, the search takes the first for the row itself.
+    // Among equal rows, the search treats the first as the checked row.
     Ok(looked.and_then(|looked| looked.found.other).is_some_and(|(other, _)| other <= id))
 }
 
-/// Searches a snapshot for rows that exclude one with these values in the index.
+/// Searches a snapshot for rows that conflict with these index values.
 async fn search(
     (table, index, of): (&TableInfo, &IndexInfo, &Exclusion),
     (row, values): (&[Datum], Vec<Datum>),
@@ -288,7 +289,8 @@ async fn search(
     Ok(Some(Looked { values, found }))
 }
 
-/// 23P01 when a row that was written excludes another one. `is_alone`: nobody else writes to the table.
+/// Fails with 23P01 if a row that was just written conflicts with another. `is_alone` means that no other transaction can write to
+/// the table.
 pub async fn must_exclude(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -302,13 +304,14 @@ pub async fn must_exclude(
         return Ok(());
     };
     match looked.found.other {
-        // It may have been changed or deleted since.
+        // The checked row may have been updated or deleted since it was written.
         Some((_, other)) if looked.found.has_own => Err(conflict(table, index, of, &looked.values, &other)),
         _ => Ok(()),
     }
 }
 
-/// The row that excludes one that is yet to be written. Nobody else writes such a one until the transaction's end.
+/// Returns a row that conflicts with one about to be written. The lock taken keeps other transactions from writing a conflicting
+/// row until this one ends.
 pub(crate) async fn excluding(
     txn: &mut Transaction,
     table: &TableInfo,
@@ -319,7 +322,7 @@ pub(crate) async fn excluding(
     Ok(looked.and_then(|looked| looked.found.other).map(|(id, _)| id))
 }
 
-/// Asks for all rows of a table that nobody else writes to.
+/// Validates an exclusion constraint for all rows of a table. No other transaction may write to the table meanwhile.
 pub async fn must_exclude_all(txn: &mut Transaction, table: &TableInfo, index: &IndexInfo) -> SqlResult<()> {
     let mut scan = TableScan::new(txn.newest());
     let mut batch = RowBatch::new();

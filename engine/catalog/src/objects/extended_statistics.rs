@@ -1,6 +1,6 @@
-//! Extended statistics: what CREATE STATISTICS named, which is kept and shown. Plans do without.
+//! Extended statistics objects (CREATE STATISTICS). They are stored and displayed, but the planner does not use them.
 //!
-//! They are kept as comments of their table in `pg_description`, under the catalog's table of statistics.
+//! The definitions are stored in `pg_description`, with the class OID of pg_statistic_ext and the OID of their table.
 
 use std::sync::Arc;
 
@@ -9,31 +9,31 @@ use serde_json::{from_str, json};
 use super::comment::Commented;
 use crate::model::{CatalogView, TableInfo};
 
-/// The catalog's table of them.
+/// The OID of pg_statistic_ext.
 pub const PG_STATISTIC_EXT: u32 = 3381;
 
-/// One of them.
+/// The definition of an extended statistics object.
 #[derive(Debug, Clone)]
 pub struct Statistics {
     pub oid: u32,
     pub table: Arc<TableInfo>,
     pub namespace: u32,
     pub name: String,
-    /// `d`, `f`, `m` and `e`, as `stxkind` has them.
+    /// The `stxkind` letters: any of `d`, `f`, `m` and `e`.
     pub kinds: String,
-    /// Columns from 1.
+    /// The attribute numbers of the columns, starting at 1.
     pub columns: Vec<i16>,
-    /// Expressions, as the catalog keeps them.
+    /// The expressions, in the catalog's stored form.
     pub expressions: Vec<String>,
 }
 
 impl Statistics {
-    /// What they are kept under.
+    /// Returns the address under which the definition is stored.
     pub fn place(&self) -> Commented {
         Commented::Statistics(self.table.oid, self.oid)
     }
 
-    /// What is kept there.
+    /// Serializes the definition as JSON for storage.
     pub fn text(&self) -> String {
         json!([self.namespace, self.name, self.kinds, self.columns, self.expressions]).to_string()
     }
@@ -44,7 +44,7 @@ impl Statistics {
         Some(Statistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions })
     }
 
-    /// Those of a column go with it.
+    /// Whether all its columns still exist. Dropping a column implicitly drops the statistics object.
     fn is_whole(&self) -> bool {
         let is_there = |n: &i16| {
             let place = usize::try_from(*n - 1).ok();
@@ -55,7 +55,7 @@ impl Statistics {
 }
 
 impl CatalogView {
-    /// All of them, the oldest first.
+    /// Returns all extended statistics objects, oldest first.
     pub fn statistics(&self) -> Vec<Statistics> {
         let of = self.comments().filter(|((class, ..), _)| *class == PG_STATISTIC_EXT);
         let read =

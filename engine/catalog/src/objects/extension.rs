@@ -1,21 +1,21 @@
-//! Extensions. What PostgreSQL's bring is built in, and works whether or not they were made; that one was made is kept as its comment
-//! in `pg_description`, with the schema that it was made in as the comment's part.
+//! Extensions. The features of the supported PostgreSQL extensions are built in, and work with or without CREATE EXTENSION. A
+//! created extension is recorded as its comment in `pg_description`, with the OID of its schema as `objsubid`.
 
 use super::comment::Commented;
 use crate::PG_CATALOG;
 use crate::model::CatalogView;
 
-/// The catalog's table of them.
+/// The OID of pg_extension.
 pub const PG_EXTENSION: u32 = 3079;
 
-/// An extension that can be made.
+/// An extension available to CREATE EXTENSION.
 #[derive(Debug, Clone, Copy)]
 pub struct Extension {
-    /// Its OID, above those that the catalog hands out: dumps leave out what is below.
+    /// The OID. It lies above those that the catalog allocates, because dumps skip objects with system OIDs.
     pub oid: u32,
     pub name: &'static str,
     pub version: &'static str,
-    /// Its comment.
+    /// The extension's default comment.
     pub about: &'static str,
 }
 
@@ -23,11 +23,11 @@ const fn extension(n: u32, name: &'static str, version: &'static str, about: &'s
     Extension { oid: sextant_values::types::ROW_OF - 100 + n, name, version, about }
 }
 
-/// The language, which is always there, under PostgreSQL's own OID.
+/// The plpgsql extension, which is always installed and has PostgreSQL's OID.
 pub const PLPGSQL: Extension =
     Extension { oid: 13_576, name: "plpgsql", version: "1.0", about: "PL/pgSQL procedural language" };
 
-/// All of them, with the versions of PostgreSQL 15.
+/// All available extensions, with their versions in PostgreSQL 15.
 pub static EXTENSIONS: &[Extension] = &[
     PLPGSQL,
     extension(1, "pgcrypto", "1.3", "cryptographic functions"),
@@ -48,14 +48,14 @@ pub static EXTENSIONS: &[Extension] = &[
 ];
 
 impl Extension {
-    /// By its name.
+    /// Looks up an available extension by name.
     pub fn named(name: &str) -> Option<&'static Extension> {
         EXTENSIONS.iter().find(|extension| extension.name == name)
     }
 }
 
 impl CatalogView {
-    /// The schema that an extension is in; `None` when it was not made.
+    /// Returns the OID of an extension's schema, or `None` if the extension is not installed.
     pub fn extension_schema(&self, extension: &Extension) -> Option<u32> {
         if extension.oid == PLPGSQL.oid {
             return Some(PG_CATALOG);
@@ -63,12 +63,12 @@ impl CatalogView {
         self.comments_on(PG_EXTENSION, extension.oid).first().map(|namespace| *namespace as u32)
     }
 
-    /// Whether an extension of that name is there.
+    /// Whether the named extension is installed.
     pub fn has_extension(&self, name: &str) -> bool {
         Extension::named(name).is_some_and(|extension| self.extension_schema(extension).is_some())
     }
 
-    /// What the comment is on of one that was made.
+    /// Returns the object address of an extension installed with CREATE EXTENSION.
     pub fn extension_made(&self, extension: &Extension) -> Option<Commented> {
         let namespace = self.extension_schema(extension).filter(|_| extension.oid != PLPGSQL.oid)?;
         Some(Commented::Extension(extension.oid, namespace))

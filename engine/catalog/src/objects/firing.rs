@@ -1,8 +1,8 @@
-//! Whether triggers, rules and foreign keys fire: what ENABLE and DISABLE said, and `session_replication_role`.
+//! Decides whether triggers, rules and foreign keys fire, from their ENABLE or DISABLE state and `session_replication_role`.
 //!
-//! In PostgreSQL a foreign key is triggers on the tables at both of its ends, and a partition has copies of its table's triggers. Here
-//! there are no such rows. Where one of them would have a state of its own, a row of `pg_description` has it: under the constraint
-//! or the trigger, with the table as the part.
+//! PostgreSQL implements a foreign key as triggers on both tables, and copies a table's triggers to its partitions. Sextant has no
+//! such trigger rows. Where one of them would have its own state, that state is stored in `pg_description` under the constraint or
+//! trigger, with the table's OID as `objsubid`.
 
 use sextant_tables::txn::Transaction;
 use sextant_values::SqlResult;
@@ -11,10 +11,10 @@ use super::comment::{Commented, Place};
 use crate::model::{CatalogView, ForeignKeyInfo};
 use crate::{Catalog, TriggerInfo, system_tables};
 
-/// The state that everything begins with, as `tgenabled` has it.
+/// The `tgenabled` letter of the default state, enabled.
 pub const ENABLED: &str = "O";
 
-/// Whether something in a state fires, in a session whose `session_replication_role` is `replica` or is not.
+/// Whether a trigger or rule in this state fires. `is_replica` is whether `session_replication_role` is `replica`.
 pub fn fires(state: &str, is_replica: bool) -> bool {
     match state {
         "A" => true,
@@ -24,24 +24,24 @@ pub fn fires(state: &str, is_replica: bool) -> bool {
     }
 }
 
-/// Whether a place has such a state, not a comment.
+/// Whether a description entry stores the enabled state of a trigger or foreign key rather than a comment.
 pub fn is_state((class, _, part): Place) -> bool {
     part != 0 && (class == system_tables::PG_CONSTRAINT.oid || class == system_tables::PG_TRIGGER.oid)
 }
 
 impl CatalogView {
-    /// The state of a foreign key for changes of a table at one of its ends.
+    /// Returns the enabled state of a foreign key for changes to `table`, which is its referencing or referenced table.
     pub fn key_state(&self, key: &ForeignKeyInfo, table: u32) -> &str {
         self.comment(Commented::KeyState(key.oid, table).place()).map_or(ENABLED, |state| state)
     }
 
-    /// The state of a trigger for its own table, or for a partition of that.
+    /// Returns the enabled state of a trigger on its own table or on one of that table's partitions.
     pub fn trigger_state<'a>(&'a self, trigger: &'a TriggerInfo, table: u32) -> &'a str {
         self.comment(Commented::TriggerState(trigger.oid, table).place())
             .map_or(&trigger.state, |state| state)
     }
 
-    /// All that are kept: what each is kept under, and its table.
+    /// Returns the address and table OID of every stored enabled state.
     fn states(&self) -> impl Iterator<Item = (Commented, u32)> {
         let of = |class: u32, on: fn(u32, u32) -> Commented| {
             let kept = self.comments_of(class).filter(|(place, _)| is_state(**place));
@@ -51,14 +51,15 @@ impl CatalogView {
             .chain(of(system_tables::PG_TRIGGER.oid, Commented::TriggerState))
     }
 
-    /// The highest OID that they name. Earlier versions leave them behind when they drop something, and nothing new may inherit one.
+    /// Returns the highest OID in any stored enabled state. Earlier versions leave these entries behind on DROP, and a new object
+    /// must not inherit one.
     pub(crate) fn last_oid_of_states(&self) -> u32 {
         self.states().map(|(on, table)| on.place().1.max(table)).max().unwrap_or(0)
     }
 }
 
 impl Catalog {
-    /// Keeps a state, unless it is the one that counts without a row.
+    /// Stores an enabled state, or removes the entry if the state equals `default`.
     pub async fn set_state(
         &self,
         txn: &mut Transaction,
@@ -73,7 +74,7 @@ impl Catalog {
         self.comment(txn, on, new).await
     }
 
-    /// Forgets the states of a table that goes.
+    /// Removes the stored enabled states of a table that is being dropped.
     pub(crate) async fn drop_states(&self, txn: &mut Transaction, table: u32) -> SqlResult<()> {
         let own: Vec<_> = self.view(Some(txn)).states().filter(|(_, of)| *of == table).collect();
         for (on, _) in own {

@@ -1,7 +1,7 @@
-//! Indexes, and what their keys are made of: columns of the table's row, or expressions over it.
+//! Index definitions and the computation of index keys from table columns or expressions.
 //!
-//! What must hold: a key depends on the row's bytes alone, so that whoever comes by later (readers that follow an entry,
-//! unique checks, vacuum) makes the same key of the same version.
+//! Invariant: a key depends only on the row's bytes, so index scans, unique checks and vacuum all compute the same key for the
+//! same row version.
 
 use std::sync::Arc;
 
@@ -19,86 +19,82 @@ use super::{collation, inverted};
 use crate::model::{CatalogView, ColumnInfo, ConstraintTiming, TableInfo};
 use crate::{Formula, quoted};
 
-/// Where a column of an index has its values from.
+/// The source of an index column's values.
 #[derive(Debug, Clone)]
 pub enum KeySource {
-    /// The table's column, from 0.
+    /// A zero-based table column.
     Column(usize),
     /// An expression over the row.
     Expr(Arc<Formula>),
 }
 
-/// A column of an index.
+/// A key column of an index.
 #[derive(Debug, Clone)]
 pub struct IndexColumn {
-    /// What its values are.
     pub source: KeySource,
-    /// Their type.
     pub ty: SqlType,
-    /// ASC or DESC, NULLS FIRST or LAST.
+    /// The sort direction and the position of NULLs.
     pub order: KeyOrder,
-    /// How an index with inverted entries makes keys of them.
+    /// The GIN operator class, which extracts keys from the column's values.
     pub class: Option<InvertedClass>,
-    /// It has a collation of its own, not the one that its values come with.
+    /// Whether the index specifies a collation that differs from that of the source values.
     pub recollated: bool,
 }
 
-/// An index.
+/// The definition of an index.
 #[derive(Debug, Clone)]
 pub struct IndexInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its schema, the table's.
+    /// The OID of the schema, which is the same as the table's.
     pub namespace: u32,
-    /// Its name; also its constraint's.
+    /// The name of the index, and of its constraint if it has one.
     pub name: String,
     /// The table's OID.
     pub table: u32,
-    /// What it was made with.
     pub method: AccessMethod,
-    /// What it has for a row; those that older builds made with `gin` have nothing.
+    /// The kind of entries stored for each row. GIN indexes created by older builds have none.
     pub entries: Entries,
-    /// Keys are unique; NULLs are distinct.
+    /// Whether keys must be unique. NULLs are distinct unless `nulls_equal` is set.
     pub unique: bool,
-    /// NULLS NOT DISTINCT: they are one key like others.
+    /// Whether the index is NULLS NOT DISTINCT.
     pub nulls_equal: bool,
-    /// It is the primary key.
+    /// Whether the index implements the primary key.
     pub primary: bool,
-    /// It belongs to a PRIMARY KEY, UNIQUE or EXCLUDE constraint of its name.
+    /// Whether the index implements a PRIMARY KEY, UNIQUE or EXCLUDE constraint of the same name.
     pub constraint: bool,
-    /// It belongs to an EXCLUDE constraint.
+    /// The exclusion constraint that the index implements, if any.
     pub exclusion: Option<Arc<Exclusion>>,
-    /// When its constraint is asked.
+    /// Whether the index's constraint is deferrable, and when it is checked.
     pub timing: ConstraintTiming,
-    /// The table's rows were put in its order, or are to be.
+    /// Whether the table is marked as clustered on this index (`indisclustered`).
     pub clustered: bool,
-    /// It has an entry for every row: readers use it.
+    /// Whether the index covers all rows, so that queries may use it (`indisvalid`).
     pub valid: bool,
-    /// Writers keep it.
+    /// Whether writers maintain the index (`indisready`).
     pub ready: bool,
-    /// Its columns.
+    /// The key columns.
     pub columns: Vec<IndexColumn>,
-    /// INCLUDE: columns of the table, from 0, that are named and change nothing, for readers look at the row anyway.
+    /// The zero-based INCLUDE columns. They have no effect, because index scans always fetch the row.
     pub include: Vec<usize>,
-    /// Rows for which this is not true are not in it.
+    /// The predicate of a partial index. Only rows that satisfy it are indexed.
     pub predicate: Option<Arc<Formula>>,
-    /// The table's columns that decide on a row's entry.
+    /// The table columns that the keys and the predicate read.
     pub inputs: Vec<usize>,
-    /// Its entries.
+    /// The storage that holds the index entries.
     pub store: Index,
-    /// The version of the rules that its text is ordered by, if that is not by bytes.
+    /// The collation version that the index was built with, or `None` if its text sorts by bytes.
     pub version: Option<String>,
 }
 
 impl IndexColumn {
-    /// One of the table's columns.
+    /// Creates an index column for a plain table column.
     #[must_use]
     pub fn of(columns: &[ColumnInfo], column: usize, order: KeyOrder) -> IndexColumn {
         let (source, ty) = (KeySource::Column(column), columns[column].ty);
         IndexColumn { source, ty, order, class: None, recollated: false }
     }
 
-    /// The same in the order of another collation, if that is another order.
+    /// Returns the column with the given collation, or unchanged if that does not affect its sort order.
     #[must_use]
     pub fn collated(self, collation: Collation) -> IndexColumn {
         if !self.ty.is_collatable() || self.ty.text_order() == collation.order {
@@ -107,7 +103,7 @@ impl IndexColumn {
         IndexColumn { ty: self.ty.with_collation(collation), recollated: true, ..self }
     }
 
-    /// The table's column; `None` for an expression.
+    /// Returns the zero-based table column, or `None` for an expression.
     #[must_use]
     pub fn column(&self) -> Option<usize> {
         match self.source {
@@ -116,7 +112,7 @@ impl IndexColumn {
         }
     }
 
-    /// As errors show it: a column's name, a function call, or an expression in parentheses.
+    /// Formats the key for error messages: a column name, a function call, or an expression in parentheses.
     #[must_use]
     pub fn shown(&self, columns: &[ColumnInfo]) -> String {
         match &self.source {
@@ -125,7 +121,7 @@ impl IndexColumn {
         }
     }
 
-    /// The expression, if it is one.
+    /// Returns the key expression, or `None` for a plain column.
     #[must_use]
     pub fn formula(&self) -> Option<&Arc<Formula>> {
         match &self.source {
@@ -141,7 +137,7 @@ impl IndexColumn {
         }
     }
 
-    /// Its value in a row.
+    /// Returns the key column's value for a table row.
     pub fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
         match &self.source {
             KeySource::Column(n) => Ok(row[*n].clone()),
@@ -150,7 +146,7 @@ impl IndexColumn {
     }
 }
 
-/// The table's columns that decide on a row's entry.
+/// Returns the table columns that an index's keys and predicate read.
 #[must_use]
 pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&Formula>) -> Vec<usize> {
     let of_predicate = predicate.map_or(&[][..], Formula::inputs);
@@ -165,8 +161,8 @@ pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&Formula>) -> Ve
 }
 
 impl IndexInfo {
-    /// Appends the key of a row. `None` when the row is not in the index; else whether a column is NULL: such a row is never
-    /// a duplicate.
+    /// Appends a row's index key to `out`. Returns `None` if the row is not indexed, and otherwise whether a NULL exempts it from
+    /// unique checks.
     pub fn key(&self, row: &[Datum], out: &mut Vec<u8>) -> SqlResult<Option<bool>> {
         if self.entries != Entries::Ordered {
             return Ok(None);
@@ -175,25 +171,26 @@ impl IndexInfo {
         Ok(has_null.map(|has_null| has_null && !self.nulls_equal))
     }
 
-    /// Whether rows can be looked up in it by their values. The entries that other rules made are not where they are looked for.
+    /// Whether queries can look up rows by key in this index. An index built with another collation version is unusable, because
+    /// its entries sort differently.
     #[must_use]
     pub fn is_read(&self) -> bool {
         self.valid && self.entries == Entries::Ordered && !self.has_other_rules()
     }
 
-    /// Whether its text is ordered by another version of the rules than this build's.
+    /// Whether the index was built with a collation version other than this build's.
     #[must_use]
     pub fn has_other_rules(&self) -> bool {
         self.version.as_deref().is_some_and(|version| version != ICU_VERSION)
     }
 
-    /// Whether all that decides on the entry is the same in two versions of a row.
+    /// Whether two versions of a row agree in all columns that the index reads.
     #[must_use]
     pub fn same_inputs(&self, old: &[Datum], new: &[Datum]) -> bool {
         self.inputs.iter().all(|n| old[*n] == new[*n])
     }
 
-    /// The table's columns that it consists of, in order; `None` when it has expressions, or not all rows.
+    /// Returns the table columns of the key, in order, or `None` for an expression index or partial index.
     #[must_use]
     pub fn plain_columns(&self) -> Option<Vec<usize>> {
         if self.predicate.is_some() {
@@ -202,38 +199,39 @@ impl IndexInfo {
         self.columns.iter().map(IndexColumn::column).collect()
     }
 
-    /// What it was made with, as definitions show it.
+    /// Returns the access method to display in the index's definition.
     #[must_use]
     pub fn shown_method(&self) -> AccessMethod {
         self.exclusion.as_ref().map_or(self.method, |of| of.method)
     }
 
-    /// The expressions that it keeps as text.
+    /// Returns the SQL text of the key expressions and the predicate.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         let of_columns = self.columns.iter().filter_map(IndexColumn::formula);
         of_columns.chain(&self.predicate).map(|formula| formula.text())
     }
 
-    /// Whether no two rows have the same key at any moment, not even in the midst of a transaction.
+    /// Whether keys are unique at every moment, even in the middle of a transaction.
     #[must_use]
     pub fn is_always_unique(&self) -> bool {
         self.unique && self.valid && !self.timing.is_deferrable()
     }
 
-    /// Whether foreign keys can refer to it: unique, of columns, over all rows. The columns of such a key are what FOR NO KEY
-    /// UPDATE leaves alone.
+    /// Whether a foreign key can reference this index: it is unique, not partial, and has no expressions. Its columns are the key
+    /// columns in the sense of FOR NO KEY UPDATE.
     #[must_use]
     pub fn is_key(&self) -> bool {
         self.unique && self.predicate.is_none() && self.columns.iter().all(|part| part.column().is_some())
     }
 
-    /// Whether this column of the table is one of its columns.
+    /// Whether the given table column is one of the key columns.
     #[must_use]
     pub fn has_column(&self, column: usize) -> bool {
         self.columns.iter().any(|part| part.column() == Some(column))
     }
 
-    /// The same index over rows whose columns have changed their types, or names as `text` writes them.
+    /// Returns the index rebound to table columns whose types or names changed. `text` rewrites each stored expression for the new
+    /// names.
     pub fn rebound(
         &self,
         table: &str,
@@ -269,13 +267,13 @@ impl IndexInfo {
         Ok(new.over(self.store.tree.root, columns))
     }
 
-    /// The same index over other pages, or over rows of more columns.
+    /// Returns a copy of the index with the given root page and table columns.
     #[must_use]
     pub fn over(&self, root: PageId, columns: &[ColumnInfo]) -> Arc<IndexInfo> {
         let predicate = self.predicate.as_ref();
         let kind = (self.entries, self.unique, self.nulls_equal);
         let store = store(self.oid, root, kind, &self.columns, predicate, columns);
-        // What goes into other pages is ordered by the rules of now.
+        // A new tree is built with the current collation version.
         let version = if root == self.store.tree.root {
             self.version.clone()
         } else {
@@ -312,10 +310,10 @@ fn key_of_row(
     Ok(Some(has_null))
 }
 
-/// Makes the key of a row, if it has one.
+/// A function that computes the index key of a stored row, or `None` if the row is not indexed.
 type OneKeyOf = Arc<dyn Fn(&[u8]) -> Option<IndexKey> + Send + Sync>;
 
-/// The entries of an index, with what it takes to make keys of stored rows.
+/// Builds the storage handle of an index, including the function that computes keys from stored rows.
 pub(crate) fn store(
     oid: u32,
     root: PageId,
@@ -356,7 +354,8 @@ fn of_columns(parts: Vec<IndexColumn>, plain: Vec<usize>, columns: &[ColumnInfo]
     })
 }
 
-/// A version for which an expression cannot be computed has no entry: whoever wrote it has failed.
+/// Returns the key function of an expression or partial index. A row version whose expression fails has no entry, because the
+/// statement that wrote it failed.
 fn of_expressions(
     parts: Vec<IndexColumn>,
     predicate: Option<Arc<Formula>>,

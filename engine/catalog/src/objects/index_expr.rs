@@ -31,7 +31,8 @@ impl Formula {
         Ok(Formula { text: text.to_owned(), expr: Ok(expr), ty, inputs, shown })
     }
 
-    /// The placeholder for a stored text that could not be bound. It reads the columns that the text names, and has no value.
+    /// Creates the placeholder for a stored expression that could not be bound. It lists the columns named in the text as inputs,
+    /// and evaluating it fails.
     pub fn broken(text: &str, columns: &[ColumnInfo], failure: SqlError) -> Formula {
         let named = stored_expr::column_names(text);
         let inputs = (0..columns.len()).filter(|n| named.contains(&columns[*n].name)).collect();

@@ -1,9 +1,9 @@
-//! Indexes with an entry for each thing that is inside of a row's values: what GIN is in PostgreSQL.
+//! Inverted (GIN) indexes, which have one entry per element of a row's values.
 //!
-//! A key is the number of the index's column and a hash of the thing ([`sextant_values::inverted`]). A row with a value that is too
-//! long to make keys of has [`TOO_LONG`] alone, which whoever looks for something looks for as well.
+//! A key consists of the index column number and a hash of the element ([`sextant_values::inverted`]). A row with a value too long
+//! for key extraction has only the key [`TOO_LONG`], which every search also looks up.
 //!
-//! Indexes that were made with `gin` by builds that knew no such entries have none. They go on so until REINDEX.
+//! GIN indexes created by builds without inverted entries stay empty until REINDEX.
 
 use std::sync::Arc;
 
@@ -19,19 +19,19 @@ use super::index::{IndexColumn, IndexInfo, inputs};
 use crate::model::{ColumnInfo, TableInfo};
 use crate::{Catalog, Formula};
 
-/// The key of rows with a value that is too long to make keys of.
+/// The GIN key of rows with a value that is too long for key extraction.
 pub const TOO_LONG: [u8; 9] = [255, 0, 0, 0, 0, 0, 0, 0, 0];
 
-/// Keys that are held before they are entered.
+/// The number of keys buffered before they are inserted into the index.
 const HELD_MAX: usize = 50_000;
 
-/// In `pg_index.indoption`, beside the order: the index has entries; it is one of `jsonb_path_ops`; the column has none, as those of
-/// `btree_gin`.
+/// Extra flags in `pg_index.indoption`. In order: the GIN index has entries; the column uses `jsonb_path_ops`; the column has no
+/// entries, as with `btree_gin`.
 const HAS_ENTRIES: i16 = 4;
 const OF_PATHS: i16 = 8;
 const IS_WHOLE: i16 = 16;
 
-/// The key of something in a column, from 0.
+/// Returns the GIN key for an element's hash in the zero-based index column.
 pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(TOO_LONG.len() + 8);
     key.push(column as u8);
@@ -39,7 +39,7 @@ pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
     key
 }
 
-/// What `pg_index.indoption` says of a column beside its order.
+/// Returns the GIN flags of an index column for `pg_index.indoption`.
 pub(crate) fn option(index: &IndexInfo, part: &IndexColumn) -> i64 {
     let has_entries = if index.entries == Entries::Inverted { HAS_ENTRIES } else { 0 };
     let of_paths = if part.class == Some(InvertedClass::Paths) { OF_PATHS } else { 0 };
@@ -47,7 +47,7 @@ pub(crate) fn option(index: &IndexInfo, part: &IndexColumn) -> i64 {
     i64::from(has_entries | of_paths | is_whole)
 }
 
-/// Reads that again: what the index has, and the classes of its columns.
+/// Decodes the GIN flags in `indoption`. Sets each column's operator class and returns the kind of entries that the index has.
 pub(crate) fn read_options(method: AccessMethod, options: &[i16], parts: &mut [IndexColumn]) -> Entries {
     if method != AccessMethod::Gin {
         return method.entries();
@@ -65,7 +65,7 @@ pub(crate) fn read_options(method: AccessMethod, options: &[i16], parts: &mut [I
     if options.iter().all(|option| option & HAS_ENTRIES != 0) { Entries::Inverted } else { Entries::None }
 }
 
-/// The keys of a row, ascending and each once.
+/// Returns the GIN keys of a row, sorted and without duplicates.
 fn keys_of_row(parts: &[IndexColumn], predicate: Option<&Formula>, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
     if let Some(predicate) = predicate
         && !predicate.value(row)?.is_true()
@@ -86,7 +86,8 @@ fn keys_of_row(parts: &[IndexColumn], predicate: Option<&Formula>, row: &[Datum]
     Ok(keys)
 }
 
-/// What makes the keys of stored rows. A version for which an expression cannot be computed has none: whoever wrote it has failed.
+/// Returns the function that extracts GIN keys from stored rows. A row version whose expression fails has no keys, because the
+/// statement that wrote it failed.
 pub(crate) fn keys_of(
     parts: Vec<IndexColumn>,
     predicate: Option<Arc<Formula>>,
@@ -106,7 +107,7 @@ pub(crate) fn keys_of(
 }
 
 impl IndexColumn {
-    /// The name of its operator class, if that is not the one that its type has by itself.
+    /// Returns the name of the column's operator class, unless it is the default for the type.
     #[must_use]
     pub fn own_class(&self) -> Option<&'static str> {
         self.class.filter(|class| InvertedClass::of_type(self.ty) != Some(*class)).map(InvertedClass::name)
@@ -114,18 +115,18 @@ impl IndexColumn {
 }
 
 impl IndexInfo {
-    /// Whether rows can be looked up in it by what is inside of their values.
+    /// Whether this is a valid GIN index that queries can use.
     #[must_use]
     pub fn is_inverted(&self) -> bool {
         self.valid && self.entries == Entries::Inverted
     }
 
-    /// The keys that a row has in it, ascending and each once; none in other indexes.
+    /// Returns a row's GIN keys, sorted and without duplicates. Other kinds of index have none.
     pub fn inverted_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
         if self.entries != Entries::Inverted {
             return Ok(Vec::new());
         }
-        // As it is decided for stored rows.
+        // Apply the same length limit as for stored rows.
         if self.store.reads.iter().any(|n| table.layout.is_longer(*n, &row[*n], MAX_KEY_SOURCE)) {
             return Ok(vec![TOO_LONG.to_vec()]);
         }
@@ -137,12 +138,12 @@ fn kept(table: &TableInfo) -> impl Iterator<Item = &Arc<IndexInfo>> {
     table.indexes.iter().filter(|index| index.ready && index.entries == Entries::Inverted)
 }
 
-/// Whether a table has such indexes to be written.
+/// Whether a table has GIN indexes that writers must maintain.
 pub(crate) fn has(table: &TableInfo) -> bool {
     kept(table).next().is_some()
 }
 
-/// Enters rows that were just inserted.
+/// Adds newly inserted rows to the table's GIN indexes.
 pub(crate) fn insert<'a>(
     txn: &'a mut Transaction,
     table: &'a TableInfo,
@@ -163,7 +164,7 @@ pub(crate) fn insert<'a>(
     })
 }
 
-/// Enters what a row has that it did not have before it was updated.
+/// Updates the table's GIN indexes with the keys that an updated row gained and lost.
 pub(crate) fn update<'a>(
     txn: &'a mut Transaction,
     table: &'a TableInfo,
@@ -186,8 +187,8 @@ pub(crate) fn update<'a>(
 }
 
 impl Catalog {
-    /// What an index of a method on these columns is to have from now on. Before the first that has several entries for a row, builds
-    /// that would not keep it are shut out.
+    /// Returns the kind of entries for a new index with this method and these columns. For GIN, first raises the volume format to
+    /// exclude builds that would not maintain the index.
     pub(crate) async fn entries_of(&self, method: AccessMethod, of: &[IndexColumn]) -> SqlResult<Entries> {
         let entries = method.entries();
         if entries == Entries::Inverted {

@@ -1,4 +1,4 @@
-//! The tables of large objects, and who must know of these.
+//! The system tables for large objects, and the format upgrade that they require.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult};
 use crate::model::{CatalogView, TableInfo};
 use crate::{Catalog, system_tables};
 
-/// The table of their pages, and that of their owners.
+/// Returns pg_largeobject, which holds the data, and pg_largeobject_metadata, which holds the owners.
 pub fn large_objects(view: &CatalogView) -> SqlResult<(&Arc<TableInfo>, &Arc<TableInfo>)> {
     let pages = view.table(system_tables::PG_LARGEOBJECT.oid);
     let both = pages.zip(view.table(system_tables::PG_LARGEOBJECT_METADATA.oid));
@@ -18,7 +18,8 @@ pub fn large_objects(view: &CatalogView) -> SqlResult<(&Arc<TableInfo>, &Arc<Tab
 }
 
 impl Catalog {
-    /// Before the first large object, or another thing that only builds of its time know, others are shut out.
+    /// Raises the volume format to exclude builds without large objects. Call it before the first use of a large object or of
+    /// another feature from the same format level.
     pub async fn allow_large_objects(&self) -> SqlResult<()> {
         if self.has_objects.load(Ordering::Relaxed) {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The description of each kind of object, and how a catalog snapshot finds it.
+//! The definition of each kind of catalog object, and its lookup in a catalog snapshot.
 
 pub(crate) mod access_method;
 pub(crate) mod activity;

@@ -1,31 +1,31 @@
-//! Operators that users made. Each is a routine that is named by its symbol and calls the operator's function: so it is chosen, written in
-//! place of a call, and missed as functions in SQL are.
+//! User-defined operators. Each is stored as a routine that is named by its symbol and calls the operator's function. It is
+//! therefore resolved, inlined and checked for dependencies like a SQL function.
 
 use serde_json::json;
 
 use crate::stored_expr::{from_stored, to_stored};
 
-/// What there is of an operator beside its name and types.
+/// The definition of a user-defined operator, apart from its name and types.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OperatorInfo {
-    /// The call of its function, over `$1` and `$2`.
+    /// The call of the operator's function on `$1` and `$2`.
     pub call: String,
-    /// COMMUTATOR, NEGATOR: their symbols, kept and shown.
+    /// The symbol of the COMMUTATOR. It is only stored and displayed.
     pub commutator: Option<String>,
-    /// See `commutator`.
+    /// The symbol of the NEGATOR. It is only stored and displayed.
     pub negator: Option<String>,
-    /// RESTRICT, JOIN: names of functions, kept and shown.
+    /// The name of the RESTRICT selectivity function. It is only stored and displayed.
     pub restrict: Option<String>,
-    /// See `restrict`.
+    /// The name of the JOIN selectivity function. It is only stored and displayed.
     pub join: Option<String>,
-    /// MERGES, HASHES: kept and shown.
+    /// The MERGES option. It is only stored and displayed.
     pub merges: bool,
-    /// See `merges`.
+    /// The HASHES option. It is only stored and displayed.
     pub hashes: bool,
 }
 
 impl OperatorInfo {
-    /// What `pg_proc` keeps of it, in `prosrc`.
+    /// Serializes the definition as JSON for `pg_proc.prosrc`.
     pub fn stored(&self) -> String {
         let OperatorInfo { call, commutator, negator, restrict, join, merges, hashes } = self;
         json!([to_stored(call), commutator, negator, restrict, join, merges, hashes]).to_string()

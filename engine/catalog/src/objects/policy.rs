@@ -1,6 +1,7 @@
-//! Policies of row-level security, by the tables that they are on.
+//! Row-level security policies.
 //!
-//! What must hold: a policy's conditions are kept as a view's query is, with what each name meant when they were made.
+//! Invariant: a policy's conditions are stored like a view's query, together with the object that each name resolved to at
+//! creation.
 
 use std::sync::Arc;
 
@@ -14,51 +15,45 @@ use crate::rows::Row;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
-/// What ALTER TABLE ... ROW LEVEL SECURITY has said of a table.
+/// A table's ROW LEVEL SECURITY settings.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RowSecurity {
-    /// ENABLE: policies say which rows there are for whom.
+    /// Whether policies restrict the rows that each role can access (ENABLE).
     pub enabled: bool,
-    /// FORCE: also for its owner.
+    /// Whether policies also apply to the table's owner (FORCE).
     pub forced: bool,
 }
 
-/// The statements that a policy is for.
+/// The command that a policy applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PolicyCommand {
-    /// ALL.
     All,
-    /// SELECT, and whatever reads.
+    /// SELECT, and any other statement that reads rows.
     Select,
-    /// INSERT.
     Insert,
-    /// UPDATE.
     Update,
-    /// DELETE.
     Delete,
 }
 
-/// A condition of a policy: a view of one column over the table, with the table's OID.
+/// A policy's condition, represented as a one-column view on the table that carries the table's OID.
 pub type PolicyCondition = Arc<ViewInfo>;
 
-/// A policy.
+/// The definition of a row-level security policy.
 #[derive(Debug, Clone)]
 pub struct PolicyInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its name, the only one among the table's policies.
+    /// The name, which is unique among the table's policies.
     pub name: String,
-    /// The table.
+    /// The OID of the table.
     pub table: u32,
-    /// FOR.
     pub command: PolicyCommand,
-    /// AS PERMISSIVE, not RESTRICTIVE.
+    /// True for a PERMISSIVE policy, false for a RESTRICTIVE one.
     pub permissive: bool,
-    /// TO; 0 is everybody.
+    /// The OIDs of the roles that the policy applies to. 0 means PUBLIC.
     pub roles: Vec<u32>,
-    /// USING: over rows that there are.
+    /// The USING condition, which applies to existing rows.
     pub using: Option<PolicyCondition>,
-    /// WITH CHECK: over new rows.
+    /// The WITH CHECK condition, which applies to new rows.
     pub check: Option<PolicyCondition>,
 }
 
@@ -71,12 +66,12 @@ const LETTERS: [(PolicyCommand, &str, &str); 5] = [
 ];
 
 impl PolicyCommand {
-    /// As FOR names it.
+    /// Returns the command for the keyword in a FOR clause.
     pub fn named(word: &str) -> PolicyCommand {
         LETTERS.iter().find(|(.., known)| *known == word).map_or(PolicyCommand::All, |(command, ..)| *command)
     }
 
-    /// As `pg_policy.polcmd` has it.
+    /// Returns the letter stored in `pg_policy.polcmd`.
     pub fn letter(self) -> &'static str {
         LETTERS.iter().find(|(command, ..)| *command == self).map_or("*", |(_, letter, _)| letter)
     }
@@ -89,7 +84,7 @@ impl PolicyCommand {
     }
 }
 
-/// A condition on a table.
+/// Wraps a definition as a policy condition on `table`.
 pub fn condition(table: u32, definition: ViewDefinition) -> PolicyCondition {
     Arc::new(ViewInfo {
         oid: table,
@@ -102,16 +97,16 @@ pub fn condition(table: u32, definition: ViewDefinition) -> PolicyCondition {
     })
 }
 
-/// The condition that a column of `pg_policy` shows; `None` for text that is none.
+/// Parses the text in a `pg_policy` condition column. Returns `None` if it is not a stored condition.
 pub fn shown_condition(table: u32, stored: &str) -> Option<PolicyCondition> {
     let definition = stored.starts_with('[').then(|| ViewDefinition::read(stored))?;
     definition.condition().is_ok().then(|| condition(table, definition))
 }
 
 impl ViewDefinition {
-    /// The expression of a policy's condition, and what it calls the table.
+    /// Returns the expression of a policy condition, and the name by which it refers to the table.
     pub fn condition(&self) -> SqlResult<(&ast::Expr, &str)> {
-        let damaged = || SqlError::corrupt("a policy's condition is none");
+        let damaged = || SqlError::corrupt("a stored policy condition is malformed");
         let ast::QueryBody::Select(select) = &self.query()?.body else { return Err(damaged()) };
         match (&select.targets[..], &select.from[..]) {
             ([target], [ast::FromItem::Table { relation, .. }]) => Ok((&target.value, relation.name.name())),
@@ -120,13 +115,13 @@ impl ViewDefinition {
     }
 }
 
-/// A condition as `pg_policy` has it.
+/// Returns a condition in the form stored in `pg_policy`.
 pub fn condition_text(condition: Option<&PolicyCondition>) -> Datum {
     condition.map_or(Datum::Null, |condition| Datum::text(condition.definition.stored()))
 }
 
 impl PolicyInfo {
-    /// Its row in `pg_policy`.
+    /// Returns the policy's `pg_policy` row.
     pub fn row(&self) -> Row {
         let roles = self.roles.iter().map(u32::to_string).collect::<Vec<_>>().join(" ");
         let row = system_tables::PG_POLICY.row(&[
@@ -142,7 +137,7 @@ impl PolicyInfo {
         (&system_tables::PG_POLICY, row)
     }
 
-    /// What [`PolicyInfo::row`] wrote.
+    /// Decodes a row written by [`PolicyInfo::row`].
     pub(crate) fn of_row(row: &SystemRow<'_>) -> PolicyInfo {
         let table = row.oid("polrelid");
         let read = |column: &str| {
@@ -160,25 +155,24 @@ impl PolicyInfo {
         }
     }
 
-    /// Its conditions.
+    /// Returns the USING and WITH CHECK conditions that are present.
     pub fn conditions(&self) -> impl Iterator<Item = &PolicyCondition> {
         self.using.iter().chain(&self.check)
     }
 
-    /// Whether it looks at a relation, or at a column of it (from 0).
+    /// Whether the policy depends on the relation `oid`, or on the given zero-based column of it.
     pub fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
         self.conditions().any(|condition| condition.definition.looks_at(oid, column))
     }
 }
 
 impl CatalogView {
-    /// The policies on a table, by name.
+    /// Returns the policies on a table, sorted by name.
     #[must_use]
     pub fn policies_on(&self, table: u32) -> &[Arc<PolicyInfo>] {
         self.policies.get(&table).map_or(&[], Vec::as_slice)
     }
 
-    /// All policies.
     pub fn policies(&self) -> impl Iterator<Item = &Arc<PolicyInfo>> {
         self.policies.values().flatten()
     }
@@ -195,13 +189,14 @@ impl CatalogView {
         self.policies.retain(|_, of_table| !of_table.is_empty());
     }
 
-    /// `policy p on table t`
+    /// Describes a policy for messages, as in `policy p on table t`.
     pub fn policy_shown(&self, policy: &PolicyInfo) -> String {
         let table = self.table(policy.table).map_or("", |table| &table.name);
         format!("policy {} on table {table}", policy.name)
     }
 
-    /// Whether policies choose the rows of a table for a role; and whether that is its owner.
+    /// Returns `None` if row-level security does not apply to this role on this table. Otherwise returns whether the role owns the
+    /// table.
     pub fn is_secured(&self, table: &TableInfo, role: u32) -> Option<bool> {
         let passes = || self.is_superuser(role) || self.role(role).is_some_and(|role| role.bypass_rls);
         if !table.security.enabled || passes() {

@@ -1,4 +1,4 @@
-//! Functions and procedures that users made.
+//! User-defined functions and procedures.
 
 use std::sync::Arc;
 
@@ -7,17 +7,15 @@ use sextant_values::{RowField, RowShape, SqlType, oids};
 
 use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogView, OperatorInfo, RuleInfo};
 
-/// What a routine is written in.
+/// The language of a routine's body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
-    /// SQL.
     Sql,
-    /// PL/pgSQL.
     PlPgSql,
 }
 
 impl Language {
-    /// By the name that CREATE FUNCTION gives.
+    /// Looks up a language by its name in CREATE FUNCTION.
     #[must_use]
     pub fn named(name: &str) -> Option<Language> {
         match name.to_ascii_lowercase().as_str() {
@@ -27,7 +25,6 @@ impl Language {
         }
     }
 
-    /// Its name.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -36,7 +33,7 @@ impl Language {
         }
     }
 
-    /// Its OID in pg_language.
+    /// Returns the language's OID in pg_language.
     #[must_use]
     pub fn oid(self) -> u32 {
         match self {
@@ -45,23 +42,20 @@ impl Language {
         }
     }
 
-    /// By that.
+    /// Looks up a language by its OID in pg_language.
     #[must_use]
     pub fn of_oid(oid: u32) -> Option<Language> {
         [Language::Sql, Language::PlPgSql].into_iter().find(|language| language.oid() == oid)
     }
 }
 
-/// Which way a parameter goes, in pg_proc's letters.
+/// The mode of a routine parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Way {
-    /// IN.
     In,
-    /// OUT.
     Out,
-    /// INOUT.
+    /// An INOUT parameter.
     Both,
-    /// VARIADIC.
     Variadic,
     /// A column of RETURNS TABLE.
     Table,
@@ -71,7 +65,7 @@ const WAYS: [(Way, &str); 5] =
     [(Way::In, "i"), (Way::Out, "o"), (Way::Both, "b"), (Way::Variadic, "v"), (Way::Table, "t")];
 
 impl Way {
-    /// As `proargmodes` has it.
+    /// Returns the letter stored in `proargmodes`.
     #[must_use]
     pub fn letter(self) -> &'static str {
         WAYS.iter().find(|(way, _)| *way == self).map_or("i", |(_, letter)| letter)
@@ -81,97 +75,85 @@ impl Way {
         WAYS.iter().find(|(_, known)| *known == letter).map(|(way, _)| *way)
     }
 
-    /// Whether calls give it a value.
+    /// Whether the caller passes a value for the parameter.
     #[must_use]
     pub fn is_input(self) -> bool {
         matches!(self, Way::In | Way::Both | Way::Variadic)
     }
 
-    /// Whether it is part of the result.
+    /// Whether the parameter is part of the result.
     #[must_use]
     pub fn is_output(self) -> bool {
         matches!(self, Way::Out | Way::Both | Way::Table)
     }
 }
 
-/// A type as it was declared.
+/// The declared type of a parameter or result, which may be a domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DeclaredType {
-    /// The type of the values.
+    /// The type of the values, which is the base type for a domain.
     pub ty: SqlType,
-    /// The type itself: of a domain another one.
+    /// The OID of the declared type. For a domain, it differs from the OID of `ty`.
     pub oid: u32,
 }
 
-/// A parameter.
+/// A parameter of a routine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Parameter {
-    /// Its name, if it has one.
     pub name: Option<String>,
-    /// Which way it goes.
     pub way: Way,
-    /// Its type.
+    /// The declared type.
     pub of: DeclaredType,
-    /// What it is when a call leaves it out, as SQL text.
+    /// The default value as SQL text.
     pub default: Option<String>,
 }
 
-/// What a routine does.
+/// The implementation of a routine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Body {
-    /// A text that is read when it is first called.
+    /// Source text that is parsed at the first call.
     Text(String),
-    /// Statements that were read when it was made, as SQL text whose relations, types and functions are named by their OIDs. True for
-    /// RETURN alone.
+    /// A SQL-standard body that was parsed at creation, stored as SQL text that names relations, types and functions by OID. The
+    /// flag is true if the body is a single RETURN.
     Statements(Vec<String>, bool),
-    /// It is an aggregate.
     Aggregate(Box<AggregateInfo>),
-    /// It is an operator.
     Operator(Box<OperatorInfo>),
-    /// It is a conversion.
     Cast(Box<CastInfo>),
-    /// It is a rule.
+    /// A rewrite rule.
     Rule(Box<RuleInfo>),
 }
 
-/// A function, procedure or aggregate.
+/// A function, procedure or aggregate. Operators, casts and rules are also stored as routines.
 #[derive(Debug, Clone)]
 pub struct RoutineInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its name.
     pub name: String,
-    /// A procedure, which only CALL calls.
+    /// Whether this is a procedure, which can only be invoked with CALL.
     pub is_procedure: bool,
-    /// What it is written in.
     pub language: Language,
-    /// In order.
     pub parameters: Vec<Parameter>,
-    /// RETURNS.
+    /// The return type.
     pub result: DeclaredType,
-    /// SETOF, TABLE.
+    /// Whether the function is set-returning (RETURNS SETOF or TABLE).
     pub gives_rows: bool,
-    /// IMMUTABLE, STABLE, VOLATILE.
     pub volatility: Volatility,
-    /// NULL for any NULL argument, without being called.
+    /// Whether a NULL argument yields NULL without calling the function (STRICT).
     pub strict: bool,
-    /// SECURITY DEFINER; everybody is the one who defines.
+    /// Whether the routine is SECURITY DEFINER, and so runs as its owner.
     pub definer: bool,
-    /// LEAKPROOF.
     pub leakproof: bool,
-    /// PARALLEL, as `proparallel` has it.
+    /// The parallel safety, as its `proparallel` letter.
     pub parallel: String,
-    /// COST.
+    /// The estimated execution cost (COST).
     pub cost: f32,
-    /// ROWS.
+    /// The estimated number of result rows (ROWS).
     pub rows: f32,
-    /// SET: `name=value`.
+    /// The SET clauses, as `name=value` strings.
     pub settings: Vec<String>,
-    /// What it does.
     pub body: Body,
-    /// The same once it was read.
+    /// The cached, parsed form of the body.
     pub program: CacheSlot,
 }
 
@@ -181,29 +163,29 @@ impl RoutineInfo {
         self.settings.iter().filter_map(|setting| setting.split_once('='))
     }
 
-    /// The parameters that calls give values for.
+    /// Returns the input parameters.
     pub fn inputs(&self) -> impl Iterator<Item = &Parameter> {
         self.parameters.iter().filter(|parameter| parameter.way.is_input())
     }
 
-    /// The types of these as declared.
+    /// Returns the declared type OIDs of the input parameters.
     #[must_use]
     pub fn input_oids(&self) -> Vec<u32> {
         self.inputs().map(|parameter| parameter.of.oid).collect()
     }
 
-    /// The parameters that are its result.
+    /// Returns the output parameters.
     pub fn outputs(&self) -> impl Iterator<Item = &Parameter> {
         self.parameters.iter().filter(|parameter| parameter.way.is_output())
     }
 
-    /// Whether a call must not give every argument on its own.
+    /// Whether the routine has a VARIADIC parameter.
     #[must_use]
     pub fn is_variadic(&self) -> bool {
         self.parameters.iter().any(|parameter| parameter.way == Way::Variadic)
     }
 
-    /// How it works, if it is an aggregate.
+    /// Returns the aggregate definition, if the routine is an aggregate.
     #[must_use]
     pub fn aggregate(&self) -> Option<&AggregateInfo> {
         match &self.body {
@@ -212,7 +194,7 @@ impl RoutineInfo {
         }
     }
 
-    /// What else there is of it, if it is an operator.
+    /// Returns the operator definition, if the routine stores an operator.
     #[must_use]
     pub fn operator(&self) -> Option<&OperatorInfo> {
         match &self.body {
@@ -221,7 +203,7 @@ impl RoutineInfo {
         }
     }
 
-    /// What else there is of it, if it is a conversion.
+    /// Returns the cast definition, if the routine stores a cast.
     #[must_use]
     pub fn cast(&self) -> Option<&CastInfo> {
         match &self.body {
@@ -230,7 +212,7 @@ impl RoutineInfo {
         }
     }
 
-    /// What else there is of it, if it is a rule.
+    /// Returns the rule definition, if the routine stores a rewrite rule.
     #[must_use]
     pub fn rule(&self) -> Option<&RuleInfo> {
         match &self.body {
@@ -239,13 +221,13 @@ impl RoutineInfo {
         }
     }
 
-    /// Whether statements call it by its name.
+    /// Whether statements can call the routine by name, which excludes operators, casts and rules.
     #[must_use]
     pub fn is_called(&self) -> bool {
         !matches!(self.body, Body::Operator(_) | Body::Cast(_) | Body::Rule(_))
     }
 
-    /// As `prokind` has it, where operators are `o`, conversions `c` and rules `r`.
+    /// Returns the `prokind` letter. Beyond PostgreSQL's letters, `o` is an operator, `c` a cast and `r` a rule.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match &self.body {
@@ -258,7 +240,7 @@ impl RoutineInfo {
         }
     }
 
-    /// What messages call it.
+    /// Returns the kind of routine as messages name it, such as "function".
     #[must_use]
     pub fn word(&self) -> &'static str {
         match self.kind() {
@@ -271,19 +253,19 @@ impl RoutineInfo {
         }
     }
 
-    /// Whether only triggers call it.
+    /// Whether this is a trigger function.
     #[must_use]
     pub fn is_of_triggers(&self) -> bool {
         self.result.oid == oids::TRIGGER
     }
 
-    /// Whether only event triggers call it.
+    /// Whether this is an event trigger function.
     #[must_use]
     pub fn is_of_events(&self) -> bool {
         self.result.oid == oids::EVENT_TRIGGER
     }
 
-    /// Whether it uses a type.
+    /// Whether the result, a parameter or an aggregate state uses the type `oid`.
     #[must_use]
     pub fn uses_type(&self, oid: u32) -> bool {
         let of = |declared: DeclaredType| {
@@ -296,7 +278,7 @@ impl RoutineInfo {
             || states.any(|steps| of(steps.state))
     }
 
-    /// The texts of SQL that it is kept with.
+    /// Returns the SQL text of all the routine's stored expressions and statements.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
         let defaults = self.parameters.iter().filter_map(|parameter| parameter.default.as_deref());
         let statements = match &self.body {
@@ -311,7 +293,7 @@ impl RoutineInfo {
         defaults.chain(statements.iter().map(String::as_str)).chain(condition).chain(of_aggregate)
     }
 
-    /// The columns of its result where it has several that have names: those of OUT parameters.
+    /// Returns the result columns defined by OUT parameters, if the result is a record.
     #[must_use]
     pub fn columns(&self) -> Option<Arc<RowShape>> {
         let outputs: Vec<&Parameter> = self.outputs().collect();
@@ -328,18 +310,17 @@ impl RoutineInfo {
 }
 
 impl CatalogView {
-    /// A routine by its OID.
     #[must_use]
     pub fn routine(&self, oid: u32) -> Option<&Arc<RoutineInfo>> {
         self.routines.get(&oid)
     }
 
-    /// All routines, in no order.
+    /// Returns all routines, in no particular order.
     pub fn routines(&self) -> impl Iterator<Item = &Arc<RoutineInfo>> {
         self.routines.values()
     }
 
-    /// Those of a name in any schema, the oldest first.
+    /// Returns the routines with this name in any schema, oldest first.
     #[must_use]
     pub fn routines_named(&self, name: &str) -> &[Arc<RoutineInfo>] {
         self.routines_by_name.get(name).map_or(&[], Vec::as_slice)

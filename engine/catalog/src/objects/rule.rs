@@ -1,5 +1,5 @@
-//! Rules that users made: what is done along with a change of a relation's rows, or instead of it. Each is a routine of no name that a
-//! call can have.
+//! User-defined rewrite rules, which run actions in addition to or instead of an INSERT, UPDATE or DELETE. Each is stored as a
+//! routine whose name no call can use.
 
 use std::sync::Arc;
 
@@ -9,30 +9,30 @@ use sextant_values::SqlType;
 use crate::stored_expr::{from_stored, to_stored};
 use crate::{CatalogView, Events, Relation, RoutineInfo};
 
-/// What stands before a relation's OID and the name in the name of the routine.
+/// The prefix of a rule's routine name. The relation's OID and the rule's name follow it.
 const RULE: &str = "rule ";
 
-/// A rule.
+/// The definition of a rewrite rule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RuleInfo {
-    /// The table or view.
+    /// The OID of the table or view.
     pub relation: u32,
-    /// INSERT, UPDATE or DELETE.
+    /// The command that the rule applies to: INSERT, UPDATE or DELETE.
     pub event: Events,
-    /// INSTEAD: the change itself is not made.
+    /// Whether the actions replace the original statement (DO INSTEAD).
     pub instead: bool,
-    /// WHERE, as SQL text over `old` and `new`.
+    /// The WHERE condition, as SQL text that may refer to `old` and `new`.
     pub condition: Option<String>,
-    /// What is done, as SQL texts.
+    /// The rule's actions as SQL text.
     pub actions: Vec<String>,
-    /// `O`, `D`, `R` or `A`, as `ev_enabled` has it.
+    /// The enabled state, as its `ev_enabled` letter: `O`, `D`, `R` or `A`.
     pub state: String,
-    /// What `old` and `new` call the columns of the relation, by number; empty for one that is gone.
+    /// The column names that the rule's text uses with `old` and `new`, by position. A dropped column has an empty name.
     pub known: Vec<String>,
 }
 
 impl RuleInfo {
-    /// What `pg_proc` keeps of it, in `prosrc`.
+    /// Serializes the definition as JSON for `pg_proc.prosrc`.
     pub fn stored(&self) -> String {
         let actions: Vec<String> = self.actions.iter().map(|text| to_stored(text)).collect();
         let condition = self.condition.as_deref().map(to_stored);
@@ -49,13 +49,13 @@ impl RuleInfo {
         Some(RuleInfo { relation, event: Events(event), instead, condition, actions, state, known })
     }
 
-    /// What the routine of a rule is called.
+    /// Returns the name of the routine that stores a rule.
     #[must_use]
     pub fn routine_name(relation: u32, name: &str) -> String {
         format!("{RULE}{relation} {name}")
     }
 
-    /// As `ev_type` has it.
+    /// Returns the `ev_type` code of the rule's event.
     #[must_use]
     pub fn letter(&self) -> &'static str {
         match self.event {
@@ -65,7 +65,7 @@ impl RuleInfo {
         }
     }
 
-    /// The columns of the relation that it knows: by its name for them, with their places.
+    /// Returns the relation's columns that the rule can refer to: the name in the rule's text, the position and the type.
     pub fn columns(&self, view: &CatalogView) -> Vec<(String, usize, SqlType)> {
         let columns = match view.relation(self.relation) {
             Some(Relation::Table(table)) => &table.columns[..],
@@ -79,7 +79,7 @@ impl RuleInfo {
 }
 
 impl RoutineInfo {
-    /// The name that a rule's users know.
+    /// Returns the user-visible name of the rule that this routine stores.
     #[must_use]
     pub fn rule_name(&self) -> &str {
         let rest = self.name.strip_prefix(RULE).unwrap_or(&self.name);
@@ -88,17 +88,17 @@ impl RoutineInfo {
 }
 
 impl CatalogView {
-    /// Whether there are any.
+    /// Whether the database has any rewrite rules.
     pub fn has_rules(&self) -> bool {
         !self.rules.is_empty()
     }
 
-    /// The rules of a relation, in the order in which they apply: by name.
+    /// Returns a relation's rules in the order in which they apply, which is by name.
     pub fn rules_on(&self, relation: u32) -> &[Arc<RoutineInfo>] {
         self.rules.get(&relation).map_or(&[], Vec::as_slice)
     }
 
-    /// All of them.
+    /// Returns all rewrite rules.
     pub fn rules(&self) -> impl Iterator<Item = &Arc<RoutineInfo>> {
         self.rules.values().flatten()
     }

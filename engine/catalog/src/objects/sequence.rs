@@ -1,8 +1,8 @@
-//! The values of sequences. They are not transactional: a value is handed out once, whatever becomes of its
-//! transaction. A block is reserved on the volume at a time, so a crash skips at most the rest of a block.
+//! Stores and allocates sequence values. They are not transactional: a value is never reused, even if its transaction rolls back.
+//! Values are reserved on the volume in blocks, so a crash skips at most the rest of a block.
 //!
-//! One tree holds all of a database: key = pg_class.relfilenode (u32 BE), value = the next value that is not reserved (i64 LE), or empty when the
-//! sequence is used up.
+//! One tree holds all sequences of a database: key = pg_class.relfilenode (u32 BE), value = the next unreserved value (i64 LE), or
+//! empty if the sequence is exhausted.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,23 +18,23 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::model::SequenceInfo;
 
-/// Values reserved at a time, as PostgreSQL logs ahead.
+/// The number of values reserved at a time, which is as many as PostgreSQL logs in advance.
 const BLOCK: i64 = 32;
 
-/// Where a sequence stands.
+/// The in-memory state of a sequence.
 #[derive(Debug, Clone, Copy)]
 struct Position {
-    /// The value that comes next; `None` when there is none.
+    /// The next value, or `None` if the sequence is exhausted.
     next: Option<i64>,
-    /// How many values are reserved, from `next` on.
+    /// The number of reserved values that remain, starting with `next`.
     left: i64,
-    /// The value given last, or set as if it were.
+    /// The last value returned by `nextval` or set by `setval`.
     last: Option<i64>,
-    /// Where the block was logged.
+    /// The LSN at which the block's reservation was logged.
     logged: Lsn,
 }
 
-/// See the module.
+/// The current values of all sequences in a database.
 pub struct Sequences {
     pool: Arc<BufferPool>,
     tree: Tree,
@@ -42,7 +42,7 @@ pub struct Sequences {
 }
 
 impl Sequences {
-    /// Those of the database whose values are at `own`, or of the only one.
+    /// Opens the sequence values rooted at page `own`, or those of the volume's only database if `own` is `None`.
     pub async fn open(pool: Arc<BufferPool>, own: Option<PageId>) -> SqlResult<Sequences> {
         if let Some(root) = own {
             return Ok(Sequences { tree: Tree { root }, pool, positions: Mutex::default() });
@@ -62,37 +62,39 @@ impl Sequences {
         Ok(Sequences { pool, tree, positions: Mutex::default() })
     }
 
-    /// The next value of the sequence with this key as it is to be kept, where that is known: some that are reserved are not given yet.
+    /// Returns the encoded next value of the sequence with this key, if it is cached. Unlike the stored value, it does not skip
+    /// reserved but unused values.
     pub(crate) fn left_of(&self, key: &[u8]) -> Option<Vec<u8>> {
         let file = u32::from_be_bytes(key.try_into().ok()?);
         self.positions.lock().get(&file).map(|position| encode(position.next))
     }
 
-    /// Where they are kept.
+    /// Returns the B-tree that stores the values.
     pub fn tree(&self) -> Tree {
         self.tree
     }
 
-    /// On a replica, where the writer moves them: where they stand is read again.
+    /// Discards the cached positions, so that they are read again. A replica needs this, because the writer advances the
+    /// sequences.
     pub fn forget(&self) {
         self.positions.lock().clear();
     }
 
-    /// Makes sure that [`Sequences::take`] has something to give. 2200H when a sequence that does not cycle is at its
-    /// end.
+    /// Reserves a block of values for [`Sequences::take`]. Fails with 2200H if a sequence without CYCLE is exhausted.
     pub async fn refill(&self, sequence: &SequenceInfo) -> SqlResult<()> {
         let mut block = self.reserve(sequence).await?;
         let mut positions = self.positions.lock();
         let ours = positions.entry(sequence.file).or_insert(block);
         if ours.left == 0 {
-            // Two that reserve at once: the second block is skipped if the first is not used up.
+            // If two sessions reserve at once, the second block is skipped unless the first is already used up.
             block.last = ours.last;
             *ours = block;
         }
         Ok(())
     }
 
-    /// `nextval`, if a value is in hand, and what must be durable before it is relied on.
+    /// Returns the next reserved value, if any, and the LSN that must be durable before the value is relied on. This implements
+    /// `nextval`.
     pub fn take(&self, sequence: &SequenceInfo) -> Option<(i64, Lsn)> {
         let mut positions = self.positions.lock();
         let position = positions.get_mut(&sequence.file).filter(|position| position.left > 0)?;
@@ -130,7 +132,7 @@ impl Sequences {
         Ok(Position { next: Some(start), left, last: None, logged })
     }
 
-    /// The value that was given last, and true; before the first one what that will be, and false. `None` while it has to be read:
+    /// Returns the sequence's `last_value` and `is_called`. Returns `None` if they must first be loaded with
     /// [`Sequences::find_position`].
     pub fn position(&self, sequence: &SequenceInfo) -> Option<(i64, bool)> {
         let position = *self.positions.lock().get(&sequence.file)?;
@@ -141,7 +143,7 @@ impl Sequences {
         })
     }
 
-    /// Reads where a sequence stands. What was reserved before the last start of the engine counts as given.
+    /// Loads a sequence's position from its tree. Values reserved before the engine last started count as used.
     pub async fn find_position(&self, sequence: &SequenceInfo) -> SqlResult<()> {
         let key = sequence.file.to_be_bytes();
         let step = || self.tree.lookup(&self.pool, &key, |found| found.map(decode).transpose())?;
@@ -155,13 +157,13 @@ impl Sequences {
         Ok(())
     }
 
-    /// `setval`: the sequence goes on behind a value that counts as given, else with it.
+    /// Implements `setval`. The next value follows `value` if `is_called` is set, and otherwise is `value` itself.
     pub async fn set_value(&self, sequence: &SequenceInfo, value: i64, is_called: bool) -> SqlResult<Lsn> {
         let next = if is_called { following(sequence, value) } else { Some(value) };
         self.put(sequence, next, is_called.then_some(value)).await
     }
 
-    /// The next value of a sequence that has not given any is `next`.
+    /// Resets a sequence to the never-called state, with `next` as its next value.
     pub async fn set(&self, sequence: &SequenceInfo, next: Option<i64>) -> SqlResult<()> {
         self.put(sequence, next, None).await.map(|_| ())
     }
@@ -178,7 +180,7 @@ impl Sequences {
     }
 }
 
-/// The value behind another one; `None` when that was the last, also of a sequence that starts over then.
+/// Returns the value after `value`, or `None` at the sequence's limit, even for a sequence with CYCLE.
 fn following(sequence: &SequenceInfo, value: i64) -> Option<i64> {
     let next = value.checked_add(sequence.increment);
     next.filter(|next| (sequence.min..=sequence.max).contains(next))
@@ -192,7 +194,7 @@ fn first_of_cycle(sequence: &SequenceInfo) -> i64 {
     if sequence.increment > 0 { sequence.min } else { sequence.max }
 }
 
-/// How many values from `start` on are within bounds, up to a block, and the value behind them.
+/// Returns how many values from `start` are within bounds, up to one block, and the value after them.
 fn block_from(sequence: &SequenceInfo, start: i64) -> (i64, Option<i64>) {
     let within = |n: i64| (sequence.min..=sequence.max).contains(&n);
     let mut next = Some(start);
@@ -218,7 +220,7 @@ fn decode(value: &[u8]) -> Result<Option<i64>, Stop> {
     let raw: [u8; 8] = value.try_into().map_err(|_| {
         Stop::Failed(StorageError::Corrupt {
             page: PageId(0),
-            what: "a sequence's value has not eight bytes",
+            what: "a stored sequence value is not eight bytes long",
         })
     })?;
     Ok(Some(i64::from_le_bytes(raw)))

@@ -1,10 +1,12 @@
-//! The types of columns and domains as the catalog keeps them. An engine cannot read a catalog with a type in it that it does not know, and
-//! there are such engines while a cluster is upgraded. So some types are kept as what their values are stored as, with a modifier that this
-//! one never has: the type's own OID.
+//! Encodes column and domain types for storage in the catalog.
+//!
+//! An engine cannot load a catalog that names a type it does not know, and older engines run during a rolling upgrade. Some newer
+//! types are therefore stored as their underlying storage type, with their real OID as a type modifier that the storage type never
+//! has.
 
 use sextant_values::SqlType;
 
-/// Those, and what their values are stored as.
+/// The types that are encoded this way, each with its storage type.
 const MARKED: [(SqlType, SqlType); 5] = [
     (SqlType::PG_LSN, SqlType::INT8),
     (SqlType::XID8, SqlType::INT8),
@@ -13,7 +15,7 @@ const MARKED: [(SqlType, SqlType); 5] = [
     (SqlType::REFCURSOR, SqlType::TEXT),
 ];
 
-/// What is kept for a type.
+/// Returns the type to store in the catalog for `ty`.
 pub(crate) fn to_kept(ty: SqlType) -> SqlType {
     let of = ty.element().unwrap_or(ty).oid;
     let Some((marked, kept)) = MARKED.iter().find(|(marked, _)| marked.oid == of) else { return ty };
@@ -21,7 +23,7 @@ pub(crate) fn to_kept(ty: SqlType) -> SqlType {
     SqlType { typmod: marked.oid as i32, ..kept }
 }
 
-/// The type that is kept so.
+/// Returns the real type for a type stored in the catalog.
 pub fn from_kept(ty: SqlType) -> SqlType {
     let of = ty.element().unwrap_or(ty).oid;
     let is_it = |(marked, kept): &&(SqlType, SqlType)| marked.oid as i32 == ty.typmod && kept.oid == of;

@@ -1,7 +1,7 @@
-//! What ANALYZE learned of a table: how many rows there are, and how the values of each column are spread. Plans are chosen by it.
+//! The planner statistics that ANALYZE collects: a table's row count and the distribution of each column's values.
 //!
-//! It is kept as one text with the table's extended statistics, under a number that no statistics object has, and read when a plan
-//! first asks for it.
+//! They are stored as one text next to the table's extended statistics, under a reserved number, and are parsed when the planner
+//! first needs them.
 
 use std::sync::{Arc, OnceLock};
 
@@ -11,50 +11,50 @@ use sextant_values::{Datum, Formatting, SqlType, decode_text, encode_text};
 use super::comment::{Commented, Place};
 use crate::model::{CatalogView, Relation, TableInfo};
 
-/// The number that it has instead of a statistics object's.
+/// The reserved number used in place of a statistics object's OID.
 const PART: u32 = u32::MAX;
 
-/// What was learned of a table.
+/// The statistics that ANALYZE collected for a table.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TableStatistics {
-    /// Its rows.
+    /// The number of rows.
     pub rows: f64,
-    /// How many row ids had been given out: what was inserted since has later ones.
+    /// The number of row ids allocated at the time of ANALYZE. Rows inserted since have higher ids.
     pub ids: u64,
-    /// When, in microseconds since 2000-01-01 UTC.
+    /// The time of ANALYZE, in microseconds since 2000-01-01 UTC.
     pub at: i64,
-    /// Nobody asked for it.
+    /// Whether the statistics come from an automatic ANALYZE.
     pub by_itself: bool,
-    /// Of its columns, those that something is known of.
+    /// The columns that have statistics.
     pub columns: Vec<ColumnStatistics>,
 }
 
-/// How the values of a column are spread.
+/// The distribution of a column's values.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ColumnStatistics {
-    /// The column, from 0.
+    /// The zero-based column position.
     pub column: usize,
-    /// The type that it had.
+    /// The column's type at the time of ANALYZE.
     pub ty: SqlType,
-    /// The share of rows in which it is NULL.
+    /// The fraction of rows that are NULL.
     pub nulls: f64,
-    /// Bytes of a value on average.
+    /// The average width of a value in bytes.
     pub width: f64,
-    /// How many values there are; below 0, as a share of the rows.
+    /// The number of distinct values or, if negative, their fraction of the rows (`n_distinct`).
     pub distinct: f64,
-    /// How far the order of the values is the order of the rows: from -1 to 1.
+    /// The correlation between value order and physical row order, from -1 to 1.
     pub correlation: f64,
-    /// The most common values with their shares of the rows, the most common first.
+    /// The most common values and their frequencies, most frequent first.
     pub common: Vec<(Datum, f64)>,
-    /// Values with equally many others between them, in order; none of the common ones counts.
+    /// The sorted bounds of an equal-frequency histogram, which excludes the most common values.
     pub histogram: Vec<Datum>,
 }
 
 impl TableStatistics {
-    /// About how many pages of PostgreSQL's size its rows fill.
+    /// Estimates how many PostgreSQL-sized pages the rows would fill.
     #[must_use]
     pub fn pages(&self) -> f64 {
-        /// Of a page, without its header, and of a row's header and pointer.
+        /// The usable bytes of a page, and the bytes of a row's header and line pointer.
         const PAGE: f64 = 8168.0;
         const ROW: f64 = 28.0;
         let width = self.columns.iter().map(|of| of.width * (1.0 - of.nulls)).sum::<f64>();
@@ -63,7 +63,7 @@ impl TableStatistics {
 }
 
 impl ColumnStatistics {
-    /// How many values there are among so many rows.
+    /// Estimates the number of distinct values in a table of `rows` rows.
     #[must_use]
     pub fn values_among(&self, rows: f64) -> f64 {
         let count = if self.distinct < 0.0 { -self.distinct * rows } else { self.distinct };
@@ -71,13 +71,13 @@ impl ColumnStatistics {
     }
 }
 
-/// As it is kept: rows, ids, when, by itself, and columns as [number, type, share of NULL, width, distinct, correlation, common values,
-/// their shares, histogram].
+/// The stored form: rows, ids, time, automatic flag, and each column as [position, type, NULL fraction, width, distinct,
+/// correlation, common values, their frequencies, histogram].
 type KeptTable = (f64, u64, i64, bool, Vec<KeptColumn>);
 
 type KeptColumn = (usize, u32, f32, f32, f64, f32, Vec<String>, Vec<f32>, Vec<String>);
 
-/// The text of a table's statistics, and what it says once somebody has read it.
+/// The stored text of a table's statistics, which is parsed on first use.
 #[derive(Debug)]
 pub struct KeptStatistics {
     text: Arc<str>,
@@ -90,18 +90,18 @@ impl KeptStatistics {
     }
 }
 
-/// Where a table's are kept.
+/// Returns the address under which a table's statistics are stored.
 pub fn place_of(table: u32) -> Commented {
     Commented::Statistics(table, PART)
 }
 
-/// The table whose statistics a place has, if it is one for these.
+/// Returns the table's OID if the key is that of a table's statistics.
 fn table_at(place: Place) -> Option<u32> {
     (place_of(place.1).place() == place).then_some(place.1)
 }
 
 impl TableStatistics {
-    /// What is kept of it.
+    /// Serializes the statistics as JSON for storage.
     pub fn text(&self) -> String {
         let spelled = |value: &Datum, ty: SqlType| {
             let mut out = BytesMut::new();
@@ -117,11 +117,11 @@ impl TableStatistics {
         };
         let columns = self.columns.iter().map(column).collect();
         let kept: KeptTable = (self.rows, self.ids, self.at, self.by_itself, columns);
-        // Numbers and strings always have a text.
+        // Serializing numbers and strings cannot fail.
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
-    /// What a text says. A column that has another type by now is left out.
+    /// Parses stored statistics, skipping columns whose type has changed since.
     fn read(text: &str, table: &TableInfo) -> Option<TableStatistics> {
         let (rows, ids, at, by_itself, columns): KeptTable = serde_json::from_str(text).ok()?;
         let column = |of: KeptColumn| {
@@ -147,21 +147,21 @@ impl TableStatistics {
 }
 
 impl TableInfo {
-    /// What ANALYZE learned of it.
+    /// Returns the table's statistics, if it has been analyzed.
     #[must_use]
     pub fn analyzed(&self) -> Option<&TableStatistics> {
         let kept = self.statistics.as_ref()?;
         kept.read.get_or_init(|| TableStatistics::read(&kept.text, self)).as_ref()
     }
 
-    /// What is known of a column.
+    /// Returns the statistics of a zero-based column, if they match its current type.
     #[must_use]
     pub fn column_statistics(&self, column: usize) -> Option<&ColumnStatistics> {
         let ty = self.columns.get(column)?.ty;
         self.analyzed()?.columns.iter().find(|of| of.column == column && of.ty.oid == ty.oid)
     }
 
-    /// About how many rows it has now.
+    /// Estimates the table's current number of rows.
     #[must_use]
     pub fn rows_about(&self) -> f64 {
         let ids = self.store.rows_known();
@@ -170,14 +170,14 @@ impl TableInfo {
             // Nothing was inserted since the engine started.
             Some(then) if ids == 0 => then.rows,
             Some(then) if ids >= then.ids => then.rows + (ids - then.ids) as f64,
-            // It was emptied since.
+            // The table was emptied after ANALYZE.
             Some(then) => then.rows.min(ids as f64),
         }
     }
 }
 
 impl CatalogView {
-    /// A table's statistics are these now.
+    /// Updates a table's cached statistics, if `place` is the key of a table's statistics.
     pub(crate) fn put_statistics(&mut self, place: Place, text: Option<&Arc<str>>) {
         let Some(oid) = table_at(place) else { return };
         if let Some(Relation::Table(table)) = self.relation_mut(oid) {

@@ -1,74 +1,66 @@
-//! Triggers.
+//! Trigger definitions.
 
 use std::sync::Arc;
 
 use crate::{CatalogView, ConstraintTiming};
 
-/// A function that is called when rows change.
+/// The definition of a trigger on a table or view.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TriggerInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its name, the only one among the relation's triggers.
+    /// The name, which is unique among the relation's triggers.
     pub name: String,
-    /// The table or view.
+    /// The OID of the table or view.
     pub relation: u32,
-    /// The function.
+    /// The OID of the trigger function.
     pub routine: u32,
-    /// When it fires.
+    /// Whether the trigger fires BEFORE, AFTER or INSTEAD OF the event.
     pub time: Firing,
-    /// FOR EACH ROW.
+    /// Whether the trigger is FOR EACH ROW.
     pub each_row: bool,
-    /// What it fires for.
+    /// The commands that fire the trigger.
     pub events: Events,
-    /// UPDATE OF these columns, from 0; of any when empty.
+    /// The zero-based columns of UPDATE OF. An empty list means any column.
     pub columns: Vec<usize>,
-    /// What the function is told.
+    /// The arguments passed to the trigger function.
     pub args: Vec<String>,
-    /// WHEN, as SQL text.
+    /// The WHEN condition as SQL text.
     pub condition: Option<String>,
-    /// REFERENCING OLD TABLE AS, NEW TABLE AS.
+    /// The name of the transition table in REFERENCING OLD TABLE AS.
     pub old_table: Option<String>,
-    /// See `old_table`.
+    /// The name of the transition table in REFERENCING NEW TABLE AS.
     pub new_table: Option<String>,
-    /// CREATE CONSTRAINT TRIGGER: whether it is DEFERRABLE, and INITIALLY DEFERRED.
+    /// For a constraint trigger, whether it is DEFERRABLE and whether it is INITIALLY DEFERRED.
     pub constraint: Option<(bool, bool)>,
-    /// `O`, `D`, `R` or `A`, as `tgenabled` has it.
+    /// The enabled state, as its `tgenabled` letter: `O`, `D`, `R` or `A`.
     pub state: String,
 }
 
-/// When a trigger fires.
+/// The time at which a trigger fires, relative to its event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Firing {
-    /// BEFORE.
     Before,
-    /// AFTER.
     After,
-    /// INSTEAD OF.
     Instead,
 }
 
-/// INSERT, DELETE, UPDATE and TRUNCATE, in the bits of `tgtype`.
+/// A set of INSERT, DELETE, UPDATE and TRUNCATE events, using the bits of `tgtype`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Events(pub i16);
 
 impl Events {
-    /// INSERT.
     pub const INSERT: Events = Events(4);
-    /// DELETE.
     pub const DELETE: Events = Events(8);
-    /// UPDATE.
     pub const UPDATE: Events = Events(16);
-    /// TRUNCATE.
     pub const TRUNCATE: Events = Events(32);
 
-    /// Whether one is among them.
+    /// Whether the set contains the event `one`.
     #[must_use]
     pub fn has(self, one: Events) -> bool {
         self.0 & one.0 != 0
     }
 
-    /// Its name, of one.
+    /// Returns the SQL keyword of a single event.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -85,7 +77,7 @@ const BEFORE: i16 = 2;
 const INSTEAD: i16 = 64;
 
 impl TriggerInfo {
-    /// As `tgtype` has it.
+    /// Returns the `tgtype` bits.
     #[must_use]
     pub fn kind(&self) -> i16 {
         let time = match self.time {
@@ -105,7 +97,7 @@ impl TriggerInfo {
         (time, kind & ROW != 0, Events(kind & (4 | 8 | 16 | 32)))
     }
 
-    /// When it fires: one that is no constraint does so at the end of the statement.
+    /// Returns whether the trigger can be deferred. A trigger that is not a constraint trigger fires at the end of the statement.
     #[must_use]
     pub fn timing(&self) -> ConstraintTiming {
         let (deferrable, deferred) = self.constraint.unwrap_or_default();
@@ -114,18 +106,17 @@ impl TriggerInfo {
 }
 
 impl CatalogView {
-    /// The triggers of a relation, in the order in which they fire: by name.
+    /// Returns a relation's triggers in firing order, which is by name.
     #[must_use]
     pub fn triggers_on(&self, relation: u32) -> &[Arc<TriggerInfo>] {
         self.triggers.get(&relation).map_or(&[], Vec::as_slice)
     }
 
-    /// All triggers.
     pub fn triggers(&self) -> impl Iterator<Item = &Arc<TriggerInfo>> {
         self.triggers.values().flatten()
     }
 
-    /// Whether there are any.
+    /// Whether the database has any triggers.
     #[must_use]
     pub fn has_triggers(&self) -> bool {
         !self.triggers.is_empty()

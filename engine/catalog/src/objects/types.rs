@@ -1,4 +1,4 @@
-//! Types that users made.
+//! User-defined types: enums, domains and composite types.
 
 use std::sync::Arc;
 
@@ -9,33 +9,28 @@ use super::domain::DomainInfo;
 use crate::model::{CatalogView, ColumnInfo};
 use crate::quoted;
 
-/// A type that a user made.
+/// The definition of a user-defined type.
 #[derive(Debug, Clone)]
 pub struct TypeInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its schema's name.
+    /// The name of the schema.
     pub schema: String,
-    /// Its name.
     pub name: String,
-    /// What it is.
     pub kind: TypeKind,
 }
 
-/// What a type is.
+/// The kind of a user-defined type, with its definition.
 #[derive(Debug, Clone)]
 pub enum TypeKind {
-    /// CREATE TYPE AS ENUM.
     Enum(Arc<EnumType>),
-    /// CREATE DOMAIN.
     Domain(Arc<DomainInfo>),
-    /// CREATE TYPE AS (...).
+    /// A composite type and its fields.
     Composite(Arc<[ColumnInfo]>),
 }
 
-/// Whether it is, or has in it, rows of a relation whose fields are not known yet.
+/// Whether a column's type is or contains a relation's row type whose fields are not resolved yet.
 pub(crate) fn lacks_fields(column: &ColumnInfo) -> bool {
     match &column.declared {
         None => !column.dropped && column.ty.element().unwrap_or(column.ty).is_composite(),
@@ -47,7 +42,7 @@ pub(crate) fn lacks_fields(column: &ColumnInfo) -> bool {
 }
 
 impl CatalogView {
-    /// The type of a relation's rows, as if a user had made it.
+    /// Returns a relation's row type, described as a composite type.
     pub fn row_type(&self, relation: u32) -> Option<Arc<TypeInfo>> {
         let of = self.relation(relation).filter(|of| of.has_rows())?;
         let (namespace, name) = of.name();
@@ -61,7 +56,7 @@ impl CatalogView {
         }))
     }
 
-    /// A column with the fields of all rows that are in it.
+    /// Returns the column with the fields of all its row types resolved.
     pub(crate) fn with_fields(&self, column: ColumnInfo) -> ColumnInfo {
         if !lacks_fields(&column) {
             return column;
@@ -82,14 +77,14 @@ impl CatalogView {
 }
 
 impl TypeInfo {
-    /// Whether a type is that of arrays of it.
+    /// Whether `ty` is an array of this type.
     #[must_use]
     pub fn is_element_of(&self, ty: SqlType) -> bool {
         let own = self.value_type().oid;
         own != ty.oid && ty.element().is_some_and(|element| element.oid == own)
     }
 
-    /// The enum type that its values are of.
+    /// Returns the enum type of the values, looking through domains.
     #[must_use]
     pub fn enum_type(&self) -> Option<&Arc<EnumType>> {
         match &self.kind {
@@ -99,7 +94,7 @@ impl TypeInfo {
         }
     }
 
-    /// The fields of its values, if these are rows.
+    /// Returns the fields of a composite type, looking through domains.
     #[must_use]
     pub fn row_shape(&self) -> Option<Arc<RowShape>> {
         match &self.kind {
@@ -112,7 +107,7 @@ impl TypeInfo {
         }
     }
 
-    /// Adds what it takes to read its values: itself, and the types of its fields.
+    /// Collects the enum and row types needed to decode this type's values, including those of its fields.
     pub fn collect(&self, enums: &mut Vec<Arc<EnumType>>, rows: &mut Vec<Arc<RowShape>>) {
         enums.extend(self.enum_type().cloned());
         rows.extend(self.row_shape());
@@ -130,7 +125,7 @@ impl TypeInfo {
         }
     }
 
-    /// Whether it is a type, is over it, or has fields of it.
+    /// Whether this is the type `oid`, a domain over it, or a composite type with a field that uses it.
     #[must_use]
     pub fn uses(&self, oid: u32) -> bool {
         self.is_over(oid)
@@ -142,7 +137,7 @@ impl TypeInfo {
             }
     }
 
-    /// What it is, if it is a domain.
+    /// Returns the domain definition, if the type is a domain.
     #[must_use]
     pub fn domain(&self) -> Option<&Arc<DomainInfo>> {
         match &self.kind {
@@ -151,14 +146,14 @@ impl TypeInfo {
         }
     }
 
-    /// Whether it is a type, or a domain over it.
+    /// Whether this is the type `oid` or a domain over it.
     #[must_use]
     pub fn is_over(&self, oid: u32) -> bool {
         let below = || self.domain()?.below.as_ref();
         self.oid == oid || below().is_some_and(|below| below.is_over(oid))
     }
 
-    /// The same over the type below as `now` has it.
+    /// Returns a copy in which a domain's base type is replaced by the definition that `now` returns.
     pub fn current(&self, now: &dyn Fn(u32) -> Option<Arc<TypeInfo>>) -> TypeInfo {
         let mut info = self.clone();
         if let TypeKind::Domain(domain) = &mut info.kind
@@ -169,19 +164,19 @@ impl TypeInfo {
         info
     }
 
-    /// The type of its values.
+    /// Returns the type of the values, which is the base type for a domain.
     #[must_use]
     pub fn value_type(&self) -> SqlType {
         match &self.kind {
             TypeKind::Enum(of) => SqlType::of(of.oid()),
             TypeKind::Domain(domain) => domain.base,
-            // That of a relation's rows has the OID of its values.
+            // A relation's row type already has the OID of its values.
             TypeKind::Composite(_) if self.oid >= ROW_OF => SqlType::of(self.oid),
             TypeKind::Composite(_) => SqlType::of(self.oid + ROW_OF),
         }
     }
 
-    /// As messages spell it: with its schema, unless that is where names are looked for by default.
+    /// Formats a type name for messages, schema-qualified unless the schema is public.
     #[must_use]
     pub fn spelled(schema: &str, name: &str) -> String {
         match schema {
@@ -190,7 +185,7 @@ impl TypeInfo {
         }
     }
 
-    /// The same in another place, or with another name.
+    /// Returns a copy of the type with another schema or name.
     #[must_use]
     pub fn moved(&self, (namespace, schema): (u32, &str), name: &str) -> TypeInfo {
         let kind = match &self.kind {
@@ -203,7 +198,7 @@ impl TypeInfo {
         TypeInfo { oid: self.oid, namespace, schema: schema.to_owned(), name: name.to_owned(), kind }
     }
 
-    /// The same once the transaction that changed it has committed.
+    /// Returns the type as it is after the transaction that changed it has committed.
     #[must_use]
     pub fn settled(&self) -> TypeInfo {
         let kind = match &self.kind {

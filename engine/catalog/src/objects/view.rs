@@ -1,7 +1,7 @@
-//! Views: the text of their queries, and what each name in it meant when they were made.
+//! View definitions: the query text, and the object that each name in it resolved to at creation.
 //!
-//! What must hold: a name of the text is never looked up again along a search path, and a column is known by the name that it had
-//! then; so tables, views and their columns may be renamed, and columns added, without a view noticing.
+//! Invariant: names in the text are never resolved through a search path again, and columns are matched by the names that they had
+//! at creation. Renaming tables, views or columns, or adding columns, therefore does not affect a view.
 
 use std::sync::Arc;
 
@@ -11,36 +11,34 @@ use sextant_values::{SqlError, SqlResult};
 use crate::model::{ColumnInfo, TableInfo};
 use crate::{identifiers, quoted, stored_expr};
 
-/// A view.
+/// The definition of a view.
 #[derive(Debug, Clone)]
 pub struct ViewInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its schema.
+    /// The OID of the schema.
     pub namespace: u32,
-    /// Its schema's name.
+    /// The name of the schema.
     pub schema: String,
-    /// Its name.
     pub name: String,
-    /// Its columns; column n has attnum n + 1.
+    /// The columns, where column `n` has attnum `n + 1`.
     pub columns: Vec<ColumnInfo>,
-    /// What it shows.
+    /// The view's query.
     pub definition: Arc<ViewDefinition>,
-    /// As WITH has them: `security_barrier=true`, `check_option=local`.
+    /// The options of the WITH clause, such as `security_barrier=true` or `check_option=local`.
     pub options: Vec<String>,
 }
 
-/// What makes a table a materialized view.
+/// The additional state of a table that is a materialized view.
 #[derive(Debug, Clone)]
 pub struct Materialized {
-    /// What its rows are made of.
+    /// The query that produces the rows.
     pub definition: Arc<ViewDefinition>,
-    /// False until they are: nobody may read it.
+    /// Whether the rows have been computed. Until then, the materialized view cannot be read.
     pub populated: bool,
 }
 
 impl TableInfo {
-    /// A materialized view as the plain view that has its query.
+    /// Returns a plain view with the same query as this materialized view.
     pub fn as_view(&self) -> Option<Arc<ViewInfo>> {
         Some(Arc::new(ViewInfo {
             oid: self.oid,
@@ -55,19 +53,20 @@ impl TableInfo {
 }
 
 impl ViewInfo {
-    /// WITH CHECK OPTION: `local` or `cascaded`.
+    /// Returns the WITH CHECK OPTION level: `local` or `cascaded`.
     #[must_use]
     pub fn check_option(&self) -> Option<&str> {
         self.options.iter().find_map(|option| option.strip_prefix("check_option="))
     }
 
-    /// `security_invoker`: what it shows is read with the rights of who reads it, not of its owner.
+    /// Whether `security_invoker` is set, so that base relations are read with the querying role's privileges instead of the
+    /// owner's.
     #[must_use]
     pub fn is_invoker(&self) -> bool {
         self.is_on("security_invoker=")
     }
 
-    /// `security_barrier`: nothing that could tell of a row is asked of those that it does not show.
+    /// Whether `security_barrier` is set, so that conditions that could leak data are not evaluated on rows that the view hides.
     #[must_use]
     pub fn is_barrier(&self) -> bool {
         self.is_on("security_barrier=")
@@ -78,59 +77,59 @@ impl ViewInfo {
         value.is_some_and(|value| matches!(value.to_ascii_lowercase().as_str(), "true" | "on" | "yes" | "1"))
     }
 
-    /// Whether it looks at a relation or at a column of it (from 0), or uses a type.
+    /// Whether the view depends on the relation or type `oid`, or on the given zero-based column of that relation.
     #[must_use]
     pub fn depends_on(&self, oid: u32, column: Option<usize>) -> bool {
         self.definition.looks_at(oid, column) || self.columns.iter().any(|c| c.ty.oid == oid)
     }
 }
 
-/// What a name in a view's text means.
+/// The object that a name in a view's query resolved to when the view was created.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Meant {
-    /// As it is written there, with its schema if that is written too.
+    /// The name as written in the query, including the schema if it was specified.
     pub written: String,
-    /// The relation, or the type.
+    /// The OID of the relation or type.
     pub oid: u32,
-    /// The names that its columns had, by number from 0; empty for one that is not there any more.
+    /// The relation's column names at creation, by position. A dropped column has an empty name.
     pub columns: Vec<String>,
-    /// The columns that the view looks at, from 0.
+    /// The zero-based columns that the view uses.
     pub used: Vec<usize>,
 }
 
-/// A view's query.
+/// A view's query and its resolved names.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ViewDefinition {
     text: String,
-    /// Or why it cannot be read: then only those who use the view get an error.
+    /// The parsed query, or the parse error. Only statements that use the view report that error.
     query: SqlResult<ast::Query>,
     meant: Vec<Meant>,
 }
 
-/// A [`Meant`] as the catalog keeps it.
+/// The stored form of a [`Meant`].
 type Stored = (String, u32, Vec<String>, Vec<usize>);
 
 impl ViewDefinition {
-    /// Of a query, without its places.
+    /// Creates a definition from a parsed query, discarding its source positions.
     pub fn new(query: &ast::Query, meant: Vec<Meant>) -> SqlResult<ViewDefinition> {
         let text = query.to_string();
         let again = stored_expr::query(&text)?;
         if again != *query {
-            return Err(SqlError::internal("a view's query would be read as another one"));
+            return Err(SqlError::internal("the text of a view's query does not parse back to the same query"));
         }
         Ok(ViewDefinition { text, query: Ok(again), meant })
     }
 
-    /// As `pg_rewrite.ev_action` has it.
+    /// Serializes the definition for `pg_rewrite.ev_action`.
     pub fn stored(&self) -> String {
         let one = |m: &Meant| (m.written.clone(), m.oid, m.columns.clone(), m.used.clone());
         let meant: Vec<Stored> = self.meant.iter().map(one).collect();
-        // What cannot be read stays as it is.
+        // A query that could not be parsed is written back unchanged.
         let text = if self.query.is_ok() { stored_expr::to_stored(&self.text) } else { self.text.clone() };
         serde_json::json!([text, meant]).to_string()
     }
 
-    /// What [`ViewDefinition::stored`] wrote. If that cannot be read, [`ViewDefinition::query`] gives the error.
+    /// Parses the output of [`ViewDefinition::stored`]. If that fails, [`ViewDefinition::query`] returns the error.
     pub fn read(stored: &str) -> ViewDefinition {
         let (stored, meant): (String, Vec<Stored>) = match serde_json::from_str(stored) {
             Ok(parts) => parts,
@@ -139,8 +138,8 @@ impl ViewDefinition {
                 return ViewDefinition { text: stored.to_owned(), query, meant: Vec::new() };
             }
         };
-        // Which names are in quotes depends on the keywords of the time. They once were as long as they were written.
-        // A routine has no columns, and `()` behind its name, which earlier versions took into the quotes.
+        // Normalize the stored names: their quoting depended on the keywords of that version, and older versions did not truncate
+        // them. A routine has no columns and `()` after its name, which earlier versions put inside the quotes.
         let requoted = |written: String, has_columns: bool| match identifiers::split(&written) {
             Some(mut parts) => {
                 let routine = parts.last().and_then(|name| name.strip_suffix("()")).filter(|_| !has_columns);
@@ -164,27 +163,27 @@ impl ViewDefinition {
         ViewDefinition { text, query, meant: meant.into_iter().map(one).collect() }
     }
 
-    /// The query as text, with the names of its time.
+    /// Returns the query text, with the object names as they were at creation.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// The query.
+    /// Returns the parsed query.
     ///
     /// # Errors
-    /// The catalog's text of it cannot be read.
+    /// The stored text cannot be parsed.
     pub fn query(&self) -> SqlResult<&ast::Query> {
         self.query.as_ref().map_err(Clone::clone)
     }
 
-    /// What it depends on.
+    /// Returns the objects that the query depends on.
     #[must_use]
     pub fn meant(&self) -> &[Meant] {
         &self.meant
     }
 
-    /// Whether it looks at a relation, or at a column of it (from 0).
+    /// Whether the query depends on the relation `oid`, or on the given zero-based column of it.
     #[must_use]
     pub fn looks_at(&self, oid: u32, column: Option<usize>) -> bool {
         let concerns = |m: &Meant| m.oid == oid && column.is_none_or(|n| m.used.contains(&n));

@@ -1,7 +1,8 @@
-//! The stored form of a partition's bound: JSON in `pg_inherits.inhbound`, with each value as its bytes in hexadecimal digits.
+//! The stored form of a partition bound: JSON in `pg_inherits.inhbound`, with each value's bytes in hexadecimal.
 //!
-//! Values of a fixed-width type stand in the list `fixed`, and an empty string holds their place. Releases up to 0.2.0 wrote only the
-//! empty string, so such bounds are lost; and they cannot open a catalog that has other bytes there.
+//! Values of fixed-width types are stored in the separate list `fixed`, with an empty string as their placeholder. Releases up to
+//! 0.2.0 wrote only the empty string, so those bounds are lost. They also cannot open a catalog that has anything else in that
+//! position.
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ pub struct UnreadableBound {
 }
 
 impl PartitionBound {
-    /// The placeholder for a stored bound that could not be read. It is written back unchanged.
+    /// Creates the placeholder for a stored bound that could not be read. It is written back unchanged.
     pub(crate) fn unreadable(stored: String) -> PartitionBound {
         PartitionBound::Unreadable(Arc::new(UnreadableBound { stored }))
     }

@@ -1,21 +1,21 @@
-//! The hash of a row's keys, as PostgreSQL computes it: so rows that were dumped from a partition there belong to the same one here.
-//! Of types whose hash looks into the value (numeric, floating point) it is that of the index's key.
+//! Hashes partition keys as PostgreSQL does, so that rows dumped from a PostgreSQL hash partition belong to the same partition
+//! here. Types whose PostgreSQL hash depends on the value's internals (numeric, floating point) hash their index key instead.
 
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, key, trim_blanks};
 
 use crate::objects::index::IndexColumn;
 
-/// HASH_PARTITION_SEED.
+/// PostgreSQL's HASH_PARTITION_SEED.
 const SEED: u64 = 0x7A5B_2236_7996_DCFD;
 
-/// Of all keys; NULL counts for nothing.
+/// Returns the combined hash of a row's partition key values, ignoring NULLs.
 pub(crate) fn hash_row(values: &[Datum], keys: &[IndexColumn]) -> u64 {
     let known = values.iter().zip(keys).filter(|(value, _)| !value.is_null());
     known.fold(0, |sum, (value, key)| combine(sum, hash(value, key)))
 }
 
-/// hash_combine64().
+/// Combines two hashes like PostgreSQL's hash_combine64().
 fn combine(a: u64, b: u64) -> u64 {
     a ^ b.wrapping_add(0x49a0_f4dd_15e5_a8e3).wrapping_add(a << 54).wrapping_add(a >> 7)
 }
@@ -28,7 +28,7 @@ fn hash(value: &Datum, of: &IndexColumn) -> u64 {
         Datum::Oid(n) => hash_number(*n),
         Datum::Enum(label) => hash_number(label.oid),
         Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) => hash_number(folded(*n)),
-        // Texts that the collation takes for equal must have the same hash.
+        // Strings that are equal under the collation must have the same hash.
         Datum::Text(_) if !of.ty.text_order().is_deterministic() => hash_key(value, of),
         Datum::Text(text) if of.ty.oid == sextant_values::oids::BPCHAR => {
             hash_bytes(trim_blanks(text).as_bytes())
@@ -42,14 +42,14 @@ fn hash(value: &Datum, of: &IndexColumn) -> u64 {
     }
 }
 
-/// The hash of a value's index key.
+/// Hashes the index key encoding of a value.
 fn hash_key(value: &Datum, of: &IndexColumn) -> u64 {
     let mut bytes = Vec::new();
     key::encode(value, of.ty, KeyOrder::default(), &mut bytes);
     hash_bytes(&bytes)
 }
 
-/// Bob Jenkins' lookup3, as hash_bytes_uint32_extended() has it.
+/// The state of Bob Jenkins' lookup3 hash, as in PostgreSQL's hash_bytes_uint32_extended().
 struct Mixer([u32; 3]);
 
 impl Mixer {
@@ -98,7 +98,7 @@ impl Mixer {
     }
 }
 
-/// The 32 bits of an integer that are hashed: itself, where it has no more.
+/// Folds a 64-bit integer into the 32 bits that are hashed. A value that fits in 32 bits is unchanged.
 pub fn folded(n: i64) -> u32 {
     let (low, high) = (n as u32, (n >> 32) as u32);
     low ^ if n >= 0 { high } else { !high }
@@ -114,7 +114,7 @@ fn hash_bytes(bytes: &[u8]) -> u64 {
     hash_seeded(bytes, SEED)
 }
 
-/// hash_bytes_extended(); with seed 0 its lower half is hash_bytes().
+/// Hashes bytes like PostgreSQL's hash_bytes_extended(). With seed 0, the lower half equals hash_bytes().
 pub fn hash_seeded(bytes: &[u8], seed: u64) -> u64 {
     let mut mixer = Mixer::new(bytes.len(), seed);
     let mut rest = bytes.chunks_exact(12);
@@ -125,7 +125,7 @@ pub fn hash_seeded(bytes: &[u8], seed: u64) -> u64 {
     }
     let rest = rest.remainder();
     let part = |from: usize, to: usize| word(&rest[from.min(rest.len())..to.min(rest.len())]);
-    // The lowest byte of the last word is that of the length.
+    // The lowest byte of the last word is reserved for the length.
     mixer.add([part(0, 4), part(4, 8), part(8, 12) << 8]);
     mixer.end()
 }
@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     fn hashes_are_those_of_postgresql() {
-        // hashint4extended(1, 8816678312871386365) and its kin.
+        // The expected values come from hashint4extended(1, 8816678312871386365) and related functions.
         assert_eq!(hash_number(1) as i64, 5_968_994_663_651_403_477);
         assert_eq!(hash_bytes(b"hello") as i64, -2_635_279_551_741_001_039);
         assert_eq!(hash_bytes(b"hello world, how are you") as i64, -5_693_038_418_912_497_156);

@@ -1,4 +1,5 @@
-//! Partitions and what they are partitions of, as a tree: of tables, and of their indexes, which go together by being alike.
+//! Navigates the partition hierarchy of tables and of their indexes. A partition's index belongs to a parent index if their
+//! definitions match.
 
 use std::sync::Arc;
 
@@ -8,7 +9,7 @@ use crate::model::{CatalogView, ForeignKeyInfo, Relation, TableInfo};
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::stored_expr::{Renaming, rename};
 
-/// Whether an index of a partition is what an index of its table asks for.
+/// Whether a partition's index matches the definition of an index on its parent table.
 pub fn is_index_like(
     (table, own): (&TableInfo, &IndexInfo),
     (parent, index): (&TableInfo, &IndexInfo),
@@ -36,12 +37,12 @@ pub fn is_index_like(
 }
 
 impl TableInfo {
-    /// The valid index that a partition has for an index of a table above it.
+    /// Returns the partition's valid index that matches `index` on its ancestor `above`.
     pub fn index_for(&self, above: &TableInfo, index: &IndexInfo) -> Option<&Arc<IndexInfo>> {
         self.indexes.iter().find(|own| own.valid && is_index_like((self, own), (above, index)))
     }
 
-    /// The foreign key that a partition has from its table. Earlier versions gave it a name of its own.
+    /// Returns the partition's copy of a foreign key of its parent. Earlier versions gave the copy a different name.
     pub fn key_from(&self, above: &TableInfo, key: &ForeignKeyInfo) -> Option<&Arc<ForeignKeyInfo>> {
         let has_same_columns = |own: &ForeignKeyInfo| {
             let pairs = own.columns.iter().zip(&key.columns);
@@ -59,7 +60,7 @@ impl TableInfo {
 }
 
 impl CatalogView {
-    /// The relation that a partition, or an index of one, is a part of.
+    /// Returns the parent of a partition or of a partition's index.
     pub fn parent_of(&self, relation: u32) -> Option<u32> {
         match self.relation(relation)? {
             Relation::Table(table) => table.partition_of.as_ref().map(|of| of.parent),
@@ -73,7 +74,7 @@ impl CatalogView {
         }
     }
 
-    /// The foreign key of a partition's table that one of the partition's own comes from.
+    /// Returns the OID of the parent table's foreign key from which a partition's foreign key was copied.
     pub fn key_above(&self, table: u32, key: u32) -> Option<u32> {
         let table = self.table(table)?;
         let parent = self.table(table.partition_of.as_ref()?.parent)?;
@@ -82,7 +83,7 @@ impl CatalogView {
         parent.foreign_keys.iter().find(gives).map(|above| above.oid)
     }
 
-    /// The index of its table's parent that would be without a part if this one went.
+    /// Returns the parent table's index that would be left without a matching index on this partition if `own` were dropped.
     pub fn needs_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
         let table = self.table(own.table).filter(|_| own.valid)?;
         let parent = self.table(table.partition_of.as_ref()?.parent)?;
@@ -99,7 +100,7 @@ impl CatalogView {
         (like.count() <= above.len()).then_some(first)
     }
 
-    /// The parts of a partitioned table or of one of its indexes.
+    /// Returns the OIDs of the direct partitions of a partitioned table or index.
     pub fn children_of(&self, relation: u32) -> Vec<u32> {
         match self.relation(relation) {
             Some(Relation::Table(table)) => self.parts_of(table.oid).iter().map(|part| part.oid).collect(),
@@ -112,7 +113,7 @@ impl CatalogView {
         }
     }
 
-    /// Whether a relation is divided, or an index of a divided table.
+    /// Whether a relation is a partitioned table or an index on one.
     pub fn is_divided(&self, relation: u32) -> bool {
         match self.relation(relation) {
             Some(Relation::Table(table)) => table.partitioning.is_some(),
@@ -123,7 +124,7 @@ impl CatalogView {
         }
     }
 
-    /// A relation and what it is a part of, from it up; nothing when it is in no such tree.
+    /// Returns a relation and its partition ancestors, from the bottom up. The result is empty outside a partition hierarchy.
     pub fn line_of(&self, relation: u32) -> Vec<u32> {
         if !self.is_divided(relation) && self.parent_of(relation).is_none() {
             return Vec::new();
@@ -131,7 +132,7 @@ impl CatalogView {
         std::iter::successors(Some(relation), |one| self.parent_of(*one)).collect()
     }
 
-    /// A relation and its parts, those of one level after the other; nothing when it is in no such tree.
+    /// Returns a relation and all its partitions, level by level. The result is empty outside a partition hierarchy.
     pub fn tree_of(&self, relation: u32) -> Vec<PartitionMember> {
         let mut members = Vec::new();
         let mut level = match self.line_of(relation).is_empty() {

@@ -1,7 +1,7 @@
-//! Tables that inherit others: rows of theirs are rows of these, too.
+//! Table inheritance, in which the rows of child tables also count as rows of their parents.
 //!
-//! A table with heirs is read and changed as a partitioned one is, but that it is one of its own parts, and that rows stay where they
-//! are. `pg_inherits` has a row for each parent; without a bound, which partitions have.
+//! A table with child tables is read and modified like a partitioned table, except that it also holds rows itself and rows never
+//! move between tables. `pg_inherits` has one row per parent, without the bound that a partition's row has.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -15,19 +15,19 @@ use crate::Catalog;
 use crate::model::{CatalogView, TableInfo};
 
 impl CatalogView {
-    /// The tables that inherit a table directly, the oldest first.
+    /// Returns the direct child tables of a table, oldest first.
     pub fn heirs_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
         self.heirs.get(&table).into_iter().flatten().filter_map(|oid| self.table(*oid)).cloned().collect()
     }
 
-    /// The tables whose columns follow those of a table: its partitions, or its heirs.
+    /// Returns the direct partitions and child tables of a table, which inherit its columns.
     pub fn followers_of(&self, table: u32) -> Vec<Arc<TableInfo>> {
         let mut followers = self.parts_of(table);
         followers.extend(self.heirs_of(table));
         followers
     }
 
-    /// A table, then its partitions or heirs at every level, each once, parents first.
+    /// Returns a table and all its partitions or child tables at every level, each once, parents first.
     pub fn with_descendants(&self, table: u32) -> Vec<u32> {
         let (mut all, mut seen) = (vec![table], HashSet::from([table]));
         let mut next = 0;
@@ -38,37 +38,37 @@ impl CatalogView {
         all
     }
 
-    /// The tables that a table has columns of.
+    /// Returns the tables from which a table inherits columns, as a partition or as a child table.
     pub fn parents_of(&self, table: &TableInfo) -> Vec<Arc<TableInfo>> {
         let of = table.partition_of.iter().map(|of| of.parent);
         of.chain(table.inherits.iter().copied()).filter_map(|oid| self.table(oid)).cloned().collect()
     }
 
-    /// Whether a column is one of a table that this one inherits, or is a partition of.
+    /// Whether a table inherits the named column from a parent, as a partition or as a child table.
     pub fn is_inherited(&self, table: &TableInfo, column: &str) -> bool {
         self.parents_of(table).iter().any(|parent| parent.column(column).is_some())
     }
 
-    /// Whether a table has defined a column itself, whatever it inherits.
+    /// Whether a table defines the named column locally, whether or not it also inherits it.
     pub fn is_own_column(&self, table: &TableInfo, name: &str) -> bool {
         let is_merged = table.column(name).is_some_and(|n| table.columns[n].merged);
         is_merged && table.partition_of.is_none() || !self.is_inherited(table, name)
     }
 
-    /// From how many parents a table has a condition.
+    /// Returns the number of parents from which a table inherits the named CHECK constraint.
     pub fn parents_with_check(&self, table: &TableInfo, name: &str) -> usize {
         let gives =
             |parent: &&Arc<TableInfo>| parent.checks.iter().any(|check| check.name == name && !check.alone);
         self.parents_of(table).iter().filter(gives).count()
     }
 
-    /// Whether a table has defined a condition itself, whatever it inherits.
+    /// Whether a table defines the named CHECK constraint locally, whether or not it also inherits it.
     pub fn is_own_check(&self, table: &TableInfo, name: &str) -> bool {
         let is_merged = table.checks.iter().any(|check| check.name == name && check.merged);
         is_merged && table.partition_of.is_none() || self.parents_with_check(table, name) == 0
     }
 
-    /// A table with those that its rows lie in, if there are others than itself.
+    /// Returns the partitions or child tables that hold a table's rows, or `None` if only the table itself does.
     pub fn spread(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
         if table.partitioning.is_some() {
             return self.partitions(table);
@@ -106,7 +106,7 @@ impl CatalogView {
 }
 
 impl Catalog {
-    /// Before the first table that inherits, builds that know none are shut out.
+    /// Raises the volume format to exclude builds without table inheritance. Call it before creating the first child table.
     pub async fn allow_heirs(&self) -> SqlResult<()> {
         let raised = space::raise_format(self.system.pool(), space::WITH_WORDS).await;
         Ok(raised.map_err(TxnError::from)?)

@@ -1,4 +1,4 @@
-//! Partitioned tables: how they are divided, and which partition a row belongs to.
+//! Partitioned tables: partition keys, bounds, and the routing of rows to partitions.
 
 pub(crate) mod bound;
 pub(crate) mod hash;
@@ -17,65 +17,61 @@ use super::broken::Definition;
 use super::model::{CatalogView, TableInfo};
 use crate::objects::index::IndexColumn;
 
-/// PARTITION BY.
+/// The partitioning strategy in PARTITION BY.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Strategy {
-    /// By ranges of one or several keys.
+    /// Partitions by ranges of one or more keys.
     Range,
-    /// By the values of one key.
+    /// Partitions by listed values of a single key.
     List,
-    /// By the rest of a division of the keys' hash.
+    /// Partitions by the hash of the keys, divided by a modulus.
     Hash,
 }
 
-/// How a table is divided.
+/// The strategy and key of a partitioned table.
 #[derive(Debug, Clone)]
 pub struct Partitioning {
-    /// In which way.
     pub strategy: Strategy,
-    /// By what: columns, or expressions over the row.
+    /// The columns or expressions of the partition key.
     pub keys: Vec<IndexColumn>,
 }
 
-/// One end of a range, of one key.
+/// The lower or upper bound of a range partition for one key column.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Limit {
-    /// MINVALUE.
+    /// The bound MINVALUE.
     Least,
-    /// A value.
+    /// A finite bound.
     At(Datum),
-    /// MAXVALUE.
+    /// The bound MAXVALUE.
     Greatest,
 }
 
-/// FOR VALUES: the rows of a partition.
+/// The FOR VALUES clause, which defines the rows that belong to a partition.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PartitionBound {
-    /// IN, NULL among them.
+    /// The values of a list partition, which may include NULL.
     In(Vec<Datum>),
-    /// FROM, which belongs to it, TO, which does not.
+    /// The inclusive lower bound and exclusive upper bound of a range partition.
     Range(Vec<Limit>, Vec<Limit>),
-    /// WITH.
+    /// The modulus and remainder of a hash partition.
     Hash {
-        /// What the hash is divided by.
         modulus: u32,
-        /// What is left then.
         remainder: u32,
     },
-    /// What belongs to no other partition.
+    /// The default partition, which holds the rows that belong to no other.
     Default,
     /// The stored bound could not be read, so the partition may hold any row.
     Unreadable(Arc<UnreadableBound>),
 }
 
-/// What a partition is of its table.
+/// A partition's link to its parent table.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PartitionOf {
-    /// The table's OID.
+    /// The OID of the partitioned table.
     pub parent: u32,
-    /// The types of the table's keys.
+    /// The types of the parent's partition key columns.
     pub types: Vec<SqlType>,
-    /// The rows that belong to it.
     pub bound: PartitionBound,
 }
 
@@ -85,28 +81,28 @@ pub struct Partitions {
     pub table: Arc<TableInfo>,
     pub partitioning: Arc<Partitioning>,
     pub parts: Vec<Part>,
-    /// They are itself and the tables that inherit it: rows stay where they are.
+    /// Whether `parts` lists the table itself and its child tables instead of partitions. Rows never move between those.
     pub inherited: bool,
-    /// The error for routing a row, if the key or a bound could not be loaded. No partition may be pruned then.
+    /// The error to raise when routing a row, if the key or a bound could not be loaded. No partition may be pruned in that case.
     pub broken: Option<SqlError>,
 }
 
-/// Where a partitioned table's columns are in a partition; `None` for one that was dropped.
+/// Maps each column of a partitioned table to its position in a partition, or to `None` if it was dropped.
 pub type Places = Arc<[Option<usize>]>;
 
-/// A partition.
+/// One partition of a partitioned table, with its bound and column mapping.
 #[derive(Debug)]
 pub struct Part {
     pub table: Arc<TableInfo>,
     pub bound: PartitionBound,
-    /// The table's column n is its column `columns[n]`; `None` for one that was dropped.
+    /// Maps the parent's column `n` to its position in this partition, or to `None` if it was dropped.
     pub columns: Arc<[Option<usize>]>,
-    /// Its own partitions.
+    /// The sub-partitions, if this partition is itself partitioned.
     pub below: Option<Arc<Partitions>>,
 }
 
 impl Strategy {
-    /// As pg_partitioned_table has it.
+    /// Returns the letter stored in pg_partitioned_table.
     #[must_use]
     pub fn letter(self) -> &'static str {
         match self {
@@ -116,7 +112,7 @@ impl Strategy {
         }
     }
 
-    /// What pg_partitioned_table spells so.
+    /// Returns the strategy for a letter stored in pg_partitioned_table.
     #[must_use]
     pub fn of_letter(letter: &str) -> Option<Strategy> {
         [Strategy::Range, Strategy::List, Strategy::Hash].into_iter().find(|one| one.letter() == letter)
@@ -124,7 +120,7 @@ impl Strategy {
 }
 
 impl Limit {
-    /// How a value lies to it.
+    /// Returns the order of `value` relative to this bound.
     fn against(&self, value: &Datum, key: &IndexColumn) -> Ordering {
         match self {
             Limit::Least => Ordering::Greater,
@@ -143,7 +139,7 @@ impl Limit {
     }
 }
 
-/// How the leading values of a row lie to a limit; equal when they do not decide it.
+/// Compares the leading key values of a row with a range bound. Returns `Equal` if they do not decide the order.
 pub fn against(values: &[Datum], limits: &[Limit], keys: &[IndexColumn]) -> Ordering {
     let pairs = values.iter().zip(limits).zip(keys);
     pairs
@@ -152,11 +148,11 @@ pub fn against(values: &[Datum], limits: &[Limit], keys: &[IndexColumn]) -> Orde
         .unwrap_or(Ordering::Equal)
 }
 
-/// The order of two limits.
+/// Compares two range bounds.
 pub fn compare_limits(a: &[Limit], b: &[Limit], keys: &[IndexColumn]) -> Ordering {
     for ((a, b), key) in a.iter().zip(b).zip(keys) {
         match a.compare(b, key) {
-            // What comes behind the least or the greatest does not count.
+            // Columns after MINVALUE or MAXVALUE are ignored.
             Ordering::Equal if !matches!(a, Limit::At(_)) => return Ordering::Equal,
             Ordering::Equal => {}
             other => return other,
@@ -166,14 +162,15 @@ pub fn compare_limits(a: &[Limit], b: &[Limit], keys: &[IndexColumn]) -> Orderin
 }
 
 impl Partitioning {
-    /// The keys of a row.
+    /// Returns the partition key values of a row.
     pub fn key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
         self.keys.iter().map(|key| key.value(row)).collect()
     }
 }
 
 impl PartitionBound {
-    /// Whether a row with these keys belongs to it; to the default one belongs what belongs to no other.
+    /// Whether a row with this key lies within the bound. Always false for the default partition, which takes the rows that match
+    /// no other.
     pub fn has(&self, key: &[Datum], by: &Partitioning) -> bool {
         match self {
             PartitionBound::Default | PartitionBound::Unreadable(_) => false,
@@ -192,7 +189,7 @@ impl PartitionBound {
         }
     }
 
-    /// As pg_get_expr() shows it.
+    /// Formats the bound as pg_get_expr() does.
     pub fn shown(&self, by: &Partitioning) -> String {
         let value = |(value, key): (&Datum, &IndexColumn)| match value {
             Datum::Null => "NULL".to_owned(),
@@ -231,7 +228,7 @@ impl PartitionBound {
 }
 
 impl Part {
-    /// A row of the table as one of the partition.
+    /// Converts a row of the parent table to the partition's column order.
     pub fn row<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
         if same_columns(&self.columns, self.table.columns.len()) {
             return Cow::Borrowed(row);
@@ -246,17 +243,17 @@ impl Part {
     }
 }
 
-/// Whether columns are the same in the same order.
+/// Whether a column mapping is the identity for a row of `width` columns.
 pub fn same_columns(columns: &[Option<usize>], width: usize) -> bool {
     columns.len() == width && columns.iter().enumerate().all(|(n, at)| *at == Some(n))
 }
 
 impl Partitions {
-    /// The partition that a row with these keys belongs to.
+    /// Returns the partition for a row with this key.
     pub fn part_of(&self, key: &[Datum]) -> Option<&Part> {
         let by = &self.partitioning;
         let found = match by.strategy {
-            // They do not overlap, so the first that ends behind the keys has them or none has.
+            // The ranges do not overlap, so only the first one that ends after the key can contain it.
             Strategy::Range if !key.iter().any(Datum::is_null) => {
                 let ends_before = |part: &Part| match &part.bound {
                     PartitionBound::Range(_, to) => against(key, to, &by.keys).is_ge(),
@@ -270,7 +267,7 @@ impl Partitions {
         found.or_else(|| self.parts.last().filter(|part| part.bound == PartitionBound::Default))
     }
 
-    /// The partition that a row of the table belongs to, and the row's key. Fails if a broken definition leaves that open.
+    /// Returns the partition for a row, and the row's partition key. Fails if a broken definition makes the partition uncertain.
     pub fn route(&self, row: &[Datum]) -> SqlResult<(Option<&Part>, Vec<Datum>)> {
         let key = self.partitioning.key(row);
         let part = key.as_ref().ok().and_then(|key| self.part_of(key));
@@ -282,7 +279,7 @@ impl Partitions {
         }
     }
 
-    /// The table, not divided any more, that a row belongs to: 23514 when there is none.
+    /// Returns the leaf partition for a row. Fails with 23514 if there is none.
     pub fn leaf(&self, row: &[Datum]) -> SqlResult<&Arc<TableInfo>> {
         let (mut level, mut row) = (self, Cow::Borrowed(row));
         loop {
@@ -314,7 +311,7 @@ impl Partitions {
         ))
     }
 
-    /// The tables, not divided any more, that its rows lie in, each with the places of its columns there.
+    /// Returns all leaf partitions, each with the positions of the parent's columns in it.
     pub fn leaves(&self) -> Vec<(Arc<TableInfo>, Places)> {
         let mut leaves = Vec::new();
         for part in &self.parts {
@@ -332,7 +329,7 @@ impl Partitions {
 }
 
 impl CatalogView {
-    /// A table with its partitions; `None` for one that is not divided.
+    /// Returns a table's partition hierarchy, or `None` if the table is not partitioned.
     pub fn partitions(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
         let partitioning = table.partitioning.clone()?;
         let mut parts: Vec<Part> = self

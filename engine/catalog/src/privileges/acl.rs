@@ -1,43 +1,43 @@
-//! What was given on an object: who was given which rights by whom, and what GRANT and REVOKE make of that.
+//! Access control lists, and the effect of GRANT and REVOKE on them.
 //!
-//! Pure: roles are OIDs, and whoever asks says which role has the rights of which ([`Inherits`]).
+//! This module is pure: roles are OIDs, and the caller supplies role inheritance ([`Inherits`]).
 
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::kinds::{KNOWN, Kind, Rights};
 
-/// PUBLIC among those who are given rights.
+/// The grantee OID that stands for PUBLIC.
 pub const EVERYBODY: u32 = 0;
 
-/// 0LP01
+/// The SQLSTATE `invalid_grant_operation`.
 pub const INVALID_GRANT: &str = "0LP01";
 
-/// Whether the first role has the rights of the second; each has its own.
+/// Whether the first role has the privileges of the second. Every role has its own.
 pub(crate) type Inherits<'a> = dyn Fn(u32, u32) -> bool + 'a;
 
-/// What somebody was given by somebody.
+/// The privileges that one grantor granted to one grantee (`aclitem`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Given {
-    /// A role, or [`EVERYBODY`].
+    /// The grantee: a role's OID, or [`EVERYBODY`].
     pub to: u32,
     pub by: u32,
     pub rights: Rights,
-    /// Those that may be given on: WITH GRANT OPTION.
+    /// The privileges granted WITH GRANT OPTION.
     pub options: Rights,
 }
 
-/// All that was given on an object.
+/// The access control list of an object.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Acl(pub Vec<Given>);
 
-/// What a GRANT or REVOKE does to each [`Acl`] that it is about.
+/// A GRANT or REVOKE to apply to an [`Acl`].
 #[derive(Debug, Clone, Copy)]
 pub struct Granting<'a> {
-    /// GRANT, not REVOKE.
+    /// True for GRANT, false for REVOKE.
     pub grant: bool,
-    /// WITH GRANT OPTION, GRANT OPTION FOR.
+    /// Whether WITH GRANT OPTION or GRANT OPTION FOR was specified.
     pub option: bool,
-    /// Takes away, too, what was given on: CASCADE.
+    /// Whether REVOKE also removes dependent privileges (CASCADE).
     pub cascade: bool,
     pub to: &'a [u32],
     pub rights: Rights,
@@ -45,7 +45,7 @@ pub struct Granting<'a> {
 }
 
 impl Acl {
-    /// What there is on an object of which nobody said anything.
+    /// Returns the built-in default ACL of an object, like PostgreSQL's `acldefault`.
     pub fn usual(kind: Kind, owner: u32) -> Acl {
         let given = |to, rights| Given { to, by: owner, rights, options: Rights::NONE };
         let own = if kind == Kind::Column { Rights::NONE } else { kind.rights() };
@@ -53,13 +53,13 @@ impl Acl {
         Acl(all.into_iter().filter(|one| !one.rights.is_empty()).collect())
     }
 
-    /// The rights that a role has.
+    /// Returns the privileges that a role holds, directly, by inheritance or through PUBLIC.
     pub fn held(&self, role: u32, inherits: &Inherits<'_>) -> Rights {
         let counts = |one: &&Given| one.to == EVERYBODY || inherits(role, one.to);
         self.0.iter().filter(counts).fold(Rights::NONE, |all, one| all | one.rights)
     }
 
-    /// Those that it may give to others: an owner all.
+    /// Returns the privileges that a role may grant to others. The owner may grant all.
     pub fn held_to_give(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> Rights {
         if inherits(role, owner) {
             return !Rights::NONE;
@@ -68,8 +68,9 @@ impl Acl {
         self.0.iter().filter(counts).fold(Rights::NONE, |all, one| all | one.options)
     }
 
-    /// The role in whose name `role` gives or takes `rights`, and which of them that one may give. It is the owner if `role` has the
-    /// owner's rights, else the one of `roles`, itself first, that may give the most.
+    /// Chooses the grantor on whose behalf `role` grants or revokes `rights`, and returns it with the subset that it may grant.
+    /// This is the owner if `role` has the owner's privileges. Otherwise it is the role that may grant the most, among `role`
+    /// itself, which is preferred, and those of `roles` that it inherits from.
     pub fn grantor(
         &self,
         (role, owner): (u32, u32),
@@ -91,7 +92,7 @@ impl Acl {
         best
     }
 
-    /// What a GRANT or REVOKE makes of it.
+    /// Returns the ACL that results from a GRANT or REVOKE.
     pub fn after(&self, what: &Granting<'_>, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
         let mut acl = self.clone();
         for to in what.to {
@@ -99,7 +100,7 @@ impl Acl {
                 let message = "grant options can only be granted to roles";
                 return Err(SqlError::new(INVALID_GRANT, message));
             }
-            // REVOKE takes the option with the right, and GRANT OPTION FOR the option alone.
+            // REVOKE removes both the privilege and its grant option. GRANT OPTION FOR removes only the option.
             let rights = if what.grant || !what.option { what.rights } else { Rights::NONE };
             let options = if !what.grant || what.option { what.rights } else { Rights::NONE };
             let change = Given { to: *to, by: what.by, rights, options };
@@ -113,14 +114,14 @@ impl Acl {
         Ok(acl)
     }
 
-    /// With what another one says besides.
+    /// Returns the union of this ACL and `other`.
     pub fn and(&self, other: &Acl) -> Acl {
         let mut acl = self.clone();
         other.0.iter().for_each(|one| acl.add(*one));
         acl
     }
 
-    /// By who was given something, as PostgreSQL has it where it is given by itself.
+    /// Sorts the items by grantee and grantor, as PostgreSQL does for default privileges.
     pub fn sorted(mut self) -> Acl {
         self.0.sort_by_key(|one| (one.to, one.by));
         self
@@ -137,7 +138,7 @@ impl Acl {
         self.0.retain(|one| !(one.rights | one.options).is_empty());
     }
 
-    /// Takes rights away, and what was given on for lack of the option to.
+    /// Revokes privileges, and the dependent privileges that were granted with a revoked grant option.
     fn take(&mut self, change: Given, owner: u32, cascade: bool, inherits: &Inherits<'_>) -> SqlResult<()> {
         let Some(one) = self.0.iter_mut().find(|one| (one.to, one.by) == (change.to, change.by)) else {
             return Ok(());
@@ -149,7 +150,7 @@ impl Acl {
         if lost.is_empty() || change.to == owner {
             return Ok(());
         }
-        // Somebody else may have given it the same.
+        // The grantee may still hold the grant option from another grantor.
         let lost = lost.without(self.held_to_give(change.to, owner, inherits));
         while let Some(given) =
             self.0.iter().find(|one| one.by == change.to && !(one.rights & lost).is_empty()).copied()
@@ -163,7 +164,7 @@ impl Acl {
         Ok(())
     }
 
-    /// 0LP01 where somebody would hold the option to give a right by nobody but those to whom it gave that itself.
+    /// Fails with 0LP01 if the grant would be circular, that is, if the grantor holds the grant option only through the grantee.
     fn refuse_circle(&self, change: &Given, owner: u32, inherits: &Inherits<'_>) -> SqlResult<()> {
         if change.options.is_empty() || change.by == owner {
             return Ok(());
@@ -181,7 +182,7 @@ impl Acl {
         Err(SqlError::new(INVALID_GRANT, "grant options cannot be granted back to your own grantor"))
     }
 
-    /// The same for a new owner, who takes the place of the old one.
+    /// Returns the ACL with the old owner replaced by the new one, as grantee and as grantor.
     pub fn of_new_owner(&self, old: u32, new: u32) -> Acl {
         let now = |role: u32| if role == old { new } else { role };
         let mut acl = Acl::default();
@@ -189,7 +190,7 @@ impl Acl {
         acl
     }
 
-    /// Without what a role was given, and what it gave on.
+    /// Returns the ACL without a role's privileges and those that depend on them.
     pub fn without_role(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
         let mut acl = self.clone();
         while let Some(held) = acl.0.iter().find(|one| one.to == role).copied() {
@@ -199,18 +200,18 @@ impl Acl {
         Ok(acl)
     }
 
-    /// Whether a role is named in it.
+    /// Whether a role appears as a grantee or grantor.
     pub fn names(&self, role: u32) -> bool {
         self.0.iter().any(|one| one.to == role || one.by == role)
     }
 
-    /// As the catalog keeps it: `10=arw*/10 0=r/10`.
+    /// Serializes the ACL for the catalog, with role OIDs: `10=arw*/10 0=r/10`.
     pub fn stored(&self) -> String {
         let one = |one: &Given| format!("{}={}/{}", one.to, one.letters(), one.by);
         self.0.iter().map(one).collect::<Vec<_>>().join(" ")
     }
 
-    /// What the catalog keeps so.
+    /// Parses an ACL stored in the catalog.
     pub fn of_stored(text: &str) -> Option<Acl> {
         let all = text.split_ascii_whitespace().map(|one| Given::read(one, |role| role.parse().ok()));
         all.collect::<Option<_>>().map(Acl)
@@ -231,13 +232,13 @@ impl Given {
         text
     }
 
-    /// As `aclitem` is written, with the names of roles: `anna=r*w/postgres`, `=r/postgres`.
+    /// Formats the item as an `aclitem` with role names, such as `anna=r*w/postgres` or `=r/postgres`.
     pub fn shown(&self, name: impl Fn(u32) -> String) -> String {
         let to = if self.to == EVERYBODY { String::new() } else { written(name(self.to)) };
         format!("{to}={}/{}", self.letters(), written(name(self.by)))
     }
 
-    /// Reads what is written so; `None` for anything else. `role` finds who is meant.
+    /// Parses the text of an `aclitem`, using `role` to resolve role names. Returns `None` on invalid input.
     pub fn read(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<Given> {
         let (to, rest) = name_of(text)?;
         let (letters, by) = rest.strip_prefix('=')?.split_once('/')?;
@@ -258,13 +259,13 @@ impl Given {
     }
 }
 
-/// A role's name, in quotes where it has other characters than letters, digits and `_`.
+/// Quotes a role name if it has characters other than letters, digits and `_`.
 fn written(name: String) -> String {
     let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     if is_plain { name } else { format!("\"{}\"", name.replace('"', "\"\"")) }
 }
 
-/// The name that a text begins with, which may be in quotes, and what is behind it.
+/// Splits a leading, possibly quoted role name from the rest of the text.
 fn name_of(text: &str) -> Option<(String, &str)> {
     let Some(quoted) = text.strip_prefix('"') else {
         let end = text.find(['=', '/']).unwrap_or(text.len());

@@ -1,4 +1,4 @@
-//! What is said to who may not do something: `42501`, with PostgreSQL's words for the object.
+//! Builds permission errors (`42501`) with PostgreSQL's wording for each kind of object.
 
 use sextant_values::{SqlError, sqlstate};
 
@@ -10,7 +10,7 @@ use crate::objects::types::TypeInfo;
 use crate::query_layer::FIRST_VIEW;
 
 impl CatalogView {
-    /// What an object is, and its name.
+    /// Returns an object's kind and name for use in messages.
     pub fn called(&self, on: Commented) -> (&'static str, String) {
         match on {
             Commented::Relation(oid, _) | Commented::OfIndex(oid) => match self.relation(oid) {
@@ -59,13 +59,13 @@ impl CatalogView {
         }
     }
 
-    /// `permission denied for table t`
+    /// Returns an error such as `permission denied for table t`.
     pub fn denied(&self, on: Commented) -> SqlError {
         let (word, name) = self.called(on);
         SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, format!("permission denied for {word} {name}"))
     }
 
-    /// `must be owner of table t`
+    /// Returns an error such as `must be owner of table t`.
     pub fn not_owner(&self, on: Commented) -> SqlError {
         let (word, name) = self.called(on);
         SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, format!("must be owner of {word} {name}"))

@@ -1,12 +1,12 @@
-//! The rights that there are, and which of them each kind of object has.
+//! The privilege types, and the privileges that apply to each kind of object.
 
 use std::ops::{BitAnd, BitOr, Not};
 
-/// A set of rights.
+/// A set of privileges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Hash)]
 pub struct Rights(u16);
 
-/// The letter and the word of each, the lowest bit first.
+/// The ACL letter and keyword of each privilege, starting with the lowest bit.
 pub(crate) const KNOWN: [(char, &str); 12] = [
     ('a', "INSERT"),
     ('r', "SELECT"),
@@ -36,16 +36,16 @@ impl Rights {
     pub const CREATE: Rights = Rights(1 << 9);
     pub const TEMPORARY: Rights = Rights(1 << 10);
     pub const CONNECT: Rights = Rights(1 << 11);
-    /// What a table and its columns are both given.
+    /// The privileges that can be granted on both tables and columns.
     pub const OF_COLUMNS: Rights =
         Rights(Rights::INSERT.0 | Rights::SELECT.0 | Rights::UPDATE.0 | Rights::REFERENCES.0);
 
-    /// The right at a place of [`KNOWN`].
+    /// Returns the privilege at index `n` of [`KNOWN`].
     pub const fn nth(n: usize) -> Rights {
         Rights(1 << n)
     }
 
-    /// The right that a word names; none for RULE, which old statements have.
+    /// Returns the privilege for a keyword. The obsolete keyword RULE yields the empty set.
     pub fn named(word: &str) -> Option<Rights> {
         match word.to_ascii_uppercase().as_str() {
             "TEMP" => Some(Rights::TEMPORARY),
@@ -58,7 +58,7 @@ impl Rights {
         self.0 == 0
     }
 
-    /// Whether all of `other` are among them.
+    /// Whether the set contains all privileges in `other`.
     pub const fn has(self, other: Rights) -> bool {
         self.0 & other.0 == other.0
     }
@@ -71,12 +71,12 @@ impl Rights {
         self.0.count_ones()
     }
 
-    /// Each on its own.
+    /// Iterates over the individual privileges in the set.
     pub fn each(self) -> impl Iterator<Item = Rights> {
         (0..KNOWN.len()).map(Rights::nth).filter(move |one| self.has(*one))
     }
 
-    /// The word of a single one.
+    /// Returns the keyword of a single privilege.
     pub fn word(self) -> &'static str {
         KNOWN.get(self.0.trailing_zeros() as usize).map_or("", |(_, word)| word)
     }
@@ -106,24 +106,24 @@ impl Not for Rights {
     }
 }
 
-/// What can have rights.
+/// The kind of object on which privileges can be granted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     Column,
-    /// Views, too.
+    /// A table or view.
     Table,
     Sequence,
     Database,
     Routine,
     Language,
     Schema,
-    /// Domains, too.
+    /// A type or domain.
     Type,
     LargeObject,
 }
 
 impl Kind {
-    /// All rights that there are on it.
+    /// Returns all privileges that apply to this kind of object.
     pub const fn rights(self) -> Rights {
         use Rights as R;
         Rights(match self {
@@ -138,7 +138,7 @@ impl Kind {
         })
     }
 
-    /// What everybody has on a new one.
+    /// Returns the privileges that PUBLIC has by default on a new object of this kind.
     pub(crate) const fn of_everybody(self) -> Rights {
         match self {
             Kind::Database => Rights(Rights::TEMPORARY.0 | Rights::CONNECT.0),
@@ -148,7 +148,7 @@ impl Kind {
         }
     }
 
-    /// As `pg_default_acl` and `acldefault` spell it.
+    /// Returns the letter used by `pg_default_acl` and `acldefault`.
     pub const fn letter(self) -> &'static str {
         match self {
             Kind::Column => "c",
@@ -167,7 +167,7 @@ impl Kind {
         use Kind as K;
         let of_databases = [K::Database, K::Language, K::Schema, K::LargeObject];
         let mut all = [K::Column, K::Table, K::Sequence, K::Routine, K::Type].into_iter().chain(of_databases);
-        // What `acldefault` calls a sequence.
+        // `acldefault` uses a lower-case letter for sequences.
         let letter = if letter == "s" { "S" } else { letter };
         all.find(|kind| kind.letter() == letter)
     }

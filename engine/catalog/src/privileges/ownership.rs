@@ -1,7 +1,7 @@
-//! Who owns what there is, and who may do what with it.
+//! Object ownership, and the privileges that a role has on an object.
 //!
-//! Whatever nobody said anything about belongs to the first superuser, with the rights that its kind has by itself. That is also true of
-//! all that is older than roles.
+//! An object without a stored owner or ACL belongs to the bootstrap superuser and has the default privileges of its kind. This
+//! also applies to all objects created before roles were supported.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
@@ -18,30 +18,30 @@ use crate::objects::comment::{Commented, Place, is_shared};
 use crate::objects::types::TypeInfo;
 use crate::{FIRST_USER_OID, system_tables};
 
-/// SELECT on every relation, USAGE on every schema.
+/// The OID of pg_read_all_data, which has SELECT on every relation and USAGE on every schema.
 const READ_ALL_DATA: u32 = 6181;
-/// INSERT, UPDATE and DELETE on every relation, USAGE on every schema.
+/// The OID of pg_write_all_data, which has INSERT, UPDATE and DELETE on every relation and USAGE on every schema.
 const WRITE_ALL_DATA: u32 = 6182;
 
-/// System relations that show secrets: none but superusers read them.
+/// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
 const SECRET: [u32; 3] = [1260, 2613, 12_005];
 
-/// Whose later objects, in which schema (0: any), of which kind.
+/// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
 pub type DefaultPlace = (u32, u32, Kind);
 
-/// All that the catalog knows of it.
+/// The owners, ACLs and default privileges in a catalog.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ownership {
-    /// Of objects that others own than the first superuser.
+    /// The explicitly stored owners, by system table OID and object OID. Other objects belong to the bootstrap superuser.
     owners: HashMap<(u32, u32), u32>,
     acls: BTreeMap<Place, Arc<Acl>>,
     defaults: BTreeMap<DefaultPlace, Arc<Acl>>,
 }
 
-/// A change of it.
+/// A change to owners, ACLs or default privileges.
 #[derive(Debug, Clone)]
 pub(crate) enum OwnershipChange {
-    /// The owner of an object, 0 for nobody in particular, and what was given on it.
+    /// Sets an object's owner, where 0 means no stored owner, and its ACL.
     Object(Place, u32, Option<Arc<Acl>>),
     Default(DefaultPlace, Option<Arc<Acl>>),
 }
@@ -65,7 +65,7 @@ impl Ownership {
         }
     }
 
-    /// Takes what databases share from another one's.
+    /// Copies the owners and ACLs of shared objects from another database's catalog.
     pub(crate) fn share(&mut self, other: &Ownership) {
         self.owners.retain(|(class, _), _| !is_shared(*class));
         self.acls.retain(|(class, ..), _| !is_shared(*class));
@@ -75,14 +75,14 @@ impl Ownership {
     }
 }
 
-/// What there is on a schema that everybody may look into.
+/// Returns the ACL of a schema on which PUBLIC has USAGE.
 fn open(owner: u32) -> Acl {
     let everybody = Given { to: EVERYBODY, by: owner, rights: Rights::USAGE, options: Rights::NONE };
     Acl::usual(Kind::Schema, owner).and(&Acl(vec![everybody]))
 }
 
 impl Commented {
-    /// The object of which it is a part.
+    /// Returns the address of the whole relation for a column, and any other address unchanged.
     fn whole(self) -> Commented {
         match self {
             Commented::Relation(oid, _) => Commented::Relation(oid, 0),
@@ -92,7 +92,7 @@ impl Commented {
 }
 
 impl CatalogView {
-    /// What a constraint or trigger is of, and everything else itself.
+    /// Returns the table or domain that a constraint, policy or trigger belongs to. Any other address is returned unchanged.
     pub fn holder(&self, on: Commented) -> Commented {
         let has = |relation: &&Relation, oid: u32| match relation {
             Relation::Table(table) => {
@@ -125,16 +125,16 @@ impl CatalogView {
         }
     }
 
-    /// Who owns an object. An index has its table's owner.
+    /// Returns the owner of an object. An index has the owner of its table.
     pub fn owner_of(&self, on: Commented) -> u32 {
         let on = match on.whole() {
             Commented::Relation(oid, _) => match self.relation(oid) {
                 Some(Relation::Index(index)) => Commented::Relation(index.table, 0),
-                // A composite type has a relation of its own.
+                // A composite type also counts as a relation.
                 None if self.type_info(oid).is_some() => Commented::Type(oid),
                 _ => Commented::Relation(oid, 0),
             },
-            // Arrays go with their elements, and rows with their relation.
+            // An array type has the owner of its element type, and a row type that of its relation.
             Commented::Type(oid) => {
                 let of = SqlType::of(oid).element().map_or(oid, |element| element.oid);
                 match of.checked_sub(ROW_OF) {
@@ -152,18 +152,18 @@ impl CatalogView {
         }
     }
 
-    /// The owner of an object as it was said; 0 where nobody said one.
+    /// Returns an object's stored owner, or 0 if none is stored.
     pub(crate) fn owner_kept(&self, (class, oid, part): Place) -> u32 {
         let owner = self.ownership.owners.get(&(class, oid)).filter(|_| part == 0);
         owner.copied().unwrap_or_default()
     }
 
-    /// Whether anything was given on just this.
+    /// Whether an ACL is stored under exactly this key.
     pub(crate) fn has_acl(&self, place: Place) -> bool {
         self.ownership.acls.contains_key(&place)
     }
 
-    /// What was given on an object, if anything was.
+    /// Returns an object's explicit ACL, or `None` if it has only the default privileges.
     pub fn acl_kept(&self, place: Place) -> Option<Cow<'_, Acl>> {
         if let Some(acl) = self.ownership.acls.get(&place) {
             return Some(Cow::Borrowed(acl));
@@ -173,32 +173,32 @@ impl CatalogView {
         is_open.then(|| Cow::Owned(open(self.owner_of(Commented::Schema(schema)))))
     }
 
-    /// What was given in a new database.
+    /// Returns the ACLs that a new database starts with.
     pub fn initial_acls(&self) -> Vec<(Commented, Acl)> {
         let schemas = self.namespaces().map(|(_, schema)| schema).filter(|schema| self.is_open(*schema));
         let owner = |schema: u32| if schema == PUBLIC { DATABASE_OWNER } else { SUPERUSER };
         schemas.map(|schema| (Commented::Schema(schema), open(owner(schema)))).collect()
     }
 
-    /// Everybody may look into the system's schemas and into public.
+    /// Whether this is a system schema or the public schema, on which PUBLIC has USAGE.
     fn is_open(&self, schema: u32) -> bool {
         schema < FIRST_USER_OID && self.namespace_name(schema).is_some()
     }
 
-    /// All that there is on an object, also by itself.
+    /// Returns an object's effective ACL, which is the built-in default if it has no explicit one.
     pub fn acl_of(&self, on: Commented, kind: Kind) -> Cow<'_, Acl> {
         let kept = self.acl_kept(on.place());
         kept.unwrap_or_else(|| Cow::Owned(Acl::usual(kind, self.owner_of(on))))
     }
 
-    /// Whether a role has the rights of another; the owner of the database has those of pg_database_owner.
+    /// Whether `role` has the privileges of the role `of`. The database's owner has those of pg_database_owner.
     pub fn inherits(&self, role: u32, of: u32) -> bool {
         role == of
             || self.has_privs_of(role, of)
             || of == DATABASE_OWNER && self.has_privs_of(role, self.owner_of(self.this_database()))
     }
 
-    /// Whether a sequence gives the values of an identity column: everybody who may insert draws from it.
+    /// Whether a sequence belongs to an identity column. Any role that may insert into the table may use it.
     pub fn is_of_identity(&self, sequence: &SequenceInfo) -> bool {
         let column = |(table, number): (u32, i16)| {
             let n = usize::try_from(number - 1).ok()?;
@@ -207,12 +207,12 @@ impl CatalogView {
         sequence.owner.and_then(column).is_some()
     }
 
-    /// Whether a role may do with an object what its owner may.
+    /// Whether a role has the privileges of an object's owner, or is a superuser.
     pub fn owns(&self, role: u32, on: Commented) -> bool {
         self.is_superuser(role) || self.inherits(role, self.owner_of(on))
     }
 
-    /// The rights that a role has on an object.
+    /// Returns the privileges that a role has on an object.
     pub fn rights(&self, role: u32, on: Commented) -> Rights {
         if self.is_superuser(role) {
             return !Rights::NONE;
@@ -221,7 +221,7 @@ impl CatalogView {
         let kind = self.kind_of(on);
         let mut held = self.acl_of(on, kind).held(role, &inherits);
         match on {
-            // Everybody reads the system's relations, and nobody writes to them.
+            // System relations are read-only, and all roles may read those without sensitive data.
             Commented::Relation(oid, 0) if oid < FIRST_USER_OID => {
                 let may_read = !SECRET.contains(&oid) || self.has_privs_of(role, READ_ALL_DATA);
                 held = if may_read { Rights::SELECT } else { Rights::NONE };
@@ -244,13 +244,13 @@ impl CatalogView {
         held
     }
 
-    /// The rights on an object that a role may give to others.
+    /// Returns the privileges on an object that a role may grant to others.
     pub fn rights_to_give(&self, role: u32, on: Commented) -> Rights {
         let inherits = |role: u32, of: u32| self.inherits(role, of);
         self.acl_of(on, self.kind_of(on)).held_to_give(role, self.owner_of(on), &inherits)
     }
 
-    /// What can be given on an object.
+    /// Returns the object kind that determines which privileges apply to an object.
     pub fn kind_of(&self, on: Commented) -> Kind {
         match on {
             Commented::Relation(oid, 0) => match self.relation(oid) {
@@ -281,24 +281,24 @@ impl CatalogView {
         }
     }
 
-    /// The columns of a relation on which something was given, from 1.
+    /// Returns the attribute numbers of a relation's columns that have an ACL.
     pub fn columns_given(&self, relation: u32) -> impl Iterator<Item = i32> {
         let class = system_tables::PG_CLASS.oid;
         let all = (class, relation, 1)..=(class, relation, i32::MAX);
         self.ownership.acls.range(all).map(|((.., column), _)| *column)
     }
 
-    /// What ALTER DEFAULT PRIVILEGES said.
+    /// Returns the ACL that ALTER DEFAULT PRIVILEGES stored under this key.
     pub fn default_acl(&self, place: DefaultPlace) -> Option<&Arc<Acl>> {
         self.ownership.defaults.get(&place)
     }
 
-    /// All that it said.
+    /// Returns all entries stored by ALTER DEFAULT PRIVILEGES.
     pub fn default_acls(&self) -> impl Iterator<Item = (&DefaultPlace, &Arc<Acl>)> {
         self.ownership.defaults.iter()
     }
 
-    /// What is given on a new object of a role, if that is not the usual.
+    /// Returns the ACL for a new object of `owner` under ALTER DEFAULT PRIVILEGES, or `None` if it equals the built-in default.
     pub(crate) fn acl_of_new(&self, owner: u32, namespace: u32, kind: Kind) -> Option<Acl> {
         let everywhere = self.default_acl((owner, 0, kind));
         let here = self.default_acl((owner, namespace, kind)).filter(|_| namespace != 0);
@@ -311,12 +311,12 @@ impl CatalogView {
         (acl != usual.sorted()).then_some(acl)
     }
 
-    /// Every object that has an owner of its own, in no order.
+    /// Returns every object with a stored owner, and that owner, in no particular order.
     pub fn owners(&self) -> impl Iterator<Item = ((u32, u32), u32)> {
         self.ownership.owners.iter().map(|(object, owner)| (*object, *owner))
     }
 
-    /// Everything on which something was given.
+    /// Returns every stored ACL with its object's key.
     pub fn acls(&self) -> impl Iterator<Item = (&Place, &Arc<Acl>)> {
         self.ownership.acls.iter()
     }

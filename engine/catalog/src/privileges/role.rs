@@ -1,4 +1,4 @@
-//! Roles: who there is, who is a member of whom, and the settings that a session of each begins with.
+//! Roles, role memberships, and the per-role defaults for session settings.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -10,20 +10,20 @@ use crate::rows::Row;
 use crate::system_tables::SystemRow;
 use crate::{FIRST_USER_OID, system_tables};
 
-/// The superuser that a volume begins with. It owns what is older than roles.
+/// The OID of the bootstrap superuser. It owns all objects created before roles were supported.
 pub const SUPERUSER: u32 = 10;
 
-/// The role that whoever owns the database is a member of.
+/// The OID of pg_database_owner, whose implicit member is the database's owner.
 pub const DATABASE_OWNER: u32 = 6171;
 
 const READ_ALL_SETTINGS: u32 = 3374;
 const READ_ALL_STATS: u32 = 3375;
 const SCAN_TABLES: u32 = 3377;
 const MONITOR: u32 = 3373;
-/// Whose members may ask for a checkpoint.
+/// The OID of pg_checkpoint, whose members may run CHECKPOINT.
 pub const CHECKPOINT: u32 = 4544;
 
-/// The roles that there always are, with PostgreSQL's names and OIDs.
+/// The predefined roles, with PostgreSQL's names and OIDs.
 const PREDEFINED: [(u32, &str); 13] = [
     (SUPERUSER, "postgres"),
     (MONITOR, "pg_monitor"),
@@ -43,73 +43,65 @@ const PREDEFINED: [(u32, &str); 13] = [
 /// A role, with the columns of `pg_authid`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RoleInfo {
-    /// Its OID.
     pub oid: u32,
-    /// Its name.
     pub name: String,
-    /// SUPERUSER.
     pub superuser: bool,
-    /// INHERIT: it has the rights of the roles that it is a member of without SET ROLE.
+    /// Whether the role has the privileges of the roles that it is a member of without SET ROLE (INHERIT).
     pub inherit: bool,
-    /// CREATEROLE.
     pub create_role: bool,
-    /// CREATEDB.
     pub create_db: bool,
-    /// LOGIN.
     pub can_login: bool,
-    /// REPLICATION.
     pub replication: bool,
-    /// BYPASSRLS.
     pub bypass_rls: bool,
-    /// CONNECTION LIMIT; -1 for none.
+    /// The CONNECTION LIMIT, or -1 for no limit.
     pub connection_limit: i32,
-    /// What a password is compared with: a SCRAM verifier as PostgreSQL writes it, or an `md5` hash.
+    /// The stored password: a SCRAM verifier in PostgreSQL's format, or an `md5` hash.
     pub password: Option<String>,
-    /// VALID UNTIL, microseconds since 2000-01-01 UTC.
+    /// The VALID UNTIL time, in microseconds since 2000-01-01 UTC.
     pub valid_until: Option<i64>,
 }
 
-/// That a role is a member of another.
+/// The membership of one role in another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Membership {
     /// The role that was granted.
     pub role: u32,
-    /// Who got it.
+    /// The role that received the membership.
     pub member: u32,
-    /// Who granted it.
+    /// The role that granted the membership.
     pub grantor: u32,
-    /// WITH ADMIN OPTION: the member may grant it on.
+    /// Whether the member may grant the role to others (WITH ADMIN OPTION).
     pub admin: bool,
 }
 
-/// The database (0: any) and the role (0: all) that settings are for.
+/// The key of per-role settings: the database OID (0 for all) and the role OID (0 for all).
 pub type SettingsPlace = (u32, u32);
 
-/// All that the catalog knows of roles.
+/// The roles, memberships and per-role settings in a catalog.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Roles {
     by_oid: BTreeMap<u32, Arc<RoleInfo>>,
     by_name: HashMap<String, u32>,
-    /// By member and role.
+    /// The memberships, keyed by member OID and role OID.
     memberships: BTreeMap<(u32, u32), Membership>,
-    /// As `name=value`.
+    /// The session defaults as `name=value` strings.
     settings: BTreeMap<SettingsPlace, Vec<String>>,
 }
 
-/// A change of it.
+/// A change to roles, memberships or per-role settings.
 #[derive(Debug, Clone)]
 pub(crate) enum RoleChange {
     Put(Arc<RoleInfo>),
     Remove(u32),
     Join(Membership),
-    /// A role and who is no member of it any more.
+    /// Revokes a membership, given the role and the member.
     Leave(u32, u32),
-    /// No settings when empty.
+    /// Replaces the settings under a key. An empty list removes them.
     Settings(SettingsPlace, Vec<String>),
 }
 
 impl RoleInfo {
-    /// A role with the defaults of CREATE ROLE.
+    /// Creates a role with the defaults of CREATE ROLE.
     #[must_use]
     pub fn new(oid: u32, name: &str) -> RoleInfo {
         RoleInfo {
@@ -128,7 +120,7 @@ impl RoleInfo {
         }
     }
 
-    /// One that there always is.
+    /// Whether this is a predefined role.
     #[must_use]
     pub fn is_system(&self) -> bool {
         self.oid < FIRST_USER_OID
@@ -167,7 +159,7 @@ impl RoleInfo {
         }
     }
 
-    /// Its row in `pg_authid`, whether kept or shown.
+    /// Returns the role's `pg_authid` column values, for storage or display.
     pub fn columns(&self) -> [(&'static str, Datum); 12] {
         [
             ("oid", Datum::Oid(self.oid)),
@@ -200,7 +192,7 @@ impl Membership {
         }
     }
 
-    /// Its row in `pg_auth_members`, whether kept or shown.
+    /// Returns the membership's `pg_auth_members` column values, for storage or display.
     pub fn columns(&self) -> [(&'static str, Datum); 4] {
         [
             ("roleid", Datum::Oid(self.role)),
@@ -215,12 +207,12 @@ impl Membership {
     }
 }
 
-/// The rows of the predefined roles that a catalog lacks, with their memberships.
+/// Returns the catalog rows for the predefined roles that a catalog lacks, and for their memberships.
 pub(crate) fn missing(view: &CatalogView) -> Vec<Row> {
     let lacks = |oid: u32| view.role(oid).is_none();
     let roles = PREDEFINED.iter().filter(|(oid, _)| lacks(*oid));
     let roles = roles.map(|(oid, name)| RoleInfo::predefined(*oid, name).row());
-    // A table that is new has none of them.
+    // A newly created pg_auth_members has none of the predefined memberships.
     let is_new = view.table(system_tables::PG_AUTH_MEMBERS.oid).is_none();
     let monitored = [READ_ALL_SETTINGS, READ_ALL_STATS, SCAN_TABLES].into_iter();
     let memberships = monitored
@@ -250,14 +242,15 @@ impl Roles {
         }
     }
 
-    /// The roles that one was granted.
+    /// Returns the roles granted directly to `member`.
     fn granted(&self, member: u32) -> impl Iterator<Item = u32> {
         self.memberships.range((member, 0)..=(member, u32::MAX)).map(|((_, role), _)| *role)
     }
 
-    /// Whether `member` comes to `of` by what it was granted, over roles that `passes` lets it go on from.
+    /// Whether `member` is a direct or indirect member of `of`, following only the memberships of roles for which `passes` is
+    /// true.
     fn reaches(&self, member: u32, of: u32, passes: impl Fn(&RoleInfo) -> bool) -> bool {
-        // Most are asked for themselves, or are members of nothing.
+        // Fast path: usually the roles are the same, or the member has no memberships.
         if member == of || self.granted(member).next().is_none() {
             return member == of;
         }
@@ -275,73 +268,70 @@ impl Roles {
 }
 
 impl CatalogView {
-    /// A role by its OID.
     #[must_use]
     pub fn role(&self, oid: u32) -> Option<&Arc<RoleInfo>> {
         self.roles.by_oid.get(&oid)
     }
 
-    /// A role by its name.
     #[must_use]
     pub fn role_named(&self, name: &str) -> Option<&Arc<RoleInfo>> {
         self.role(*self.roles.by_name.get(name)?)
     }
 
-    /// All roles, the oldest first.
+    /// Returns all roles, oldest first.
     pub fn roles(&self) -> impl Iterator<Item = &Arc<RoleInfo>> {
         self.roles.by_oid.values()
     }
 
-    /// Whether a role has every right.
+    /// Whether a role is a superuser.
     #[must_use]
     pub fn is_superuser(&self, role: u32) -> bool {
-        // The first one has them even where another build writes, which knows no roles.
+        // The bootstrap superuser counts even if the writer is an older build that stores no roles.
         self.role(role).map_or(role == SUPERUSER, |role| role.superuser)
     }
 
-    /// Whether a role may become another by SET ROLE: it is that one, a member of it, or a superuser.
+    /// Whether `role` may SET ROLE to `of`: it is that role, a member of it, or a superuser.
     #[must_use]
     pub fn is_member(&self, role: u32, of: u32) -> bool {
         self.is_superuser(role) || self.roles.reaches(role, of, |_| true)
     }
 
-    /// The same without regard to superusers: what was granted.
+    /// Whether `role` is `of` or a direct or indirect member of it. Superusers get no special treatment.
     #[must_use]
     pub fn was_granted(&self, role: u32, of: u32) -> bool {
         self.roles.reaches(role, of, |_| true)
     }
 
-    /// Whether a role has the rights of another without SET ROLE.
+    /// Whether `role` has the privileges of `of` without SET ROLE.
     #[must_use]
     pub fn has_privs_of(&self, role: u32, of: u32) -> bool {
         self.is_superuser(role) || self.roles.reaches(role, of, |role| role.inherit)
     }
 
-    /// Whether a role was given another with the right to give it on, itself or by way of others.
+    /// Whether `role` has the ADMIN OPTION on `of`, directly or through other roles.
     #[must_use]
     pub fn gives_role(&self, role: u32, of: u32) -> bool {
         let mut admins = self.roles.memberships.values().filter(|one| one.role == of && one.admin);
         admins.any(|one| self.was_granted(role, one.member))
     }
 
-    /// A membership, if it was granted directly.
+    /// Returns the membership of `member` in `role`, if it was granted directly.
     #[must_use]
     pub fn membership(&self, role: u32, member: u32) -> Option<&Membership> {
         self.roles.memberships.get(&(member, role))
     }
 
-    /// All memberships.
     pub fn memberships(&self) -> impl Iterator<Item = &Membership> {
         self.roles.memberships.values()
     }
 
-    /// The settings that were made for a role in a database, as `name=value`.
+    /// Returns the session defaults for a role and database, as `name=value` strings.
     #[must_use]
     pub fn role_settings(&self, place: SettingsPlace) -> &[String] {
         self.roles.settings.get(&place).map_or(&[], Vec::as_slice)
     }
 
-    /// All such settings.
+    /// Returns the session defaults of all roles and databases.
     pub fn all_role_settings(&self) -> impl Iterator<Item = (SettingsPlace, &[String])> {
         self.roles.settings.iter().map(|(place, all)| (*place, all.as_slice()))
     }

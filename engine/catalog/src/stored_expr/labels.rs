@@ -1,13 +1,13 @@
-//! Labels of enum types as literals in the expressions that the catalog keeps.
+//! Finds and renames enum labels that appear as literals in stored expressions.
 
 use sextant_parser::ast::{Expr, ExprKind, Literal, Query};
 use sextant_parser::{Node, walk_expression, walk_query};
 use sextant_values::{Array, Datum, Formatting, SqlType, decode_text, text_of};
 
-/// Of so many literals each is tried as a label or not.
+/// The maximum number of matching literals for which all combinations of label or plain string are tried.
 const TRIED_MAX: usize = 8;
 
-/// The string that a node is.
+/// Returns a node's string, if the node is a string literal.
 fn literal<'a>(node: Node<'a>) -> Option<&'a mut String> {
     match node {
         Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), .. }) => Some(text),
@@ -15,7 +15,7 @@ fn literal<'a>(node: Node<'a>) -> Option<&'a mut String> {
     }
 }
 
-/// A literal with another name for a label, if it is that label or an array with it.
+/// Returns the literal with the label `from` renamed to `to`, if it is that label or an array that contains it.
 fn renamed(literal: &str, from: &str, to: &str) -> Option<String> {
     if literal == from {
         return Some(to.to_owned());
@@ -33,7 +33,7 @@ fn mentions(node: Node<'_>, label: &str) -> bool {
     literal(node).is_some_and(|text| renamed(text, label, label).is_some())
 }
 
-/// Whether a text has a string literal that is this value, or an array with it.
+/// Whether a stored expression has a string literal that equals `value` or is an array that contains it.
 pub fn has_literal(text: &str, value: &str) -> bool {
     let mut found = false;
     if let Ok(mut expr) = super::expression(text) {
@@ -42,18 +42,18 @@ pub fn has_literal(text: &str, value: &str) -> bool {
     found
 }
 
-/// The same of a view's query.
+/// Whether a query has a string literal that equals `value` or is an array that contains it.
 pub fn query_has_literal(query: &Query, value: &str) -> bool {
     let mut found = false;
     walk_query(&mut query.clone(), &mut |node| found |= mentions(node, value));
     found
 }
 
-/// The text with another name for a label. Which of its literals are that label and not just the same string is found by
-/// trying: `same` says whether a text means what the old one meant.
+/// Returns a stored expression with an enum label renamed. A matching literal may be the label or a plain string, so the
+/// combinations are tried until `same` confirms that the new text has the old meaning.
 pub fn relabelled(text: &str, from: &str, to: &str, same: &dyn Fn(&str) -> bool) -> Option<String> {
     let expr = super::expression(text).ok()?;
-    // Bit n of `chosen` stands for the literal n of the value.
+    // Bit n of `chosen` selects the nth matching literal.
     let written = |chosen: u32| {
         let (mut expr, mut count) = (expr.clone(), 0);
         walk_expression(&mut expr, &mut |node| {

@@ -1,14 +1,14 @@
-//! SQL that the catalog keeps as text: defaults, conditions, expressions of indexes, queries of views.
+//! SQL that the catalog stores as text: defaults, constraint conditions, index expressions and view queries.
 //!
-//! | module | job |
+//! | module | purpose |
 //! | --- | --- |
-//! | `rename` | a new name for a column or a table |
-//! | `labels` | a new name for a label of an enum type |
-//! | `spellings` | dates and times as every session reads them |
-//! | `stored`, `format1` | from and to the rows of the catalog |
+//! | `rename` | renames a column or table in stored text |
+//! | `labels` | renames an enum label in stored text |
+//! | `spellings` | stores date and time literals in a session-independent form |
+//! | `stored`, `format1` | converts to and from the format in catalog rows |
 //!
-//! What must hold: a text means the same to everything that reads it, whatever the session and however things are called by
-//! then. So a type that a user made goes by its OID, written as `pg_type."16400"`, and a sequence, too: `nextval('16401')`.
+//! Invariant: stored text has the same meaning in every session and after any rename. User-defined types and sequences are
+//! therefore named by OID, as in `pg_type."16400"` and `nextval('16401')`.
 
 mod format1;
 mod labels;
@@ -27,24 +27,24 @@ pub use stored::{from_stored, to_stored};
 
 use crate::Names;
 
-/// The schema of types that are named by their OIDs.
+/// The pseudo-schema of types that are named by OID.
 const BY_OID: &str = "pg_type";
-/// The same of routines.
+/// The pseudo-schema of routines that are named by OID.
 const ROUTINE_BY_OID: &str = "pg_proc";
-/// The same of collations.
+/// The pseudo-schema of collations that are named by OID.
 const COLLATION_BY_OID: &str = "pg_collation";
 
-/// The tree of a kept expression.
+/// Parses a stored expression.
 pub fn expression(text: &str) -> SqlResult<Expr> {
     sextant_parser::parse_expression(text).map_err(|error| unreadable(text, &error))
 }
 
-/// The tree of a kept query.
+/// Parses a stored query.
 pub fn query(text: &str) -> SqlResult<Query> {
     sextant_parser::parse_query(text).map_err(|error| unreadable(text, &error))
 }
 
-/// The tree of a kept statement.
+/// Parses a stored statement.
 pub fn statement(text: &str) -> SqlResult<Statement> {
     let parsed = sextant_parser::parse(text).map_err(|error| unreadable(text, &error))?;
     let first = parsed.into_iter().next().map(|parsed| parsed.statement);
@@ -55,7 +55,7 @@ fn unreadable(text: &str, error: &SyntaxError) -> SqlError {
     SqlError::corrupt(format!("the definition {text} cannot be read: {error}"))
 }
 
-/// The names of the columns that a stored expression refers to.
+/// Returns the names of the columns that a stored expression refers to.
 pub(crate) fn column_names(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     if let Ok(mut expr) = expression(text) {
@@ -80,60 +80,61 @@ pub fn selects_field(text: &str, name: &str) -> bool {
     found
 }
 
-/// The name of a routine in a kept text.
+/// Returns the OID-based name by which stored text refers to a routine.
 pub fn name_of_routine(oid: u32) -> Vec<String> {
     vec![ROUTINE_BY_OID.to_owned(), oid.to_string()]
 }
 
-/// The routine that a name in a kept text stands for.
+/// Returns the routine OID in an OID-based name from stored text.
 pub fn routine_of_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(ROUTINE_BY_OID) { name.name().parse().ok() } else { None }
 }
 
-/// The collation that a name in a kept text stands for.
+/// Returns the collation OID in an OID-based name from stored text.
 pub fn collation_of_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(COLLATION_BY_OID) { name.name().parse().ok() } else { None }
 }
 
-/// Whether a kept text names a collation.
+/// Whether stored text refers to the collation `oid`.
 pub fn names_collation(text: &str, oid: u32) -> bool {
     text.contains(&format!("{COLLATION_BY_OID}.\"{oid}\""))
 }
 
-/// Whether a kept text calls a routine.
+/// Whether stored text calls the routine `oid`.
 pub fn names_routine(text: &str, oid: u32) -> bool {
     text.contains(&format!("{ROUTINE_BY_OID}.\"{oid}\""))
 }
 
-/// What stands before the OID of a relation in the place of its schema: `"pg_class.16400".t`. So the query still knows it by its name.
+/// The prefix of the pseudo-schema that carries a relation's OID, as in `"pg_class.16400".t`. The relation keeps its name, so that
+/// the query can still refer to it.
 const RELATION_BY_OID: &str = "pg_class.";
 
-/// The relation that a schema in a kept text stands for.
+/// Returns the relation OID in a pseudo-schema name from stored text.
 pub fn relation_of_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
 }
 
-/// Whether a kept text names a relation so.
+/// Whether stored text refers to the relation `oid` through its pseudo-schema.
 pub fn names_relation(text: &str, oid: u32) -> bool {
     text.contains(&format!("\"{RELATION_BY_OID}{oid}\""))
 }
 
-/// What the names in a text stand for, by OID.
+/// Callbacks that resolve the names in a definition to OIDs before it is stored.
 pub struct Meanings<'a> {
-    /// A type, if a user made it.
+    /// Resolves a type name, if the type is user-defined.
     pub ty: &'a dyn Fn(&TypeName) -> SqlResult<Option<u32>>,
-    /// A relation whose name is a literal.
+    /// Resolves a relation name in a string literal, as in `nextval('s')`.
     pub literal: &'a dyn Fn(&str) -> Option<u32>,
     pub routine: &'a dyn Fn(&FunctionCall) -> Option<u32>,
-    /// A relation that a query names; nothing for those of WITH.
+    /// Resolves a relation name in a query. Returns `None` for a CTE.
     pub relation: &'a dyn Fn(&ObjectName) -> Option<u32>,
-    /// A collation, if a user made it.
+    /// Resolves a collation name, if the collation is user-defined.
     pub collation: &'a dyn Fn(&ObjectName) -> Option<u32>,
     pub spellings: Option<&'a Spellings>,
 }
 
 impl Meanings<'_> {
-    /// Names what there is at a node by its OID.
+    /// Replaces the object name at a node with its OID-based form.
     fn keep(&self, mut node: Node<'_>, result: &mut SqlResult<()>) {
         if result.is_err() {
             return;
@@ -173,33 +174,33 @@ impl Meanings<'_> {
     }
 }
 
-/// An expression as the catalog keeps it.
+/// Returns the text to store for an expression, with objects named by OID.
 pub fn text_of(expr: &Expr, meanings: &Meanings<'_>) -> SqlResult<String> {
     let (mut expr, mut result) = (expr.clone(), Ok(()));
     walk_expression(&mut expr, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| expr.to_string())
 }
 
-/// The same of a query.
+/// Returns the text to store for a query, with objects named by OID.
 pub fn query_text_of(query: &Query, meanings: &Meanings<'_>) -> SqlResult<String> {
     let (mut query, mut result) = (query.clone(), Ok(()));
     walk_query(&mut query, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| query.to_string())
 }
 
-/// The same of a statement that changes rows.
+/// Returns the text to store for a data-modifying statement, with objects named by OID.
 pub fn statement_text_of(statement: &Statement, meanings: &Meanings<'_>) -> SqlResult<String> {
     let (mut statement, mut result) = (statement.clone(), Ok(()));
     walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
     result.map(|()| statement.to_string())
 }
 
-/// Gives what is named by its OID in an expression the names that it has now.
+/// Replaces the OID-based names in an expression with the objects' current names.
 pub fn with_names(expr: &mut Expr, names: &Names<'_>) {
     walk_expression(expr, &mut |node| name_node(node, names));
 }
 
-/// The same of a query.
+/// Replaces the OID-based names in a query with the objects' current names.
 pub fn query_with_names(query: &mut Query, names: &Names<'_>) {
     walk_query(query, &mut |node| name_node(node, names));
 }
@@ -234,7 +235,7 @@ fn name_node(node: Node<'_>, names: &Names<'_>) {
     }
 }
 
-/// The literal that names a relation: `'s'` in `nextval('s')` and `'s'::regclass`.
+/// Returns the literal that names a relation, such as `'s'` in `nextval('s')` or `'s'::regclass`.
 fn relation_name(expr: &mut Expr) -> Option<&mut String> {
     let literal = match &mut expr.kind {
         ExprKind::Cast { arg, ty } if ty.name.name() == "regclass" => &mut arg.kind,
@@ -249,12 +250,12 @@ fn relation_name(expr: &mut Expr) -> Option<&mut String> {
     }
 }
 
-/// The type that a name in a kept text stands for.
+/// Returns the type OID in an OID-based name from stored text.
 pub fn type_of_name(name: &ObjectName) -> Option<u32> {
     if name.schema() == Some(BY_OID) { name.name().parse().ok() } else { None }
 }
 
-/// Whether a kept text names a type.
+/// Whether stored text refers to the type `oid`.
 pub fn names_type(text: &str, oid: u32) -> bool {
     text.contains(&format!("{BY_OID}.\"{oid}\""))
 }

@@ -1,34 +1,30 @@
-//! Renaming columns and tables in the expressions that the catalog keeps.
+//! Renames columns and tables in stored expressions.
 
 use sextant_parser::ast::{Expr, ExprKind};
 use sextant_parser::{Node, walk_expression};
 use sextant_values::SqlResult;
 
-/// What gets another name.
+/// A rename to apply to a stored expression.
 #[derive(Debug, Clone, Copy)]
 pub enum Renaming<'a> {
-    /// A column of the table that the expression is about.
+    /// Renames a column of the expression's table.
     Column {
-        /// Its name.
         from: &'a str,
-        /// Its name to be.
         to: &'a str,
     },
-    /// That table.
+    /// Renames the expression's table.
     Table {
-        /// Its name.
         from: &'a str,
-        /// Its name to be.
         to: &'a str,
     },
 }
 
-/// The expression with the new name.
+/// Returns the stored expression with the rename applied.
 pub fn rename(text: &str, what: Renaming<'_>) -> SqlResult<String> {
     let mut expr = super::expression(text)?;
     walk_expression(&mut expr, &mut |node| {
         let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node else { return };
-        // The column's name is the last one, the table's stands before it.
+        // The last part of a column reference is the column name, and the one before it is the table name.
         let (place, from, to) = match what {
             Renaming::Column { from, to } => (names.len().checked_sub(1), from, to),
             Renaming::Table { from, to } => (names.len().checked_sub(2), from, to),

@@ -1,7 +1,8 @@
-//! How the binder resolved the parts of a new definition that could be read differently later, so that the catalog stores that meaning.
+//! Records how the binder resolved the parts of a new definition that could be interpreted differently later, so that the catalog
+//! stores that meaning.
 //!
-//! Literals such as `'01/02/2024'`, a time without its zone or `'today'` depend on the session, and are stored as ISO 8601 in UTC. A call
-//! depends on the overloads that exist, and is stored with the OID of the chosen routine.
+//! Literals such as `'01/02/2024'`, a time without its zone or `'today'` depend on the session, and are stored as ISO 8601 in UTC.
+//! A call depends on the overloads that exist, and is stored with the OID of the chosen routine.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -11,26 +12,27 @@ use sextant_parser::ast::{At, Expr, ExprKind, Literal, ObjectName, Query};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{Datum, Formatting, SqlType, TypeClass, text_of};
 
-/// The notes on one source text.
+/// The binder's resolutions of the literals and calls in one source text.
 #[derive(Debug, Clone, Default)]
 pub struct Spellings(Arc<Mutex<ByPosition>>);
 
-/// Each note has the text as it was written, because trees of other texts may have the same positions.
+/// The resolutions by source position. Each includes the original text, because nodes from other source texts may have the same
+/// position.
 #[derive(Debug, Default)]
 struct ByPosition {
-    /// The text to store for each literal.
+    /// The original text and the text to store for each literal.
     literals: HashMap<u32, (String, String)>,
-    /// The routine of each call.
+    /// The function name and the resolved routine OID of each call.
     calls: HashMap<u32, (String, u32)>,
 }
 
 impl Spellings {
-    /// Notes which user-defined routine a call resolved to.
+    /// Records which user-defined routine a call resolved to.
     pub fn note_call(&self, name: &ObjectName, routine: u32) {
         self.0.lock().calls.insert(name.at.0, (name.name().to_owned(), routine));
     }
 
-    /// The routine that a call resolved to, if the call has been bound.
+    /// Returns the routine that a call resolved to, if the call has been bound.
     pub fn called(&self, name: &ObjectName) -> Option<u32> {
         self.0
             .lock()
@@ -40,7 +42,7 @@ impl Spellings {
             .map(|(_, routine)| *routine)
     }
 
-    /// A literal was read as this value.
+    /// Records the value that a date, time, interval or range literal was parsed as.
     pub fn note(&self, at: At, written: &str, value: &Datum, ty: SqlType) {
         let class = ty.element().unwrap_or(ty).class();
         if matches!(class, TypeClass::DateTime | TypeClass::Timespan | TypeClass::Range) {
@@ -51,7 +53,7 @@ impl Spellings {
         }
     }
 
-    /// Writes a node anew if it is one of them.
+    /// Rewrites a recorded literal in its session-independent form.
     pub(super) fn respell(&self, node: &mut Node<'_>) {
         if let Node::Expr(Expr { kind: ExprKind::Literal(Literal::String(text)), at }) = node
             && let Some((_, kept)) = self.0.lock().literals.get(&at.0).filter(|(written, _)| written == text)
@@ -60,7 +62,7 @@ impl Spellings {
         }
     }
 
-    /// A query with all of them written anew.
+    /// Returns the query with all recorded literals in their session-independent form.
     pub fn respelled(&self, query: &Query) -> Query {
         let mut query = query.clone();
         walk_query(&mut query, &mut |mut node| self.respell(&mut node));

@@ -1,26 +1,28 @@
-//! From and to the catalog's rows.
+//! Converts SQL text to and from the format stored in catalog rows.
 //!
 //! | format | written | read by |
 //! | --- | --- | --- |
-//! | 1 | by version 0.1.0, in a dialect with other precedences and names that need no quotes | `format1` |
-//! | 2 | by every later one, as [`sextant_parser`] renders trees; a blank at the end says so | [`sextant_parser`] |
+//! | 1 | by version 0.1.0, in a dialect with different operator precedence and fewer reserved words | `format1` |
+//! | 2 | by all later versions, as [`sextant_parser`] renders trees, and marked by a trailing space | [`sextant_parser`] |
 //!
-//! Engines that know format 1 alone do not see the blank. While a cluster is upgraded one of them may open what a newer one wrote,
-//! so texts of format 2 have parentheses where the dialects differ, and mean the same to both.
+//! Engines that know only format 1 ignore the trailing space. During a rolling upgrade, such an engine may read what a newer one
+//! wrote, so format 2 adds parentheses wherever the dialects differ and means the same to both.
 //!
-//! In memory every text is of format 2, without the blank. A row keeps its text until something else of it changes.
+//! In memory, all text is in format 2 without the trailing space. A row keeps its stored text until the row is changed for another
+//! reason.
 
 use sextant_parser::ast::Query;
 use sextant_values::SqlResult;
 
 use super::format1;
 
-/// An expression as a row has it.
+/// Converts an expression's text to the form stored in a catalog row.
 pub fn to_stored(text: &str) -> String {
     format!("{text} ")
 }
 
-/// What an expression in a row says. One that cannot be read stays as it is, and gives the error where it is needed.
+/// Converts an expression from a catalog row to format 2. Text that cannot be parsed is returned unchanged, and raises an error
+/// when it is used.
 pub fn from_stored(stored: &str) -> String {
     match stored.strip_suffix(' ') {
         Some(text) => text.to_owned(),
@@ -28,7 +30,7 @@ pub fn from_stored(stored: &str) -> String {
     }
 }
 
-/// The query of a view in a row.
+/// Parses a view's query from a catalog row.
 pub(crate) fn query_from_stored(stored: &str) -> SqlResult<Query> {
     match stored.strip_suffix(' ') {
         Some(text) => super::query(text),

@@ -1,7 +1,7 @@
-//! Inserting a run of entries at once: rows that are loaded, keys of new rows, indexes that are built.
+//! Bulk insertion of a sorted run of entries, used for loading rows, inserting their keys and building indexes.
 //!
-//! What belongs to one leaf goes there in one piece. Behind the tree's last entry a run makes leaves of its own, each written
-//! once, whole.
+//! All entries that belong to one leaf are inserted together. Entries after the tree's last key go into new leaves, each of which
+//! is written once as a whole.
 
 use super::build::{Plan, SplitKey, build, common_prefix};
 use super::change::{entry_size, insert_all, insert_at, set_right};
@@ -15,25 +15,25 @@ use crate::mtr::{MiniTxn, PageHandle};
 /// An entry to insert: key and value.
 pub type RunEntry<'e> = (&'e [u8], &'e [u8]);
 
-/// Leaves that one MTR makes at most: so many pages are latched and logged together.
+/// The maximum number of leaves that one MTR creates, which bounds the pages latched and logged together.
 const LEAVES_AT_ONCE: usize = 8;
-/// Bytes that a new one has of fences and entries.
+/// The bytes of fences and entries that a new leaf is filled with.
 const LOADED: usize = CAPACITY - SLACK;
-/// Log that each takes besides its entries, at most.
+/// The maximum log bytes that a new leaf needs in addition to its entries.
 const LEAF_LOG: usize = 256;
 
-/// Which entries of a run are left out.
+/// Specifies which entries of a run are skipped.
 #[derive(Debug)]
 pub enum Admit<'r> {
-    /// Those whose key is there: they keep their old value.
+    /// Skips entries whose key already exists. The old value remains.
     New,
-    /// Also those that have, or may have, a neighbour with the same key but for so many bytes at its end. Their places in
-    /// the run are added to the list.
+    /// Also skips entries that have, or may have, a neighbour whose key differs only in the given number of trailing bytes. Their
+    /// positions in the run are added to the list.
     Alone(usize, &'r mut Vec<usize>),
 }
 
 impl Admit<'_> {
-    /// What an entry must not have in common with its neighbours.
+    /// Returns the key prefix that an entry must not share with its neighbours.
     fn stem<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {
         match self {
             Admit::New => None,
@@ -48,17 +48,17 @@ impl Admit<'_> {
     }
 }
 
-/// What a leaf takes of a run.
+/// The part of a run that one leaf accepts.
 struct Taken {
-    /// Entries of the run, each with the entry of the node in front of which it goes.
+    /// The position of each accepted entry in the run, and the position in the node before which it is inserted.
     entries: Vec<(usize, usize)>,
-    /// How many are dealt with.
+    /// The number of run entries that were accepted or skipped.
     done: usize,
-    /// The next one belongs here, too, and has no room.
+    /// Whether the next entry also belongs to this leaf but does not fit.
     is_full: bool,
 }
 
-/// Log that inserting the beginning of a run may take, in bytes: as much as is dealt with in one MTR.
+/// Returns an upper bound on the log bytes that one MTR needs to insert the start of a run.
 #[must_use]
 pub fn run_log(run: &[RunEntry<'_>]) -> u64 {
     let most = LEAVES_AT_ONCE * CAPACITY;
@@ -73,8 +73,8 @@ pub fn run_log(run: &[RunEntry<'_>]) -> u64 {
 }
 
 impl Tree {
-    /// Inserts the first entries of a run in one MTR: as many as belong to one leaf and fit there, or go behind the tree's last
-    /// entry. Keys ascend. Returns how many are dealt with, at least one.
+    /// Inserts the first entries of an ascending run in one MTR: all that belong to one leaf and fit there, or that follow the
+    /// tree's last entry. Returns the number of entries inserted or skipped, which is at least one.
     ///
     /// # Errors
     /// As [`Tree::edit`], when the first entry is too large.
@@ -109,8 +109,8 @@ impl Tree {
         self.split(mtr, leaf, incoming)
     }
 
-    /// Puts the first entries of a run behind the tree's last one, into new leaves. The first of them goes there, and has no
-    /// room in the last leaf. Returns how many; 0 when this takes more than a new entry in the leaf's parent.
+    /// Appends the first entries of a run to the tree in new leaves, given that the first entry does not fit in the last leaf.
+    /// Returns their number, or 0 if that needs more than new entries in the leaf's parent.
     fn extend(
         &self,
         mtr: &mut MiniTxn<'_>,
@@ -186,12 +186,12 @@ fn whole<'e>(entry: &RunEntry<'e>) -> (SplitKey<'e>, &'e [u8]) {
     (SplitKey { prefix: &[], suffix: key }, value)
 }
 
-/// True when the key lies between the node's fences.
+/// Whether the key lies between the node's fences.
 fn holds(node: Node<'_>, key: &[u8]) -> bool {
     key >= node.low() && node.high().is_none_or(|high| key < high)
 }
 
-/// Chooses what a node takes of a run: its own keys, as long as there is room.
+/// Chooses the entries of a run that belong to a node, as long as they fit.
 fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut Admit<'_>) -> Taken {
     let prefix = node.prefix_len();
     let mut taken = Taken { entries: Vec::new(), done: 0, is_full: false };
@@ -202,7 +202,7 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut Admit<'_>) -> Taken {
         if !ascends || !is_legal(entry) || !holds(node, key) {
             break;
         }
-        // Neighbours in the run are often neighbours here, too.
+        // Adjacent entries of the run are often adjacent in the node, so try that before searching.
         let place = match from < node.count() && node.suffix(from) < &key[prefix..] {
             true => node.search(key),
             false if node.has_key(from, key) => Ok(from),
@@ -233,7 +233,7 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut Admit<'_>) -> Taken {
     taken
 }
 
-/// Whether no entry beside `at` has the same stem, here or in a neighbouring node.
+/// Whether no entry next to position `at` can have the same key prefix `stem`, in this node or in a neighbouring one.
 fn is_alone(node: Node<'_>, at: usize, stem: &[u8], len: usize) -> bool {
     let prefix = node.prefix();
     let is_rival = |n: usize| {
@@ -250,7 +250,7 @@ fn is_alone(node: Node<'_>, at: usize, stem: &[u8], len: usize) -> bool {
         && !(at < node.count() && is_rival(at))
 }
 
-/// Stages the entries that a node takes.
+/// Stages the insertion of the entries that a leaf accepted.
 fn insert_taken(mtr: &mut MiniTxn<'_>, leaf: PageHandle, run: &[RunEntry<'_>], taken: &[(usize, usize)]) {
     let (Some((first, at)), Some((last, end))) = (taken.first(), taken.last()) else { return };
     let prefix = Node(mtr.bytes(leaf)).prefix_len();
@@ -262,19 +262,19 @@ fn insert_taken(mtr: &mut MiniTxn<'_>, leaf: PageHandle, run: &[RunEntry<'_>], t
     }
 }
 
-/// A leaf to be: its low fence, and its entries of the run.
+/// A planned leaf: its low fence and its range of entries in the run.
 struct NewLeaf<'r> {
     low: &'r [u8],
     from: usize,
     to: usize,
 }
 
-/// The shortest start of `key` that separates it from what is before it.
+/// Returns the shortest prefix of `key` that sorts after `before`.
 fn separator<'k>(before: &[u8], key: &'k [u8]) -> &'k [u8] {
     &key[..key.len().min(common_prefix(before, key) + 1)]
 }
 
-/// Cuts the beginning of a run into leaves, which keep a tenth free as those do that fill up at the tree's end.
+/// Divides the start of a run into leaves. Each keeps a tenth free, like other leaves that fill up at the end of the tree.
 fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &Admit<'_>) -> Vec<NewLeaf<'r>> {
     let run = &run[..usable(run, admit)];
     let (mut leaves, mut from, mut low) = (Vec::new(), 0, separator(before, run[0].0));
@@ -289,7 +289,7 @@ fn cut<'r>(before: &[u8], run: &[RunEntry<'r>], admit: &Admit<'_>) -> Vec<NewLea
     leaves
 }
 
-/// How many entries of a run may be looked at for new leaves: they ascend, are legal and let in.
+/// Returns how many leading entries of a run can go into new leaves. They must ascend, be within the size limits, and be admitted.
 fn usable(run: &[RunEntry<'_>], admit: &Admit<'_>) -> usize {
     let (mut bytes, mut count) = (0, 1);
     while let Some(entry) = run.get(count)
@@ -306,7 +306,7 @@ fn usable(run: &[RunEntry<'_>], admit: &Admit<'_>) -> usize {
     count
 }
 
-/// How many entries of a run a new leaf takes, one at least, given that the next one begins another leaf.
+/// Returns how many entries of a run fit in a new leaf that has a right sibling. The result is at least one.
 fn fitting(low: &[u8], run: &[RunEntry<'_>]) -> usize {
     let (mut bytes, mut count) = (0, 0);
     while let Some((key, value)) = run.get(count) {
@@ -328,7 +328,7 @@ fn fitting(low: &[u8], run: &[RunEntry<'_>]) -> usize {
     count
 }
 
-/// The same for a leaf that ends the tree: its keys are not shortened, for it has no high fence.
+/// Returns how many entries of a run fit in a new rightmost leaf, which has no high fence and so no prefix compression.
 fn fitting_last(low: &[u8], run: &[RunEntry<'_>]) -> usize {
     let mut bytes = low.len();
     let fits = |(key, value): &&RunEntry<'_>| {

@@ -1,4 +1,4 @@
-//! Writing a whole node.
+//! Writes a whole B+tree node at once.
 
 use sextant_redo::{PAGE_HEADER, PAGE_SIZE, PageId};
 
@@ -8,12 +8,12 @@ use super::node::{
 use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
 
-/// Bytes that two keys have in common at the front.
+/// Returns the length of the common prefix of two keys.
 pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
     a.iter().zip(b).take_while(|(a, b)| a == b).count()
 }
 
-/// What a new node is to be, besides its entries.
+/// The header fields and fences of a new node.
 pub(super) struct Plan<'a> {
     pub(super) root: PageId,
     pub(super) level: u8,
@@ -23,18 +23,18 @@ pub(super) struct Plan<'a> {
 }
 
 impl Plan<'_> {
-    /// What all keys between the fences start with.
+    /// Returns the length of the prefix shared by all keys between the fences.
     pub(super) fn prefix_len(&self) -> usize {
         self.high.map_or(0, |high| common_prefix(self.low, high))
     }
 
-    /// Bytes for fences.
+    /// Returns the total length of the fences in bytes.
     pub(super) fn fences(&self) -> usize {
         self.low.len() + self.high.map_or(0, <[u8]>::len)
     }
 }
 
-/// A key in two pieces, as a node keeps it: prefix and rest.
+/// A key as a node stores it, split into the node's common prefix and a suffix.
 #[derive(Clone, Copy)]
 pub(super) struct SplitKey<'a> {
     pub(super) prefix: &'a [u8],
@@ -50,23 +50,24 @@ impl SplitKey<'_> {
         [self.prefix, self.suffix].concat()
     }
 
-    /// Appends all but the first `skip` bytes.
+    /// Appends the key to `out`, without its first `skip` bytes.
     fn append_behind(&self, skip: usize, out: &mut Vec<u8>) {
         out.extend_from_slice(self.prefix.get(skip..).unwrap_or(&[]));
         out.extend_from_slice(self.suffix.get(skip.saturating_sub(self.prefix.len())..).unwrap_or(&[]));
     }
 }
 
-/// An entry for a new node.
+/// A key and value for a new node.
 pub(super) type Entry<'a> = (SplitKey<'a>, &'a [u8]);
 
-/// Bytes that a node of these entries takes of [`CAPACITY`].
+/// Returns how many bytes of [`CAPACITY`] a node with these entries uses.
 pub(super) fn size<'a>(plan: &Plan<'_>, entries: impl Iterator<Item = Entry<'a>>) -> usize {
     let prefix = plan.prefix_len();
     plan.fences() + entries.map(|(key, value)| ENTRY + key.len() - prefix + value.len()).sum::<usize>()
 }
 
-/// Stages the page as a node with these entries, which are in order and fit. Log: what the node uses, not the gap.
+/// Stages the page as a node with these entries, which must be sorted and must fit. Only the used bytes are logged, not the free
+/// gap.
 pub(super) fn build<'a>(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
@@ -75,7 +76,7 @@ pub(super) fn build<'a>(
 ) {
     let prefix = plan.prefix_len();
     let mut slots: Vec<u8> = Vec::new();
-    // Cells from the lowest offset on; the first entry has the lowest.
+    // The cells are laid out in entry order, starting at the lowest offset.
     let mut cells: Vec<u8> = Vec::new();
     let mut offsets = Vec::new();
     for (key, value) in entries {
@@ -90,7 +91,7 @@ pub(super) fn build<'a>(
     cells.extend_from_slice(plan.high.unwrap_or(&[]));
     assert!(
         cells.len() + SLOT * offsets.len() <= CAPACITY,
-        "whoever builds a node has seen that its entries fit"
+        "the caller has checked that the entries fit in the node"
     );
     let heap = PAGE_SIZE - cells.len();
     for offset in &offsets {
@@ -104,7 +105,7 @@ pub(super) fn build<'a>(
     }
 }
 
-/// The bytes in front of the slots, counted from the start of the page.
+/// Returns the node header, from the start of the page up to the slots.
 fn head(plan: &Plan<'_>, count: usize, heap: usize, fences: usize) -> [u8; SLOTS] {
     let mut head = [0; SLOTS];
     head[PAGE_TYPE] = page_type::TREE;

@@ -1,14 +1,14 @@
-//! Changing one node by patches that are as small as the change.
+//! Modifies a single node with patches that are no larger than the change.
 //!
-//! Every function reads the page through [`MiniTxn::bytes`] and stages. One that stages in several steps which build on
-//! each other first calls [`MiniTxn::follow`], so that it reads what it has staged.
+//! Every function reads the page through [`MiniTxn::bytes`] and stages its patches. A function whose steps build on each other
+//! first calls [`MiniTxn::follow`], so that it reads its own staged changes.
 
 use super::diff::{stage_bytes, stage_value};
 use super::node::{CELL_HEAD, COUNT, Cell, ENTRY, HIGH, LOW, Node, RIGHT, SLOT, SLOTS};
 use crate::mtr::{MiniTxn, PageHandle};
 use sextant_redo::{PAGE_SIZE, PageId};
 
-/// Log that moving the slots behind a new entry takes, about.
+/// The approximate log bytes needed to move the slots after a new entry.
 const GROUP_COST: usize = 12;
 
 fn u16_bytes(n: usize) -> [u8; 2] {
@@ -27,7 +27,7 @@ fn put_cell(out: &mut Vec<u8>, suffix: &[u8], value: &[u8]) {
     out.extend_from_slice(value);
 }
 
-/// Stages number of entries, heap and garbage, as far as they change.
+/// Stages the node's entry count, heap offset and garbage size, where they changed.
 fn set_counts(mtr: &mut MiniTxn<'_>, h: PageHandle, count: usize, heap: usize, garbage: usize) {
     let mut new = [0; 6];
     for (slot, n) in new.chunks_exact_mut(2).zip([count, heap, garbage]) {
@@ -36,13 +36,13 @@ fn set_counts(mtr: &mut MiniTxn<'_>, h: PageHandle, count: usize, heap: usize, g
     stage_bytes(mtr, h, COUNT, &new);
 }
 
-/// Puts an entry in front of entry `n`. The node must have room: [`Node::free`] of at least the entry's size.
+/// Inserts an entry before entry `n`. [`Node::free`] must be at least the entry's size.
 pub(super) fn insert(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, suffix: &[u8], value: &[u8]) {
     insert_all(mtr, h, n, std::iter::once((suffix, value)));
 }
 
-/// Puts several entries, in order, in front of entry `n`: one patch for all cells, one for all slots. The node must have
-/// room for all.
+/// Inserts several sorted entries before entry `n`, with one patch for all cells and one for all slots. They must all fit in the
+/// node.
 pub(super) fn insert_all<'e>(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
@@ -73,8 +73,8 @@ pub(super) fn insert_all<'e>(
     set_counts(mtr, h, count + added, heap, garbage);
 }
 
-/// Puts entries in front of several ones, given with which: in order. One patch for all cells; the slots move in groups, or are
-/// written anew where that is shorter. The node must have room for all.
+/// Inserts sorted entries, each before its given position. One patch covers all cells. The slots are moved in groups, or rewritten
+/// if that logs less. All entries must fit in the node.
 pub(super) fn insert_at<'e>(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
@@ -89,7 +89,7 @@ pub(super) fn insert_at<'e>(
     let node = Node(mtr.bytes(h));
     let (count, garbage, heap) = (node.count(), node.garbage(), node.heap() - cells);
     let mut bytes = mtr.take_scratch();
-    // New neighbours: in front of which entry, and their slots.
+    // Groups of adjacent new entries: the position before which each group goes, and its slots.
     let mut groups: Vec<(usize, Vec<u8>)> = Vec::new();
     for (at, (suffix, value)) in entries {
         if groups.last().is_none_or(|(last, _)| *last != at) {
@@ -111,7 +111,7 @@ pub(super) fn insert_at<'e>(
     set_counts(mtr, h, count + added, heap, garbage);
 }
 
-/// Makes room between the slots group by group, from the back on: nothing is overwritten that is still to be moved.
+/// Inserts the new slots group by group, starting at the end, so that no slot is overwritten before it is moved.
 fn move_slots(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
@@ -129,7 +129,7 @@ fn move_slots(
     }
 }
 
-/// Writes all slots from the first new one on.
+/// Rewrites all slots from the first new one on.
 fn write_slots(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
@@ -147,7 +147,7 @@ fn write_slots(
     mtr.set(h, slot_at(first), &all);
 }
 
-/// Takes entry `n` out.
+/// Removes entry `n`.
 pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
     let node = Node(mtr.bytes(h));
     let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).size());
@@ -157,7 +157,7 @@ pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
     set_counts(mtr, h, count - 1, heap, garbage);
 }
 
-/// Gives entry `n` another value. False when there is no room for it, and then nothing is staged.
+/// Replaces the value of entry `n`. Returns false and stages nothing if the new value does not fit.
 pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u8]) -> bool {
     let node = Node(mtr.bytes(h));
     let old = node.cell(n);
@@ -191,7 +191,7 @@ fn replace_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, old: Cell, value: &[u8
     }
 }
 
-/// Writes the entry's cell anew below the heap, copying what stays the same.
+/// Writes a new cell for the entry below the heap, copying the unchanged bytes from the old cell.
 fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, value: &[u8]) {
     let node = Node(mtr.bytes(h));
     let (count, garbage) = (node.count(), node.garbage());
@@ -203,13 +203,14 @@ fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, 
     set_counts(mtr, h, count, new.at, garbage + old.size());
 }
 
-/// Moves all cells and fences to the end of the page, so that all free bytes are in one piece. Costs a few bytes of log
-/// for each run of cells that moves together, not an image.
+/// Moves all cells and fences to the end of the page, so that the free space is contiguous. It logs a few bytes for each run of
+/// cells that moves together, instead of a page image.
 pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
     mtr.follow(h);
     let node = Node(mtr.bytes(h));
     let count = node.count();
-    // (offset, length, index: of the entry, or `count` for the low and `count + 1` for the high fence)
+    // Each piece is (offset, length, index). The index is the entry's, `count` for the low fence, or `count + 1` for the high
+    // fence.
     let mut pieces: Vec<(usize, usize, usize)> = Vec::with_capacity(count + 2);
     pieces.extend((0..count).map(|n| (node.cell(n).at, node.cell(n).size(), n)));
     let (low, high) = node.fences();
@@ -219,7 +220,7 @@ pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
     let mut slots = node.0[slot_at(0)..slot_at(count)].to_vec();
     let mut fences = [node.0[LOW], node.0[LOW + 1], node.0[HIGH], node.0[HIGH + 1]];
     let mut to = PAGE_SIZE;
-    // The run of neighbours that move by the same distance: its first byte, its length, the distance.
+    // The current run of adjacent pieces that move by the same distance: its offset, its length and the distance.
     let mut run = (PAGE_SIZE, 0, 0);
     for (at, len, index) in pieces {
         to -= len;
@@ -248,7 +249,7 @@ fn move_run(mtr: &mut MiniTxn<'_>, h: PageHandle, (at, len, distance): (usize, u
     }
 }
 
-/// Leaves only the first `keep` entries.
+/// Removes all but the first `keep` entries.
 pub(super) fn truncate(mtr: &mut MiniTxn<'_>, h: PageHandle, keep: usize) {
     let node = Node(mtr.bytes(h));
     let dropped: usize = (keep..node.count()).map(|n| node.cell(n).size()).sum();
@@ -256,14 +257,14 @@ pub(super) fn truncate(mtr: &mut MiniTxn<'_>, h: PageHandle, keep: usize) {
     set_counts(mtr, h, keep, heap, garbage + dropped);
 }
 
-/// Sets right sibling and high fence. The node must have room for the fence when the old one is gone.
+/// Sets the right sibling and the high fence. The new fence must fit once the old one is removed.
 pub(super) fn set_right(mtr: &mut MiniTxn<'_>, h: PageHandle, right: PageId, high: &[u8]) {
     mtr.follow(h);
     let node = Node(mtr.bytes(h));
     let (count, heap) = (node.count(), node.heap());
     let garbage = node.garbage() + node.high().map_or(0, <[u8]>::len);
     stage_bytes(mtr, h, RIGHT, &right.0.to_le_bytes());
-    // No fence for the moment, so that a compaction drops the old one.
+    // Clear the fence first, so that a compaction drops the old one.
     stage_bytes(mtr, h, HIGH, &[0; 4]);
     set_counts(mtr, h, count, heap, garbage);
     if Node(mtr.bytes(h)).gap() < high.len() {
@@ -279,7 +280,7 @@ pub(super) fn set_right(mtr: &mut MiniTxn<'_>, h: PageHandle, right: PageId, hig
     set_counts(mtr, h, count, at, garbage);
 }
 
-/// Bytes that an entry takes.
+/// Returns the bytes that an entry occupies in a node.
 pub(super) fn entry_size(suffix: usize, value: usize) -> usize {
     ENTRY + suffix + value
 }

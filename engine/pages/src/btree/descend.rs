@@ -1,12 +1,11 @@
-//! Finding a leaf. One latch at a time: a child is latched after its parent was let go of, so in between it may have
-//! been split, or left the tree.
-//! - Split: its high fence says so; what is looked for is to the right (Lehman and Yao).
-//! - Left the tree: it is marked dead, or is another tree's, another level's, or starts behind what is looked for. Then
-//!   the search starts over at the root, which never moves; the entry that led there is gone by then, since parent and
-//!   child changed in one MTR.
+//! Searches a B+tree for a leaf while holding one latch at a time. A child is latched after its parent is released, so it may have
+//! been split or removed in between.
+//! - If it was split, its high fence shows that the target is to the right (Lehman and Yao).
+//! - If it was removed, it is marked dead, belongs to another tree or level, or starts after the target. The search then restarts
+//!   at the root, which never moves. The stale parent entry is gone by then, because parent and child change in one MTR.
 //!
-//! Nodes are believed no more than that, so a search for a leaf may as well begin at any page: where the last one ended
-//! ([`Near`]), or where one for the same or a neighbouring key did ([`hint`]).
+//! Every node is validated this way, so a search may start at any page: where the previous search ended ([`Near`]), or where a
+//! search for the same or a neighbouring key ended ([`hint`]).
 
 use sextant_redo::PageId;
 
@@ -15,48 +14,49 @@ use super::node::Node;
 use crate::buffer::{BufferPool, ReadGuard, Spot, Step, Stop, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
-/// A search that starts over so often is not unlucky: the tree is damaged.
+/// The number of restarts after which a search reports the tree as damaged.
 const MAX_RESTARTS: usize = 1000;
 
-/// Where the last key of several was found: rows that an index names one after another often lie one behind the other.
+/// A cursor that remembers where the previous key was found. Rows that are consecutive in an index are often adjacent in the
+/// table.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Near {
     leaf: Option<Spot>,
-    /// The entry behind the last one found.
+    /// The position of the entry after the last one found.
     next: usize,
-    /// The last key was not near the one before.
+    /// Whether the last key was far from the one before it.
     apart: bool,
 }
 
 impl Near {
-    /// True when the last key was not near the one before, so that the next one is likely not to be either.
+    /// Whether the last key was far from the one before it, which suggests that the next one will be too.
     #[must_use]
     pub fn is_apart(&self) -> bool {
         self.apart
     }
 }
 
-/// What is looked for.
+/// The node that a search looks for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Target<'k> {
-    /// The node where this key is or would be.
+    /// The node whose key range contains this key.
     At(&'k [u8]),
-    /// The node where the greatest key below this one is or would be.
+    /// The node whose key range contains the keys just below this key.
     Below(&'k [u8]),
-    /// The last node of its level.
+    /// The rightmost node of its level.
     Last,
 }
 
-/// Where a search goes from a node.
+/// The next step of a search at a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Way {
-    /// This is the node.
+    /// The current node is the target.
     Here,
-    /// To its right sibling.
+    /// The search continues at the right sibling.
     Right(PageId),
-    /// To a child.
+    /// The search continues at a child.
     Down(PageId),
-    /// Back to the root.
+    /// The search restarts at the root.
     Restart,
 }
 
@@ -77,14 +77,14 @@ impl Target<'_> {
         }
     }
 
-    /// The entry of an inner node to follow.
+    /// Returns the child of an inner node at which the search continues.
     fn child(&self, node: Node<'_>) -> Option<PageId> {
         let n = match self {
             Target::At(key) => match node.search(key) {
                 Ok(n) => n,
                 Err(n) => n.checked_sub(1)?,
             },
-            // The first child starts at the node's own low fence: nothing is left of it.
+            // The first child starts at the node's own low fence, so no child lies to its left.
             Target::Below(key) => match node.search(key) {
                 Ok(n) | Err(n) => n.saturating_sub(1),
             },
@@ -94,7 +94,8 @@ impl Target<'_> {
     }
 }
 
-/// Where to go from `node` to reach the target's node at `level`. `expected` is the level that the way here promised.
+/// Returns the next step from `node` towards the target at `level`. `expected` is the level that `node` should have, given the
+/// path to it.
 pub(super) fn way(tree: Tree, node: Node<'_>, target: Target<'_>, level: u8, expected: Option<u8>) -> Way {
     let known = node.is_of(tree.root) && expected.is_none_or(|e| e == node.level());
     if !known || node.level() < level || target.is_left_of(node.low()) {
@@ -115,16 +116,16 @@ impl Tree {
     pub(super) fn damaged(&self) -> StorageError {
         StorageError::Corrupt {
             page: self.root,
-            what: "it is not the root of a B+tree whose nodes can be reached",
+            what: "it is not a B+tree root, or some nodes of its tree are unreachable",
         }
     }
 
-    /// The target's leaf under a shared latch.
+    /// Returns the target leaf under a shared latch.
     pub(super) fn find_leaf<'p>(&self, pool: &'p BufferPool, target: Target<'_>) -> Step<ReadGuard<'p>> {
         Ok(self.descend(pool, target)?.1)
     }
 
-    /// The leaf of `key`, and its entry or where that would be, by way of where the last search ended.
+    /// Returns the leaf for `key` and the key's position or insertion point, starting where the previous search ended.
     pub(super) fn find_near<'p>(
         &self,
         pool: &'p BufferPool,
@@ -145,9 +146,9 @@ impl Tree {
         Ok((leaf, at))
     }
 
-    /// The leaf of the last search, if it is this key's too, or the one behind it where that search ended with its last entry.
-    /// Both are asked what any node on the way down is asked, so one that has been split, emptied or used again meanwhile
-    /// is not taken. An entry with the key needs no fences: no two leaves of a tree have it.
+    /// Looks for the key in the previous search's leaf, or in its right sibling if that search ended at the last entry. Both are
+    /// validated like any node of a descent, so a leaf that was split, emptied or reused is rejected. An exact match needs no
+    /// fence check, because a key exists in only one leaf.
     fn beside<'p>(
         &self,
         pool: &'p BufferPool,
@@ -175,7 +176,7 @@ impl Tree {
         }
     }
 
-    /// Where the hint for a key leads: to its leaf, or to the left sibling of that.
+    /// Returns the target leaf by way of the key's hint, which may point to that leaf or to its left sibling.
     pub(super) fn hinted<'p>(
         &self,
         pool: &'p BufferPool,
@@ -193,7 +194,7 @@ impl Tree {
         }
     }
 
-    /// The target's leaf, and a hint to it for the next search. Whoever reads keeps the tree from being freed.
+    /// Returns the target leaf, and stores a hint to it for the next search. The reader keeps the tree from being freed meanwhile.
     fn descend<'p>(&self, pool: &'p BufferPool, target: Target<'_>) -> Step<(PageId, ReadGuard<'p>)> {
         if let Some(found) = self.hinted(pool, target) {
             return Ok(found);
@@ -229,8 +230,8 @@ impl Tree {
         Err(self.damaged().into())
     }
 
-    /// The target's node at `level`, latched exclusively in `mtr`, whose view of it is up to date. Shared latches on the
-    /// way. `wait` says whether the exclusive latch may be waited for.
+    /// Returns the target node at `level`, latched exclusively in `mtr` with an up-to-date view. The descent uses shared latches.
+    /// `wait` specifies whether to wait for the exclusive latch.
     pub(super) fn find_to_change(
         &self,
         mtr: &mut MiniTxn<'_>,
@@ -255,7 +256,7 @@ impl Tree {
         Err(self.damaged().into())
     }
 
-    /// One try from a page on, of which this is the level that the way there promised.
+    /// Makes one attempt to reach the target node, starting from a page and its expected level.
     fn try_find_to_change(
         &self,
         mtr: &mut MiniTxn<'_>,
@@ -304,7 +305,7 @@ mod tests {
     use sextant_redo::PAGE_SIZE;
     use sextant_volume::memory::MemoryStore;
 
-    /// A leaf in the middle of a tree.
+    /// Returns a tree and a copy of a leaf from its middle.
     async fn middle() -> (Tree, Box<[u8; PAGE_SIZE]>) {
         let (pool, tree) = fresh(MemoryStore::new(), 64).await;
         for n in 0..1000u64 {
@@ -355,7 +356,7 @@ mod tests {
         assert_ne!(find(900), first);
         assert_ne!(find(10), first);
         assert_eq!(find(500), first);
-        // A page that is no leaf, and places where the key is not.
+        // Try a page that is not a leaf, and positions that do not hold the key.
         let Ok(root) = pool.read(tree.root) else { panic!("the root is not resident") };
         let root = root.spot(tree.root);
         for wrong in [
@@ -382,7 +383,7 @@ mod tests {
         assert_eq!(to(Target::Below(high)), Way::Here);
         assert_eq!(to(Target::Below(low)), Way::Restart);
         assert_eq!(to(Target::Last), Way::Right(right));
-        // A page that was freed and serves a later part of the same tree.
+        // Simulate a page that was freed and reused further right in the same tree.
         assert_eq!(to(Target::At(&low[..low.len() - 1])), Way::Restart);
         let mut last = leaf.clone();
         last[RIGHT..RIGHT + 8].fill(0);

@@ -1,14 +1,14 @@
-//! Staging only what differs.
+//! Stages only the bytes that differ from a page's current contents, to keep the log small.
 
 use crate::mtr::{MiniTxn, PageHandle};
 
-/// A patch costs about this many bytes besides what it writes: equal bytes between two differing ones are written
-/// along when they are fewer.
+/// The approximate overhead of a patch in bytes. Two differing ranges are merged if no more equal bytes than this lie between
+/// them.
 const PATCH_COST: usize = 4;
-/// A move costs about this many bytes: shorter ranges are written out.
+/// The approximate size of a move patch in bytes. Shorter ranges are logged as data instead.
 const MOVE_COST: usize = 8;
 
-/// Calls `f` with the ranges in which `old` and `new`, of equal length, differ; close ones as one.
+/// Calls `f` for each range in which the equally long `old` and `new` differ, merging nearby ranges.
 fn differences(old: &[u8], new: &[u8], mut f: impl FnMut(usize, usize)) {
     let mut run: Option<(usize, usize)> = None;
     for (at, _) in old.iter().zip(new).enumerate().filter(|(_, (a, b))| a != b) {
@@ -26,14 +26,14 @@ fn differences(old: &[u8], new: &[u8], mut f: impl FnMut(usize, usize)) {
     }
 }
 
-/// Stages that the bytes from `at` on become `new`, as far as they are not.
+/// Stages writing `new` at offset `at`, skipping the bytes that are already equal.
 pub(super) fn stage_bytes(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, new: &[u8]) {
     stage_diff(mtr, h, at, at, new);
 }
 
-/// Stages that the bytes from `at` on become `new`, given that they will be what is at `source` now.
+/// Stages writing `new` at offset `at`, given that the destination will by then hold the bytes that are now at `source`.
 fn stage_diff(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, source: usize, new: &[u8]) {
-    // Two ranges are the most that a typical change has; more go to the heap.
+    // A typical change has at most two ranges.
     let mut ranges = Vec::new();
     differences(&mtr.bytes(h)[source..source + new.len()], new, |from, to| ranges.push((from, to)));
     for (from, to) in ranges {
@@ -41,8 +41,8 @@ fn stage_diff(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, source: usize, ne
     }
 }
 
-/// Stages the value `new` at `at`, given the value of `old_len` bytes at `source`, which is the same place or does not
-/// overlap the new one. What the two have in common at the front and at the end is kept or moved, not written.
+/// Stages writing the value `new` at `at`, given the old value of `old_len` bytes at `source`. The two locations are identical or
+/// do not overlap. A common prefix or suffix is left in place or moved instead of being logged.
 pub(super) fn stage_value(
     mtr: &mut MiniTxn<'_>,
     h: PageHandle,
@@ -58,7 +58,7 @@ pub(super) fn stage_value(
     let most = old_len.min(new.len());
     let tail = old.iter().rev().zip(new.iter().rev()).take(most).take_while(|(a, b)| a == b).count();
     let tail = if tail > MOVE_COST { tail } else { 0 };
-    // In front of the tail, `head` bytes have a counterpart in the old value; the rest is written.
+    // Before the common suffix, `head` bytes have a counterpart in the old value. The remainder is logged in full.
     let head = most - tail;
     let rest = &new[head..new.len() - tail];
     if tail > 0 {

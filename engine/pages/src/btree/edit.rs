@@ -1,4 +1,4 @@
-//! Changing one entry.
+//! Inserts, updates or removes a single B+tree entry.
 
 use super::build::{Plan, build};
 use super::change::{entry_size, insert, remove, replace};
@@ -10,7 +10,7 @@ use crate::buffer::{Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
 impl Tree {
-    /// A new, empty tree.
+    /// Creates an empty tree.
     pub fn create(mtr: &mut MiniTxn<'_>) -> Step<Tree> {
         let h = mtr.allocate()?;
         let root = mtr.page(h);
@@ -19,8 +19,8 @@ impl Tree {
         Ok(Tree { root })
     }
 
-    /// Changes the entry of `key` under the exclusive latch of its leaf, which is held until the MTR commits. `f` sees the
-    /// current value and says what becomes of it; it may latch and stage pages that are not of this tree.
+    /// Changes the entry for `key` under an exclusive latch on its leaf, which is held until the MTR commits. `f` receives the
+    /// current value and returns the edit to make. It may latch and stage pages outside this tree.
     ///
     /// # Errors
     /// [`StorageError::KeyTooLarge`] over [`MAX_KEY`], [`StorageError::ValueTooLarge`] over [`max_value`].

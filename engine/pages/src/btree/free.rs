@@ -1,5 +1,5 @@
-//! Freeing a whole tree, piece by piece from its right end, in mini-transactions of bounded size. Leaves are freed by
-//! the numbers in their parents, without reading them.
+//! Frees a whole tree incrementally from its right end, in mini-transactions of bounded size. Leaves are freed by the page numbers
+//! in their parents, without being read.
 
 use super::Tree;
 use super::change::{remove, truncate};
@@ -8,25 +8,25 @@ use crate::buffer::Step;
 use crate::mtr::MiniTxn;
 use crate::space::{PAGE_TYPE, page_type};
 
-/// Leaves freed in one MTR: under two kilobytes of log, and the control page, which every split wants, is latched for
-/// microseconds.
+/// The number of leaves freed in one MTR. This logs under two kilobytes, and latches the control page, which every split needs,
+/// for only microseconds.
 pub const FREED_AT_ONCE: usize = 32;
 
-/// What [`Tree::free_some`] did.
+/// The result of one call of [`Tree::free_some`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Freed {
-    /// Pages freed.
+    /// The number of pages freed.
     pub pages: usize,
-    /// The root was among them: the tree is no more.
+    /// Whether the root was freed, so that the tree no longer exists.
     pub root: bool,
 }
 
 impl Tree {
-    /// Frees some pages at the right end; the root is the last. Nobody may use the tree any more, and once the root is
-    /// freed nobody may find it again: that page will be someone else's. Between two calls there may be a crash.
+    /// Frees some pages at the right end of the tree, with the root last. The tree must no longer be in use, and nothing may refer
+    /// to the root once it is freed, because the page will be reused. A crash between two calls is safe.
     ///
     /// # Errors
-    /// [`crate::buffer::StorageError::Corrupt`] when the root is no root.
+    /// [`crate::buffer::StorageError::Corrupt`] if the root page is not the root of a tree.
     pub fn free_some(&self, mtr: &mut MiniTxn<'_>) -> Step<Freed> {
         let mut h = mtr.latch(self.root)?;
         if !Node(mtr.bytes(h)).is_of(self.root) {
@@ -54,7 +54,7 @@ impl Tree {
         }
         mtr.set(h, PAGE_TYPE, &[page_type::DEAD]);
         if parent.is_none() {
-            // Its leaves still say whose they were, and this page may become the root of another tree.
+            // The freed leaves still carry this root's page number, and the page may become the root of another tree.
             mtr.pool().forget_hints();
         }
         mtr.free(mtr.page(h))?;

@@ -1,5 +1,7 @@
-//! What keys must have in common to share a hint (`buffer/hints.rs`): the tree, and all of the key but its last
-//! four bits. Sixteen rows with ids that follow one another share one, as do sixteen neighbouring numbers in an index.
+//! Computes the hash under which the hint to a key's leaf is stored (`buffer/hints.rs`).
+//!
+//! Keys share a hint if they belong to the same tree and differ only in their last four bits. Sixteen rows with consecutive ids
+//! therefore share one, as do sixteen consecutive numbers in an index.
 
 use sextant_redo::PageId;
 
@@ -7,21 +9,21 @@ use super::Tree;
 use super::descend::Target;
 use crate::buffer::BufferPool;
 
-/// Bits of a key's last byte in which keys that share a hint may differ.
+/// The bits of the last byte in which keys that share a hint may differ.
 const RANGE: u8 = 0x0f;
-/// An odd number without a pattern in its bits (2^64 / golden ratio).
+/// The hash multiplier, an odd number with well-mixed bits (2^64 / golden ratio).
 const ODD: u64 = 0x9e37_79b9_7f4a_7c15;
 
 impl Tree {
-    /// The hash under which the hint to the target's leaf is kept.
+    /// Returns the hash under which the hint to the target's leaf is stored.
     pub(super) fn hint(&self, target: Target<'_>) -> Option<u64> {
         let Target::At(key) = target else { return None };
         Some(hash(self.root, key))
     }
 
-    /// Has the processor fetch what leads to a key's leaf, and then the leaf's beginning, while others are looked up: `far` is
-    /// to be looked up later, `soon` earlier and was `far` before. Every line that a search in a large tree touches
-    /// is a miss of the processor's cache, and one at a time that is most of what the search takes.
+    /// Issues CPU prefetches for upcoming lookups: the hint slot for `far`, and the start of the leaf for `soon`, which was `far`
+    /// in an earlier call. In a large tree, every cache line that a search touches is a CPU cache miss, and serial misses dominate
+    /// the search time.
     pub fn prefetch(&self, pool: &BufferPool, far: Option<&[u8]>, soon: Option<&[u8]>) {
         if let Some(key) = far {
             pool.prefetch_hint(hash(self.root, key));
@@ -32,7 +34,7 @@ impl Tree {
     }
 }
 
-/// What is the same for all keys of a tree that share a hint, and for others hardly ever.
+/// Returns a hash that is equal for the keys of a tree that share a hint, and almost never for other keys.
 fn hash(root: PageId, key: &[u8]) -> u64 {
     let Some((last, front)) = key.split_last() else {
         return mix(root.0, u64::MAX);
@@ -50,8 +52,8 @@ fn hash(root: PageId, key: &[u8]) -> u64 {
     mix(hash, u64::from_le_bytes(word))
 }
 
-/// Every bit of both counts for every bit of the result: a slot is chosen by the low ones, and the high ones tell entries
-/// from one another.
+/// Mixes a word into a hash so that every input bit affects every output bit. The low bits select a slot, and the high bits
+/// distinguish entries.
 fn mix(hash: u64, word: u64) -> u64 {
     let product = u128::from(hash ^ word ^ ODD).wrapping_mul(u128::from(ODD));
     let folded = product as u64 ^ (product >> 64) as u64;
@@ -97,7 +99,7 @@ mod tests {
             "aaaaaaaabaaaaaaaq",
         ];
         let hashes: HashSet<u64> = keys.iter().map(|key| of(1, key)).collect();
-        // "aa" and "ab" differ in the last four bits alone.
+        // "aa" and "ab" differ only in the last four bits.
         assert_eq!(hashes.len(), keys.len() - 1);
     }
 
@@ -105,7 +107,7 @@ mod tests {
     fn low_and_high_bits_spread() {
         let hashes: Vec<u64> = (0..4096u64).map(|n| of(3, (n << 4).to_be_bytes())).collect();
         let distinct = |bits: fn(&u64) -> u64| hashes.iter().map(bits).collect::<HashSet<_>>().len();
-        // Of so many balls in so many boxes 63 % of the boxes are hit.
+        // Hashing n keys uniformly into n buckets hits 63 % of the buckets.
         for found in [distinct(|h| h % 4096), distinct(|h| h >> 52)] {
             assert!((2450..2750).contains(&found), "{found}");
         }
@@ -113,7 +115,7 @@ mod tests {
 
     const KEYS: u64 = 1000;
 
-    /// A tree of some leaves, all of its ranges looked up once.
+    /// Builds a tree with several leaves and looks up each key range once.
     async fn known() -> (Arc<BufferPool>, Tree) {
         let (pool, tree) = fresh(MemoryStore::new(), 64).await;
         for n in 0..KEYS {
@@ -125,7 +127,7 @@ mod tests {
         (pool, tree)
     }
 
-    /// How many of the keys are found by a hint alone, and that none is found where it is not.
+    /// Returns how many keys are found through a hint alone, and asserts that no hint leads to a wrong leaf.
     fn found(pool: &BufferPool, tree: Tree) -> usize {
         let is_found = |n: &u64| {
             let key = n.to_be_bytes();
@@ -139,7 +141,7 @@ mod tests {
     #[tokio::test]
     async fn hints_lead_to_leaves_until_their_pages_are_gone() {
         let (pool, tree) = known().await;
-        // Two ranges may want one slot.
+        // Two key ranges may collide in one slot.
         assert!(found(&pool, tree) > KEYS as usize / 2, "{}", found(&pool, tree));
         for n in 0..200 {
             drop(pool.fetch(PageId(10_000 + n)).await);

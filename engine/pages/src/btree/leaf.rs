@@ -1,5 +1,5 @@
-//! Leaves copied out of the cache whole, to be read without their latch: eight kilobytes are copied in less time than it takes to
-//! look at a few entries.
+//! Copies whole leaves out of the cache, so that scans can read them without a latch. Copying eight kilobytes takes less time than
+//! examining a few entries.
 
 use std::ops::{Bound, Range};
 
@@ -10,7 +10,7 @@ use super::read::behind;
 use super::{Resume, Tree};
 use crate::buffer::{BufferPool, Spot, Step};
 
-/// Entries of a leaf that was copied.
+/// A read-only view of the entries in a copied leaf.
 #[derive(Clone, Copy)]
 pub struct Leaf<'a> {
     node: Node<'a>,
@@ -18,61 +18,62 @@ pub struct Leaf<'a> {
 }
 
 impl<'a> Leaf<'a> {
-    /// Reads a page of [`Tree::copy_leaf`], from the entry on that it named.
+    /// Wraps a page copied by [`Tree::copy_leaf`], starting at entry `first`.
     #[must_use]
     pub fn new(page: &'a [u8; PAGE_SIZE], first: usize) -> Leaf<'a> {
         Leaf { node: Node(page), first }
     }
 
-    /// What every key starts with.
+    /// Returns the prefix shared by all keys in the leaf.
     #[must_use]
     pub fn prefix(&self) -> &'a [u8] {
         self.node.prefix()
     }
 
-    /// The entries: of each what follows the prefix in its key, and where its value lies in the page.
+    /// Returns each entry's key suffix and the byte range of its value in the page.
     pub fn entries(&self) -> impl Iterator<Item = (&'a [u8], Range<usize>)> + use<'a> {
         let node = self.node;
         (self.first..node.count()).map(move |n| {
             let cell = node.cell(n);
             let start = cell.value_at();
-            // As everywhere, what would reach outside of a damaged page is empty.
+            // In a damaged page, a value that would extend beyond the page is treated as empty.
             let value = if start + cell.value <= PAGE_SIZE { start..start + cell.value } else { 0..0 };
             (node.suffix(n), value)
         })
     }
 }
 
-/// What [`Tree::copy_leaf`] says of a leaf.
+/// The result of [`Tree::copy_leaf`].
 pub struct Copied {
-    /// The entry that was looked for.
+    /// The position of the first entry at or after the bound.
     pub first: usize,
-    /// How to go on.
+    /// The point at which the scan continues after this leaf.
     pub next: Resume,
-    /// Where the leaf is if it is a guest of the cache: to be given to [`BufferPool::let_go`] by a scan that needs it no more.
+    /// The leaf's cache location if it is a bulk-read page. The scan passes it to [`BufferPool::let_go`] when it is done with the
+    /// leaf.
     pub guest: Option<Spot>,
 }
 
-/// Leaves that a scan comes to next.
+/// The next leaves that a scan will read, for prefetching.
 #[derive(Debug, Default)]
 pub struct Leaves {
-    /// Their pages.
+    /// The page numbers of the leaves.
     pub pages: Vec<PageId>,
-    /// About how many the whole tree has.
+    /// The estimated number of leaves in the whole tree.
     pub in_all: usize,
-    /// The least key of the leaf behind them, if there is one.
+    /// The lowest key of the leaf that follows the listed ones, if there is one.
     pub behind: Option<Vec<u8>>,
 }
 
 impl Tree {
-    /// Appends the page of the leaf to `out` that has the first key from a bound on.
+    /// Appends to `out` a copy of the leaf page that holds the first key at or after the bound.
     pub fn copy_leaf(&self, pool: &BufferPool, from: Bound<&[u8]>, out: &mut Vec<u8>) -> Step<Copied> {
         let (leaf, first) = self.leaf_from(pool, from)?;
         out.extend_from_slice(&leaf[..]);
         Ok(Copied { first, next: behind(Node(&leaf)), guest: leaf.guest() })
     }
 
-    /// The leaves from a key on, and up to another if there is one, as far as one node above them names them, and at most so many.
+    /// Returns up to `most` leaves from `key` on, and up to `end` if given, that are children of a single parent node.
     pub fn leaves_from(
         &self,
         pool: &BufferPool,
@@ -93,7 +94,7 @@ impl Tree {
                 continue;
             }
             let first = node.search(key).unwrap_or_else(|n| n.saturating_sub(1));
-            // As if all nodes of a level had as many children as the one on the way.
+            // Assume that all nodes of a level have as many children as the one on this path.
             in_all *= node.count();
             if node.level() == 1 {
                 let end = end.filter(|end| key < *end && node.high().is_none_or(|high| *end < high));

@@ -1,26 +1,26 @@
-//! B+trees over pages: B-link trees (Lehman and Yao 1981) with variable-length keys and values. Any number of readers
-//! and writers work on a tree at once; each latches one node at a time on its way down, so there is no lock of a whole
-//! tree, and a split only stops those who want the nodes that it changes.
+//! Concurrent B+trees with variable-length keys and values, implemented as B-link trees (Lehman and Yao 1981). Any number of
+//! readers and writers can use a tree at once. Each latches one node at a time while descending, so there is no tree-wide lock,
+//! and a split blocks only access to the nodes that it changes.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `node` | the format of a node, reading it |
-//! | `change`, `diff` | changing one node by small patches |
-//! | `build` | writing a whole node |
-//! | `descend` | finding a leaf while others split and unlink |
-//! | `hint` | which keys share a hint to their leaf |
-//! | `read` | look-up, scans |
-//! | `leaf` | whole leaves for scans of everything |
-//! | `edit`, `append` | one entry changed, a run of entries inserted |
-//! | `split`, `unlink`, `free` | nodes come and go |
-//! | `verify` | what every node that comes from storage must fulfil |
+//! | `node` | reads the node format |
+//! | `change`, `diff` | modifies one node with small patches |
+//! | `build` | writes a whole node |
+//! | `descend` | finds a leaf during concurrent splits and unlinks |
+//! | `hint` | decides which keys share a hint to their leaf |
+//! | `read` | lookups and scans |
+//! | `leaf` | copies whole leaves for sequential scans |
+//! | `edit`, `append` | changes one entry; inserts a sorted run of entries |
+//! | `split`, `unlink`, `free` | adds and removes nodes |
+//! | `verify` | validates nodes read from storage |
 //!
-//! What must hold:
-//! - A node holds the keys from its low fence (inclusive) to its high fence (exclusive); its right sibling's low fence is
-//!   its high fence. The last node of a level has neither high fence nor right sibling.
-//! - The entry of a child in its parent has the child's low fence as its key, and there is exactly one.
-//! - The root's page never changes.
-//! - All of this changes in one MTR, so it holds at every VDL.
+//! Invariants:
+//! - A node holds the keys from its low fence (inclusive) to its high fence (exclusive). Its right sibling's low fence is its high
+//!   fence. The last node of a level has neither a high fence nor a right sibling.
+//! - Each child has exactly one entry in its parent, whose key is the child's low fence.
+//! - The root's page number never changes.
+//! - Each structural change is a single MTR, so these invariants hold at every VDL.
 
 mod append;
 mod build;
@@ -49,57 +49,56 @@ pub use free::FREED_AT_ONCE;
 pub use leaf::{Copied, Leaf, Leaves};
 pub(crate) use verify::verify;
 
-/// Longest key, in bytes.
+/// The maximum key length in bytes.
 pub const MAX_KEY: usize = 2000;
 
-/// Longest value beside a key of `key_len` bytes, in bytes: such that two entries like it and the fences that they need
-/// fit a page.
+/// Returns the maximum value length in bytes for a key of `key_len` bytes, chosen so that two such entries and their fences fit in
+/// a page.
 ///
-/// In a tree whose entries are all near the limit in very different ways (2,000-byte keys with short values among
-/// 4,000-byte values with short keys) a value below the limit may still be refused.
+/// A smaller value may still be rejected if a tree mixes entries that are near the limit in very different ways, such as
+/// 2,000-byte keys with short values and 4,000-byte values with short keys.
 #[must_use]
 pub const fn max_value(key_len: usize) -> usize {
-    // Twice the entry and twice a separator of the key's length, at most.
+    // A page must hold two entries and two separators, each at most as long as the key.
     (node::CAPACITY / 2 - node::ENTRY - 1).saturating_sub(2 * key_len)
 }
 
-/// A B+tree, named by its root page, which never moves.
+/// A B+tree, identified by its root page, which never moves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Tree {
-    /// The root page.
     pub root: PageId,
 }
 
-/// What [`Tree::edit`] does to the key's entry.
+/// The change that [`Tree::edit`] makes to a key's entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Edit {
-    /// Nothing.
+    /// Leaves the entry unchanged.
     Keep,
-    /// Inserts it, or replaces its value: only what differs is logged.
+    /// Inserts the entry or replaces its value. Only the differing bytes are logged.
     Put(Vec<u8>),
-    /// Removes it, if it is there.
+    /// Removes the entry if it exists.
     Remove,
 }
 
-/// Which way a scan goes.
+/// The direction of a scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Direction {
-    /// Ascending keys.
+    /// Scans in ascending key order.
     Forward,
-    /// Descending keys.
+    /// Scans in descending key order.
     Backward,
 }
 
-/// What a scan calls with each entry's key and value.
+/// The callback that a scan invokes with each entry's key and value.
 pub type OnEntry<'f> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'f;
 
-/// How a scan goes on behind one leaf.
+/// Specifies how a scan continues after one leaf.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Resume {
-    /// There is nothing further.
+    /// The scan has reached the end of the tree.
     Done,
-    /// Call again with this bound.
+    /// The scan continues with another call from this bound.
     Continue(Bound<Vec<u8>>),
-    /// The callback broke off. To go on behind the last entry that it took, call with `Excluded` of its key.
+    /// The callback stopped the scan. To resume, call again with `Excluded` of the last key that it consumed.
     Stopped,
 }

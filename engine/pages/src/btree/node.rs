@@ -1,7 +1,7 @@
-//! A node as it lies in its page: reading only. Leaves and inner nodes have one format; in an inner node the value of
-//! an entry is the page of the child whose keys start at the entry's key. [`sextant_layout::node`] defines the layout.
+//! Read-only access to a B+tree node in its page. Leaves and inner nodes have the same format. In an inner node, an entry's value
+//! is the page number of the child whose keys start at the entry's key. [`sextant_layout::node`] defines the layout.
 //!
-//! Reading is total: in a page that no engine wrote, cells that would reach outside the page are empty.
+//! Reading never fails: in a damaged page, cells that would extend beyond the page are treated as empty.
 
 use std::cmp::Ordering;
 
@@ -13,15 +13,15 @@ use sextant_redo::{PAGE_SIZE, PageId};
 
 use crate::space::{PAGE_TYPE, page_type};
 
-/// Bytes for slots, cells and fences.
+/// The bytes available in a node for slots, cells and fences.
 pub(crate) const CAPACITY: usize = PAGE_SIZE - SLOTS;
-/// Bytes that loading leaves free in a node: the changes that come later would split nearly every full one, and a split
-/// logs half a page. A tenth, as PostgreSQL's B-trees keep it.
+/// The bytes that bulk loading leaves free in a node: a tenth, as in PostgreSQL's B-trees. Otherwise later changes would split
+/// nearly every node, and each split logs half a page.
 pub(crate) const SLACK: usize = CAPACITY / 10;
-/// Bytes of an entry besides key and value.
+/// The per-entry overhead in bytes, in addition to the key and value.
 pub(crate) const ENTRY: usize = SLOT + CELL_HEAD;
 
-/// A node's page.
+/// A read-only view of a page as a B+tree node.
 #[derive(Clone, Copy)]
 pub(crate) struct Node<'a>(pub(crate) &'a [u8; PAGE_SIZE]);
 
@@ -40,7 +40,7 @@ impl<'a> Node<'a> {
         self.0.get(at..at + len).unwrap_or(&[])
     }
 
-    /// True when this page is a node of the tree at `root`.
+    /// Whether this page is a node of the tree rooted at `root`.
     pub(crate) fn is_of(&self, root: PageId) -> bool {
         self.0[PAGE_TYPE] == page_type::TREE && self.u64_at(ROOT) == root.0
     }
@@ -65,7 +65,7 @@ impl<'a> Node<'a> {
         self.u16_at(PREFIX)
     }
 
-    /// What every key here starts with.
+    /// Returns the prefix shared by all keys in the node.
     pub(crate) fn prefix(&self) -> &'a [u8] {
         self.low().get(..self.prefix_len()).unwrap_or(&[])
     }
@@ -81,7 +81,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Offset and length of low and high fence; both 0 where there is none.
+    /// Returns the offset and length of the low and high fences. Both are 0 for a missing fence.
     pub(crate) fn fences(&self) -> ((usize, usize), (usize, usize)) {
         let fence = |at: usize| (self.u16_at(at), self.u16_at(at + 2));
         (fence(LOW), fence(HIGH))
@@ -94,18 +94,18 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// Bytes between slots and heap.
+    /// Returns the contiguous free bytes between the slots and the heap.
     pub(crate) fn gap(&self) -> usize {
         self.heap().saturating_sub(SLOTS + SLOT * self.count())
     }
 
-    /// Bytes that a compacted page would have between slots and heap.
+    /// Returns the free bytes that the node would have after compaction.
     pub(crate) fn free(&self) -> usize {
         self.gap() + self.garbage()
     }
 
-    /// Bytes that a new entry in front of entry `n` may take. The end of the tree, where runs of ascending keys go, keeps
-    /// [`SLACK`] back.
+    /// Returns the bytes available for a new entry before entry `n`. At the end of the tree, where ascending keys are appended,
+    /// [`SLACK`] stays reserved.
     pub(crate) fn room_at(&self, n: usize) -> usize {
         let ends_tree = n > 0 && n == self.count() && self.right().is_none();
         self.free().saturating_sub(if ends_tree { SLACK } else { 0 })
@@ -115,7 +115,7 @@ impl<'a> Node<'a> {
         Cell::of(self.0, n)
     }
 
-    /// The key of entry `n` behind the prefix.
+    /// Returns the key of entry `n` without the common prefix.
     pub(crate) fn suffix(&self, n: usize) -> &'a [u8] {
         let cell = self.cell(n);
         self.bytes(cell.key_at(), cell.key)
@@ -126,21 +126,22 @@ impl<'a> Node<'a> {
         self.bytes(cell.value_at(), cell.value)
     }
 
-    /// The child of entry `n` of an inner node; None in a damaged one.
+    /// Returns the child page of entry `n` in an inner node, or `None` if the node is damaged.
     pub(crate) fn child(&self, n: usize) -> Option<PageId> {
         let raw = <[u8; 8]>::try_from(self.value(n)).ok()?;
         Some(PageId(u64::from_le_bytes(raw)))
     }
 
-    /// True when entry `n` is there and has this key.
+    /// Whether entry `n` exists and has this key.
     pub(crate) fn has_key(&self, n: usize, key: &[u8]) -> bool {
         n < self.count() && key.strip_prefix(self.prefix()) == Some(self.suffix(n))
     }
 
-    /// The entry with this key, or where it would go.
+    /// Returns the position of the entry with this key, or the insertion point as `Err`.
     pub(crate) fn search(&self, key: &[u8]) -> Result<usize, usize> {
         let prefix = self.prefix_len();
-        // A key between the fences starts with the prefix; only a damaged page or the high fence's own kin do not.
+        // Every key between the fences starts with the prefix. Other keys occur only with a damaged page or next to the high
+        // fence.
         let suffix = match key.get(..prefix).map(|start| start.cmp(self.prefix())) {
             Some(Ordering::Equal) => &key[prefix..],
             Some(Ordering::Greater) => return Err(self.count()),
@@ -152,7 +153,7 @@ impl<'a> Node<'a> {
         self.search_between(suffix, from, to)
     }
 
-    /// Binary search among the entries `from..to`, given that those in front are less and those behind greater.
+    /// Binary-searches the entries `from..to`, given that earlier entries are smaller and later ones are greater.
     fn search_between(&self, suffix: &[u8], mut from: usize, mut to: usize) -> Result<usize, usize> {
         while from < to {
             let middle = (from + to) / 2;
@@ -165,8 +166,8 @@ impl<'a> Node<'a> {
         Err(from)
     }
 
-    /// A small range outside of which the entry cannot be. Every entry looked at is likely a miss of the processor's
-    /// cache, and keys are often evenly spaced numbers: so guess from first and last key where it is, then widen.
+    /// Returns a small range of positions that must contain the key. Each probe is likely a CPU cache miss and keys are often
+    /// evenly spaced numbers, so the position is interpolated from the first and last key and the range is then widened.
     fn bracket(&self, suffix: &[u8]) -> (usize, usize) {
         let count = self.count();
         if count < 8 {
@@ -181,13 +182,13 @@ impl<'a> Node<'a> {
         }
         let skip = first.iter().zip(last).take_while(|(a, b)| a == b).count();
         let (low, high, wanted) = (window(first, skip), window(last, skip), window(suffix, skip));
-        // Only a guess: rounding does no harm, nor do keys that differ behind the window.
+        // This is only a guess, so rounding and keys that differ after the window are harmless.
         let share = wanted.saturating_sub(low) as f64 / high.saturating_sub(low) as f64;
         let guess = ((share * (count - 1) as f64) as usize).min(count - 1);
         self.widen(suffix, guess)
     }
 
-    /// Doubles steps away from `guess` until the entry is enclosed.
+    /// Searches outwards from `guess` in doubling steps until the range encloses the key.
     fn widen(&self, suffix: &[u8], guess: usize) -> (usize, usize) {
         let (count, mut step) = (self.count(), 1);
         match self.suffix(guess).cmp(suffix) {
@@ -218,7 +219,7 @@ impl<'a> Node<'a> {
     }
 }
 
-/// Eight bytes of a key from `skip` on as a number, zeros behind its end.
+/// Returns eight bytes of a key, starting at `skip`, as a big-endian number padded with zeros.
 fn window(key: &[u8], skip: usize) -> u64 {
     let rest = key.get(skip..).unwrap_or(&[]);
     let mut raw = [0; 8];

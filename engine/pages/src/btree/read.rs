@@ -1,4 +1,4 @@
-//! Looking up and scanning.
+//! B+tree lookups and scans.
 
 use std::ops::{Bound, ControlFlow};
 
@@ -9,12 +9,12 @@ use crate::buffer::{BufferPool, ReadGuard, Step};
 use sextant_redo::PageId;
 
 impl Tree {
-    /// Looks a key up. `f` sees its value under the leaf's shared latch, so it must not touch the pool.
+    /// Looks up a key. `f` receives the value under the leaf's shared latch, so it must not access the pool.
     pub fn lookup<R>(&self, pool: &BufferPool, key: &[u8], f: impl FnOnce(Option<&[u8]>) -> R) -> Step<R> {
         self.lookup_near(pool, key, &mut Near::default(), f)
     }
 
-    /// The same for one of several keys that may lie close together.
+    /// Like [`Tree::lookup`], but starts at the position of the previous lookup, which is faster for nearby keys.
     pub fn lookup_near<R>(
         &self,
         pool: &BufferPool,
@@ -26,9 +26,9 @@ impl Tree {
         Ok(f(at.ok().map(|n| Node(&leaf).value(n))))
     }
 
-    /// Shows `f` (key, value) the entries of **one** leaf from `from` on, under the leaf's shared latch: `f` must not touch
-    /// the pool. [`Resume`] says how to go on. Between two leaves nothing is held, so entries that come or go
-    /// meanwhile may be seen or not; none that stays is missed or seen twice.
+    /// Calls `f` with each key and value of **one** leaf, starting at `from`, under the leaf's shared latch. `f` must not access
+    /// the pool. The returned [`Resume`] specifies how to continue. No latch is held between leaves, so concurrently added or
+    /// removed entries may or may not be seen. Every other entry is seen exactly once.
     pub fn scan_leaf(
         &self,
         pool: &BufferPool,
@@ -51,7 +51,7 @@ impl Tree {
         Ok(behind(node))
     }
 
-    /// The leaf that has the first key from a bound on, and which entry that is.
+    /// Returns the leaf that holds the first key at or after the bound, and that entry's position.
     pub(super) fn leaf_from<'p>(
         &self,
         pool: &'p BufferPool,
@@ -92,8 +92,8 @@ impl Tree {
         })
     }
 
-    /// Counts pages by the nodes above the leaves: those of one such node, and the next one to ask. `None` begins at the left end.
-    /// Pages that come or go meanwhile may count or not.
+    /// Counts a tree's pages incrementally, without reading leaves. Returns the count for one parent of leaves and the next such
+    /// node to pass as `from`. `None` starts at the left end. Concurrently added or removed pages may or may not be counted.
     pub fn count_pages(&self, pool: &BufferPool, from: Option<PageId>) -> Step<(u64, Option<PageId>)> {
         let mut page = from.unwrap_or(self.root);
         let mut above = 0;
@@ -104,7 +104,7 @@ impl Tree {
                 return Ok((above, None));
             }
             match node.level() {
-                // A tree of one leaf; or what was a node above leaves is one now.
+                // Either the tree is a single leaf, or the page was a parent of leaves and has become a leaf.
                 0 => return Ok((above + u64::from(from.is_none()), None)),
                 1 => return Ok((above + 1 + node.count() as u64, node.right())),
                 _ => {
@@ -116,7 +116,7 @@ impl Tree {
         }
     }
 
-    /// The greatest key below `end`.
+    /// Returns the greatest key below `end`.
     pub fn last_key_below(&self, pool: &BufferPool, end: &[u8]) -> Step<Option<Vec<u8>>> {
         let mut found = None;
         let mut from = Bound::Excluded(end.to_vec());
@@ -134,7 +134,7 @@ impl Tree {
     }
 }
 
-/// How to go on behind a leaf that was read to its end.
+/// Returns where a forward scan continues after a fully read leaf.
 pub(super) fn behind(node: Node<'_>) -> Resume {
     node.high().map_or(Resume::Done, |high| Resume::Continue(Bound::Included(high.to_vec())))
 }

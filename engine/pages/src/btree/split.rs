@@ -1,12 +1,12 @@
-//! Splitting: one MTR changes the full node, its new right sibling and the entry in the parent, and so on upwards
-//! as far as parents are full. The root keeps its page: its content moves to two new children.
+//! Splits full B+tree nodes. One MTR changes the full node, its new right sibling and the parent's entry, and continues upwards
+//! while parents are full. The root keeps its page, and its content moves to two new children.
 //!
-//! First everything is latched, from the leaf upwards, and decided; then pages are allocated (the control page comes last
-//! in the latch order); then all is staged.
+//! A split first latches all nodes from the leaf upwards and chooses the split points. It then allocates pages, because the
+//! control page is last in the latch order, and finally stages the changes.
 //!
-//! Where a node is split: in the middle by bytes, but at its end when the new entry goes there, and at its start when it
-//! goes there: runs of ascending or descending keys leave full nodes behind, ascending ones at the tree's end nodes with
-//! a tenth free ([`super::node::Node::room_at`]).
+//! A node is normally split in the middle by bytes. If the new entry goes at its end or start, it is split there instead, so that
+//! ascending or descending insertions produce full nodes. Ascending insertions at the end of the tree leave a tenth free
+//! ([`super::node::Node::room_at`]).
 
 use sextant_redo::PageId;
 
@@ -18,16 +18,16 @@ use super::node::{CAPACITY, Node};
 use crate::buffer::{Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
-/// The entry for which a node is split.
+/// The new entry that causes a split.
 pub(super) struct Incoming {
-    /// Entry before which it goes, or which it replaces.
+    /// The position of the entry that it is inserted before, or that it replaces.
     pub(super) at: usize,
     pub(super) replaces: bool,
     pub(super) key: Vec<u8>,
     pub(super) value: Vec<u8>,
 }
 
-/// A node as it will be with the incoming entry, were there room.
+/// A view of a full node as if the incoming entry had been added.
 struct Overfull<'a> {
     node: Node<'a>,
     incoming: &'a Incoming,
@@ -50,8 +50,8 @@ impl<'a> Overfull<'a> {
         (SplitKey { prefix, suffix }, node.value(n))
     }
 
-    /// The least key of the right node when `left` entries stay. Between leaves the shortest that separates; an inner
-    /// node's entries are separators already.
+    /// Returns the right node's low fence if `left` entries stay in the left node. For leaves, this is the shortest separating
+    /// key. An inner node's keys are already separators.
     fn separator(&self, left: usize) -> Vec<u8> {
         let mut key = self.entry(left).0.to_vec();
         if self.node.level() == 0 {
@@ -61,7 +61,7 @@ impl<'a> Overfull<'a> {
         key
     }
 
-    /// Decides how many entries stay left; with the separator. None when there is no way to split it.
+    /// Returns the number of entries that stay in the left node, and the separator. Returns `None` if no split point works.
     fn decide(&self) -> Option<(usize, Vec<u8>)> {
         let count = self.count();
         let prefix = self.node.prefix_len();
@@ -77,7 +77,7 @@ impl<'a> Overfull<'a> {
             let separator = self.separator(left).len();
             low + separator + bytes <= CAPACITY && separator + high + total - bytes <= CAPACITY
         };
-        // One further entry goes along when the page has no room for the new fence.
+        // Move one more entry if the page has no room for the new fence.
         let at_edge = match self.incoming.at {
             _ if self.incoming.replaces => [None, None],
             at if at + 1 == count => [count.checked_sub(1), count.checked_sub(2)],
@@ -102,16 +102,16 @@ impl<'a> Overfull<'a> {
     }
 }
 
-/// A node that will be split.
+/// The planned split of one node.
 struct Cut {
     h: PageHandle,
     incoming: Incoming,
-    /// Entries that stay, the incoming one counted.
+    /// The number of entries that stay in the left node, counting the incoming entry if it stays.
     left: usize,
     separator: Vec<u8>,
 }
 
-/// Where the last separator goes: a parent with room, and the entry in front of which.
+/// The parent that has room for the topmost separator, and the position at which to insert it.
 struct Place {
     h: PageHandle,
     at: usize,
@@ -119,7 +119,7 @@ struct Place {
 }
 
 impl Tree {
-    /// Splits `h` for an entry that it has no room for.
+    /// Splits the node `h` to make room for the incoming entry.
     pub(super) fn split(&self, mtr: &mut MiniTxn<'_>, h: PageHandle, incoming: Incoming) -> Step<()> {
         let (cuts, parent) = self.latch_and_decide(mtr, h, incoming)?;
         let mut rights = Vec::with_capacity(cuts.len());
@@ -130,7 +130,7 @@ impl Tree {
             Some(_) => None,
             None => Some(mtr.allocate()?),
         };
-        // The page of the new right node, as the value of the parent's entry.
+        // The page number of the new right node, which becomes the value of the parent's new entry.
         let mut child = None;
         for (mut cut, right) in cuts.into_iter().zip(rights) {
             if let Some(page) = child {
@@ -149,8 +149,8 @@ impl Tree {
         Ok(())
     }
 
-    /// Decides the splits from `h` upwards, and where in which parent with room the last separator goes: none when the
-    /// root is split.
+    /// Latches and plans the splits from `h` upwards. Also returns where the topmost separator goes, or `None` if the root is
+    /// split.
     fn latch_and_decide(
         &self,
         mtr: &mut MiniTxn<'_>,
@@ -181,7 +181,7 @@ impl Tree {
         }
     }
 
-    /// Moves the right part of a node to `right`.
+    /// Moves the upper part of a node's entries to the new page `right`.
     fn cut_node(&self, mtr: &mut MiniTxn<'_>, cut: &Cut, right: PageHandle) {
         let page = mtr.page(right);
         mtr.follow(cut.h);
@@ -240,7 +240,8 @@ impl Tree {
     }
 }
 
-/// Only entries of very different sizes in one tree can lead here: see [`super::max_value`].
+/// Returns the error for a node that cannot be split. Only entries of very different sizes in one tree can cause it: see
+/// [`super::max_value`].
 fn no_way(incoming: &Incoming) -> StorageError {
     StorageError::ValueTooLarge { len: incoming.value.len(), limit: super::max_value(super::MAX_KEY) }
 }

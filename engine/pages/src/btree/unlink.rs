@@ -1,11 +1,12 @@
-//! Taking an emptied leaf out of the tree.
+//! Removes an emptied leaf from the tree.
 //!
-//! The leaf's left sibling takes over its range and right link, the parent loses its entry, and the page is marked dead
-//! and freed, in one MTR. Someone who is on the way to it finds it dead and starts over. It is done when parent and left
-//! sibling can be latched at once (they are against the latch order) and the leaf is not its parent's first;
-//! else the leaf stays, empty, and serves the keys of its range when they come. So at most one empty leaf a parent is
-//! left by a queue that is filled at one end and drained at the other. Nodes that are merely sparse are not
-//! merged (issue 5), inner nodes never leave.
+//! In one MTR, the left sibling takes over the leaf's key range and right link, the parent loses its entry, and the page is marked
+//! dead and freed. A search that reaches the dead page restarts.
+//!
+//! A leaf is unlinked only if it is not its parent's first child, and if the parent and left sibling can be latched without
+//! waiting, since they are against the latch order. Otherwise it stays in the tree, empty, and receives later keys in its range. A
+//! queue that is filled at one end and drained at the other thus leaves at most one empty leaf per parent. Sparse nodes are not
+//! merged, and inner nodes are never removed.
 
 use super::Tree;
 use super::build::{Entry, Plan, SplitKey, build, size};
@@ -17,7 +18,7 @@ use crate::mtr::{MiniTxn, PageHandle};
 use crate::space::{PAGE_TYPE, page_type};
 
 impl Tree {
-    /// Unlinks a leaf whose last entry is about to go. False, with nothing staged, when that is not to be had now.
+    /// Unlinks a leaf whose last entry is being removed. Returns false and stages nothing if that is not possible now.
     pub(super) fn unlink(&self, mtr: &mut MiniTxn<'_>, leaf: PageHandle) -> Step<bool> {
         let low = Node(mtr.bytes(leaf)).low().to_vec();
         if low.is_empty() {
@@ -42,8 +43,8 @@ impl Tree {
         Ok(true)
     }
 
-    /// Latches parent and left sibling without waiting; with the leaf's entry in the parent. None when the leaf is the
-    /// parent's first.
+    /// Latches the parent and left sibling without waiting, and returns them with the leaf's position in the parent. Returns
+    /// `None` if the leaf is the parent's first child.
     fn latch_neighbours(
         &self,
         mtr: &mut MiniTxn<'_>,

@@ -1,12 +1,12 @@
-//! What every node that comes from storage must fulfil. Checked once, when it enters the cache, so that the code that
-//! changes nodes may rely on it: sizes add up, nothing reaches outside the page.
+//! Validates B+tree nodes read from storage. Each is checked once, when it enters the cache, so that code that changes nodes can
+//! assume that sizes add up and nothing extends beyond the page.
 
 use sextant_redo::PAGE_SIZE;
 
 use super::node::{CAPACITY, Node, SLOT, SLOTS};
 use crate::space::{PAGE_TYPE, page_type};
 
-/// Says what is wrong with a page that claims to be a node of a tree. Other pages pass.
+/// Checks a page that is marked as a tree node, and returns a description of any damage. Other page types always pass.
 pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     if page[PAGE_TYPE] != page_type::TREE {
         return Ok(());
@@ -14,7 +14,7 @@ pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     let node = Node(page);
     let count = node.count();
     if SLOT * count > CAPACITY || node.heap() < SLOTS + SLOT * count || node.heap() > PAGE_SIZE {
-        return Err("a tree node's slots run into its cells");
+        return Err("a tree node's slots overlap its cells");
     }
     let inside = |at: usize, len: usize| at >= node.heap() && at + len <= PAGE_SIZE;
     let (low, high) = node.fences();
@@ -30,7 +30,7 @@ pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     for n in 0..count {
         let cell = node.cell(n);
         if !inside(cell.at, cell.size()) || (node.level() > 0 && cell.value != 8) {
-            return Err("a tree node's cell lies outside its heap or is no child's");
+            return Err("a tree node's cell lies outside its heap or is not a valid child pointer");
         }
         used += cell.size();
     }

@@ -1,5 +1,5 @@
-//! Pages that somebody will want in a moment, asked for together. They are on their way before the call returns, so whoever wants one of
-//! them waits for it instead of asking again, and has it as soon as it lies in a frame, whatever becomes of the others.
+//! Prefetches pages in batches. The pages are registered as loading before the call returns, so a reader waits for the pending
+//! read instead of issuing another. Each page is available as soon as it is in a frame, independently of the others.
 
 use std::sync::Arc;
 
@@ -10,12 +10,13 @@ use super::fetch::{Loading, PATIENCE_WITH_PINS, verify};
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
-/// The share of the cache that may be on its way for all who read ahead.
+/// At most one in this many cache frames may have a prefetch in flight, across all sessions.
 pub(super) const SHARE: usize = 8;
-/// The same in pages, 32 MiB: until they are in the cache their images take memory beside it.
+/// The maximum number of pages with a prefetch in flight (32 MiB). Their images take memory outside the cache until they are
+/// installed.
 const MOST: usize = 4096;
 
-/// A page on its way, counted as such until it is there or given up.
+/// A page whose prefetch is in flight. It is counted until the read completes or is abandoned.
 struct Coming(Loading<Arc<BufferPool>>);
 
 impl Drop for Coming {
@@ -25,9 +26,9 @@ impl Drop for Coming {
 }
 
 impl Coming {
-    /// `None` if the page is there, or coming.
+    /// Registers a prefetch, or returns `None` if the page is already resident or loading.
     fn begin(pool: &Arc<BufferPool>, page: PageId) -> Option<Coming> {
-        // Most pages that are asked for are there, and cost no more than this look.
+        // Most requested pages are resident and cost only this check.
         if pool.table.shard(page).knows(page) {
             return None;
         }
@@ -36,7 +37,7 @@ impl Coming {
         Some(Coming(loading))
     }
 
-    /// Reads the page by itself.
+    /// Reads the page with a single-page request.
     async fn read(self) -> Result<(), StorageError> {
         let Loading { pool, page } = &self.0;
         pool.load(*page, PATIENCE_WITH_PINS).await.map(drop)
@@ -44,8 +45,9 @@ impl Coming {
 }
 
 impl BufferPool {
-    /// Begins to read those pages that are not there, and does not wait for them. What goes wrong is met by who asks for the page. `in_all`
-    /// is how many the asker will come to: if they are more than the cache can hold, most of them are guests.
+    /// Starts prefetching the non-resident pages without waiting for them. Errors surface when a page is actually fetched.
+    /// `in_all` is the total number of pages that the scan will read. If that is too many for the cache, most are treated as
+    /// bulk-read pages.
     pub fn read_ahead(self: &Arc<Self>, pages: &[PageId], in_all: usize) {
         let most = (self.arena.len() / SHARE).min(MOST);
         let coming = self.begin(pages, most.saturating_sub(self.ahead.load(Ordering::Relaxed)));
@@ -55,26 +57,27 @@ impl BufferPool {
         let passes_by = self.is_too_small_for(in_all);
         let (pool, asker) = (Arc::clone(self), statement::current());
         tokio::spawn(statement::on_behalf_of(asker, async move {
-            // Storage of an older build gives one page at a time.
+            // Storage nodes of older builds serve only one page per request.
             for page in pool.read_together(coming, passes_by).await {
                 tokio::spawn(statement::on_behalf_of(asker, async move {
                     if let Err(error) = page.read().await {
-                        tracing::debug!(%error, "a page was not read ahead");
+                        tracing::debug!(%error, "page prefetch failed");
                     }
                 }));
             }
         }));
     }
 
-    /// Makes those pages resident that are not there, while there is room. Counts as neither hit nor miss. Says how many it read.
+    /// Loads the non-resident pages while free frames remain, and returns how many it read. This counts as neither a hit nor a
+    /// miss.
     ///
     /// # Errors
-    /// As [`BufferPool::fetch`]. Whoever has come to wait for one of the pages asks for it again.
+    /// As [`BufferPool::fetch`]. Tasks that were waiting for one of the pages then request it themselves.
     pub async fn fetch_ahead(self: &Arc<Self>, pages: &[PageId]) -> Result<usize, StorageError> {
         self.fetch_together(pages, self.arena.free()).await
     }
 
-    /// The same for so many pages, whether there is room or not.
+    /// Loads up to `most` of the non-resident pages, evicting others if necessary.
     pub(crate) async fn fetch_together(
         self: &Arc<Self>,
         pages: &[PageId],
@@ -88,7 +91,7 @@ impl BufferPool {
         Ok(count)
     }
 
-    /// Whether a page needs no other one's place.
+    /// Whether the cache has a free frame, so that a page can be loaded without eviction.
     #[must_use]
     pub fn has_room(&self) -> bool {
         self.arena.free() > 0
@@ -98,7 +101,7 @@ impl BufferPool {
         pages.iter().filter_map(|page| Coming::begin(self, *page)).take(most).collect()
     }
 
-    /// Makes pages resident, by as few requests as storage can serve them. Those that are to be read singly come back.
+    /// Loads pages with as few storage requests as possible. Returns those that must be read individually.
     async fn read_together(&self, coming: Vec<Coming>, passes_by: bool) -> Vec<Coming> {
         let pages: Vec<PageId> = coming.iter().map(|page| page.0.page).collect();
         let images = self.store.read_pages(&pages).await;
@@ -110,7 +113,7 @@ impl BufferPool {
             };
             match placed {
                 Ok(true) => {}
-                // There is no room for the others either.
+                // The remaining pages would not find a frame either.
                 Err(StorageError::CacheFull { .. }) => break,
                 Ok(false) | Err(_) => left.push(page),
             }
@@ -118,7 +121,7 @@ impl BufferPool {
         left
     }
 
-    /// False when the page must be fetched again.
+    /// Verifies a page image and installs it in a frame. Returns false if the page must be fetched again.
     async fn take_in(&self, page: PageId, image: &PageImage, passes_by: bool) -> Result<bool, StorageError> {
         verify(page, image)?;
         let claimed = match passes_by {

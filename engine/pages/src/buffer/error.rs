@@ -1,4 +1,4 @@
-//! What can go wrong between the engine and its pages, and what the caller can do about it.
+//! The errors of the page layer, and whether the caller can retry.
 
 use sextant_redo::PageId;
 use sextant_volume::VolumeError;
@@ -10,81 +10,79 @@ pub enum StorageError {
     /// The storage driver failed.
     #[error(transparent)]
     Volume(#[from] VolumeError),
-    /// A page holds what no version of the engine writes. It was not changed; other pages are not affected.
+    /// A page has contents that no version of the engine writes. It was not modified, and other pages are unaffected.
     #[error(
         "{page:?} is damaged: {what}. Nothing was changed; compare its copies with `sextant admin verify`"
     )]
     Corrupt {
-        /// The page.
         page: PageId,
-        /// What is wrong with it.
+        /// A description of the damage.
         what: &'static str,
     },
-    /// Every frame of the page cache stayed in use, or held changes that are not durable yet, for too long.
+    /// No cache frame became available in time, because all were in use or held changes that were not yet durable.
     #[error(
         "the page cache is full: all of its {frames} frames are in use or wait for the log to become durable. \
          Nothing is lost; try again, or give the cache more memory"
     )]
     CacheFull {
-        /// Frames of the cache.
+        /// The number of frames in the cache.
         frames: usize,
     },
-    /// A key is longer than a tree takes.
+    /// A key exceeds the B+tree's maximum key length.
     #[error("a key of {len} bytes is longer than the limit of {limit} bytes; nothing was changed")]
     KeyTooLarge {
-        /// Its length.
+        /// The key's length in bytes.
         len: usize,
-        /// The limit.
+        /// The maximum length in bytes.
         limit: usize,
     },
-    /// A value is longer than a tree takes beside its key.
+    /// A value exceeds the maximum length that a B+tree allows with its key.
     #[error("a row of {len} bytes is longer than the limit of {limit} bytes; nothing was changed")]
     ValueTooLarge {
-        /// Its length.
+        /// The value's length in bytes.
         len: usize,
-        /// The limit beside this key.
+        /// The maximum length in bytes for this key.
         limit: usize,
     },
-    /// An index would have to make a key from a value that is too long for that.
+    /// A value is too long for an index to compute keys from it.
     #[error(
         "a value of {len} bytes is too long to make index keys of, the limit is {limit} bytes; nothing was changed"
     )]
     KeySourceTooLarge {
-        /// Its length.
+        /// The value's length in bytes.
         len: usize,
-        /// The limit.
+        /// The maximum length in bytes.
         limit: usize,
     },
-    /// One mini-transaction changes one page by more than a redo record takes.
+    /// A mini-transaction's changes to one page exceed the maximum size of a redo record.
     #[error(
         "a mini-transaction logs {bytes} bytes for {page:?}, over the limit of a record; nothing was changed"
     )]
     RecordTooLarge {
-        /// The page.
         page: PageId,
-        /// Bytes of its patches.
+        /// The total size of the page's patches in bytes.
         bytes: usize,
     },
-    /// The volume was written by a version with another page format.
+    /// The volume has a page format that this engine does not support.
     #[error("the volume has page format {found}, this engine knows {known}; use an engine of its version")]
     Format {
-        /// As found in the control page.
+        /// The format version in the control page.
         found: u32,
-        /// What this engine writes.
+        /// The highest format version that this engine supports.
         known: u32,
     },
     /// The memory of the page cache could not be mapped.
     #[error("cannot map {bytes} bytes for the page cache: {reason}; lower the cache size")]
     Arena {
-        /// Bytes asked for.
+        /// The requested size in bytes.
         bytes: usize,
-        /// The system's answer.
+        /// The operating system's error message.
         reason: String,
     },
 }
 
 impl StorageError {
-    /// True when the same call may succeed later.
+    /// Whether the same call may succeed if it is retried later.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         match self {

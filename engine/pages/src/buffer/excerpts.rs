@@ -1,7 +1,8 @@
-//! Excerpts of leaves that a scan would be the only one to read: they pass the cache by.
+//! Scan pushdown: requests filtered leaves from storage for pages that only one scan would read, bypassing the cache.
 //!
-//! A page that is neither resident nor on its way has no change that storage lacks (see `fetch`). So its excerpt shows it as it was at some
-//! moment after the question, like a copy that was taken under its latch. On a replica that moment must not lie ahead of the other pages.
+//! A page that is neither resident nor loading has no changes that storage lacks (see `fetch`). Its filtered form therefore shows
+//! the page at some moment after the request, like a copy taken under its latch. On a replica, that moment must not be later than
+//! the state of the other pages.
 
 use std::sync::Arc;
 
@@ -12,16 +13,16 @@ use sextant_volume::Excerpts;
 use super::BufferPool;
 use crate::sync::Wait;
 
-/// Excerpts on their way.
+/// A pending request to storage for filtered leaves.
 pub struct Ordered {
-    /// Each page with the LSN that its excerpt must have reached.
+    /// Each requested page, with the minimum LSN that its filtered form must have.
     pages: Vec<(PageId, Lsn)>,
     answer: Excerpts,
 }
 
 impl BufferPool {
-    /// Asks storage for excerpts of those leaves that are not there and would not stay; those that would are read ahead. `in_all` is as for
-    /// [`BufferPool::read_ahead`].
+    /// Requests filtered forms of the non-resident leaves that would not stay in the cache, and prefetches those that would.
+    /// `in_all` is as for [`BufferPool::read_ahead`].
     pub fn order_excerpts(
         self: &Arc<Self>,
         leaves: &[PageId],
@@ -39,8 +40,8 @@ impl BufferPool {
         Ordered { answer, pages: pages.into_iter().map(|page| (page, Lsn::ZERO)).collect() }
     }
 
-    /// Asks storage for excerpts of all these leaves, so that tests reach this path with small tables. The excerpt of a resident leaf is
-    /// discarded if it is older than the leaf.
+    /// Requests filtered forms of all these leaves, so that tests can reach this path with small tables. The result for a resident
+    /// leaf is discarded if it is older than the leaf.
     pub fn order_all_excerpts(&self, leaves: &[PageId], selection: &Arc<Selection>) -> Ordered {
         let least = |page: PageId| {
             self.read_resident(page).map_or(Lsn::ZERO, |resident| sextant_redo::page::lsn(&resident))
@@ -51,7 +52,7 @@ impl BufferPool {
 }
 
 impl Ordered {
-    /// Each page that was asked for, with its excerpt unless it has to be read whole.
+    /// Waits for the response and returns each requested page with its filtered form, or `None` if the page must be read in full.
     pub async fn arrive(self, pool: &BufferPool) -> Vec<(PageId, Option<Excerpt>)> {
         let _waits = Wait::for_page();
         let excerpts = self.answer.await.into_iter();

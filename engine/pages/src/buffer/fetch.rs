@@ -1,16 +1,16 @@
-//! Making a page resident.
+//! Loads pages from storage into the cache.
 //!
-//! Why a fetch never installs a stale image, whatever races with it:
-//! 1. A page is only changed while it is resident, and only its fetcher may make it resident while it is in
-//!    `Shard::loading`. So from the moment of that entry to the installation nobody changes the page.
-//! 2. The entry is made under the shard's lock when the page is not resident. If it ever was, it left by eviction, under
-//!    the same lock, with page LSN <= VDL: all its changes were durable before the entry was made.
-//! 3. Storage is asked after that, and answers with the newest image at or below a VDL that is not lower.
+//! A fetch never installs a stale image, despite concurrent activity:
+//! 1. A page is changed only while it is resident, and only its fetcher may make it resident while it is in `Shard::loading`. The
+//!    page therefore cannot change between the creation of that entry and the installation.
+//! 2. The entry is created under the shard's lock while the page is not resident. If it was resident before, it was evicted under
+//!    the same lock with page LSN <= VDL, so all its changes were durable before the entry was created.
+//! 3. Storage is read after that, and returns the newest image at or below a VDL that is at least as high.
 //!
-//! On a replica others change pages: `replay` says how their log and the fetches meet.
+//! The returned image therefore contains every change. On a replica, the writer changes pages concurrently, and `replay` describes
+//! how its log is coordinated with fetches.
 //!
-//! So the image that comes back holds every change there is. A fetch that fails or is dropped half-way takes its entry
-//! away; those who waited for it ask again (or share its error).
+//! A fetch that fails or is cancelled removes its entry. Its waiters then retry, or receive its error.
 
 use std::ops::Deref;
 use std::time::Duration;
@@ -26,14 +26,14 @@ use super::{BufferPool, StorageError};
 use crate::btree;
 use crate::sync::{Instant, Wait, sleep, timeout, yield_now};
 
-/// How long a fetch waits for a frame before it says that the cache is full.
+/// The time that a fetch waits for a frame before it reports a full cache.
 const PATIENCE: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
-/// The same for a step that holds pins, which may be what others wait for.
+/// The shorter wait for a frame of a step that holds pins, because other tasks may be waiting for those frames.
 pub(super) const PATIENCE_WITH_PINS: Duration = Duration::from_millis(if cfg!(test) { 50 } else { 100 });
-/// Longest single wait before the frames are looked over again.
+/// The longest single wait before the frames are scanned again.
 const NAP: Duration = Duration::from_millis(20);
 
-/// A page's entry in `Shard::loading`; taken away when dropped. `P` is how its maker holds the pool.
+/// A guard for a page's entry in `Shard::loading`, which removes the entry when dropped. `P` is a reference or `Arc` to the pool.
 pub(super) struct Loading<P: Deref<Target = BufferPool>> {
     pub(super) pool: P,
     pub(super) page: PageId,
@@ -53,12 +53,12 @@ impl<P: Deref<Target = BufferPool>> Drop for Loading<P> {
     }
 }
 
-/// What became of a fetched page.
+/// The result of trying to install a fetched page.
 enum Installed<'a> {
     Resident(Pinned<'a>),
-    /// In a moment.
+    /// The page is newer than the replica's other pages, so installing it must be retried shortly.
     Early(Claimed<'a>),
-    /// It must be fetched again.
+    /// The page must be fetched again.
     Again,
 }
 
@@ -69,16 +69,16 @@ enum Turn<'a> {
 }
 
 impl BufferPool {
-    /// Makes a page resident, with one request however many ask, and keeps it so until the pin is dropped.
+    /// Loads a page into the cache and pins it there. Concurrent callers share one storage request.
     ///
     /// # Errors
-    /// [`StorageError::Volume`] when storage does not answer, [`StorageError::CacheFull`] when no frame came free in
-    /// time, [`StorageError::Corrupt`] when storage answers with another page.
+    /// [`StorageError::Volume`] if storage does not respond, [`StorageError::CacheFull`] if no frame became free in time,
+    /// [`StorageError::Corrupt`] if storage returns another page.
     pub async fn fetch(&self, page: PageId) -> Result<Pin<'_>, StorageError> {
         self.fetch_patiently(page, PATIENCE).await
     }
 
-    /// As [`BufferPool::fetch`], for a step that has pins already.
+    /// Like [`BufferPool::fetch`], but with a shorter wait, for a step that already holds pins.
     pub(super) async fn fetch_another(&self, page: PageId) -> Result<Pin<'_>, StorageError> {
         self.fetch_patiently(page, PATIENCE_WITH_PINS).await
     }
@@ -89,7 +89,7 @@ impl BufferPool {
             match self.turn(page) {
                 Turn::Resident(pinned) => return Ok(Pin::new(pinned)),
                 Turn::Wait(mut outcome) => {
-                    // An error here says that the fetcher is done or has given up: look again.
+                    // A closed channel means that the fetcher finished or gave up, so check again.
                     if outcome.changed().await.is_ok()
                         && let Some(error) = outcome.borrow().clone()
                     {
@@ -123,7 +123,7 @@ impl BufferPool {
         Turn::Lead(Loading { pool: self, page })
     }
 
-    /// Whoever gets an entry fetches the page. `None`: it is resident, or on its way.
+    /// Registers the caller as the page's fetcher. Returns `None` if the page is already resident or loading.
     pub(super) fn lead<P: Deref<Target = BufferPool>>(pool: P, page: PageId) -> Option<Loading<P>> {
         {
             let mut shard = pool.table.shard(page);
@@ -135,12 +135,12 @@ impl BufferPool {
         Some(Loading { pool, page })
     }
 
-    /// What each frame holds, and how often pages were found in it so far.
+    /// Returns each frame's page and its cumulative hit count.
     pub fn uses(&self) -> impl Iterator<Item = (Option<PageId>, u64)> {
         self.arena.uses()
     }
 
-    /// Reads a page for which the caller has an entry, and makes it resident.
+    /// Reads a page for which the caller is the registered fetcher, and makes it resident.
     pub(super) async fn load(&self, page: PageId, patience: Duration) -> Result<Pinned<'_>, StorageError> {
         loop {
             let image = self.store.read_page(page).await?;
@@ -152,7 +152,7 @@ impl BufferPool {
         }
     }
 
-    /// Makes a page resident as storage gave it; `None` when it must be fetched again.
+    /// Installs a page image in a claimed frame. Returns `None` if the page must be fetched again.
     pub(super) async fn place<'a>(
         &'a self,
         page: PageId,
@@ -170,7 +170,8 @@ impl BufferPool {
         }
     }
 
-    /// Makes a fetched page resident, if it has what came beside it and is not newer than the others.
+    /// Makes a fetched page resident after applying the records buffered during the fetch, unless it would be newer than the other
+    /// pages.
     fn install<'a>(&'a self, page: PageId, mut claimed: Claimed<'a>) -> Result<Installed<'a>, StorageError> {
         let mut shard = self.table.shard(page);
         if let Some(load) = shard.loading.get_mut(&page) {
@@ -182,12 +183,12 @@ impl BufferPool {
         }
         let before = shard.frames.insert(page, claimed.number());
         debug_assert!(before.is_none(), "only the fetcher makes a page resident");
-        // Pinned before the shard's lock is let go, so that nobody evicts it in between.
+        // Pin the page before releasing the shard's lock, so that it cannot be evicted in between.
         Ok(Installed::Resident(claimed.holds(page)))
     }
 
-    /// A frame to put a page in, waiting for one: for the VDL to pass the lowest change that is not durable yet, or,
-    /// when all is pinned, for a moment.
+    /// Claims a frame for a page. If none is available, waits for the VDL to pass the oldest non-durable page, or sleeps briefly
+    /// if all frames are pinned.
     pub(super) async fn claim_frame(&self, patience: Duration) -> Result<Claimed<'_>, StorageError> {
         let mut deadline = None;
         loop {
@@ -211,7 +212,7 @@ impl BufferPool {
     }
 }
 
-/// Fails unless storage has given this page, and one that can be read without a fault.
+/// Checks that storage returned the requested page, and that the page is structurally valid.
 pub(super) fn verify(page: PageId, image: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
     if page::lsn(image) != Lsn::ZERO && page::id(image) != page {
         let what = "storage answered with another page";

@@ -1,16 +1,16 @@
-//! Frames: the mapped arena that holds the pages, and who may touch which of its bytes. All `unsafe` of the page cache
-//! is in this file.
+//! The memory-mapped arena of cache frames, and the rules for accessing their bytes. All `unsafe` code of the page cache is in
+//! this file.
 //!
-//! Frame `n` is the 8 KiB at `n * PAGE_SIZE` of one mapping; its descriptor (pin count, latch, page id, reference bit) is
-//! in a separate array, so that looking for a victim touches no page.
+//! Frame `n` is the 8 KiB at `n * PAGE_SIZE` of one mapping. Its descriptor (pin count, latch, page id, reference bit) is in a
+//! separate array, so that the search for an eviction victim touches no page.
 //!
-//! What must hold:
-//! - A frame's bytes are reached in three ways only: under its shared latch ([`Shared`]: read), under its exclusive
-//!   latch ([`Exclusive`]: read and write), or while claimed ([`Claimed`]: read and write).
-//! - A latch is only taken and held by someone who also holds a pin; a claim needs a pin count of zero and makes it
-//!   [`CLAIMED`], under which no pin is granted. So claim and latch exclude each other.
-//! - A frame that is neither free nor claimed holds the page that it says, and no other frame does.
-//! - A frame whose memory was given back stays claimed, by nobody, until it is taken back.
+//! Invariants:
+//! - A frame's bytes are accessed in only three ways: under its shared latch ([`Shared`]: read), under its exclusive latch
+//!   ([`Exclusive`]: read and write), or while claimed ([`Claimed`]: read and write).
+//! - A latch is only taken and held together with a pin. A claim requires a pin count of zero and sets it to [`CLAIMED`], under
+//!   which no pin is granted. Claims and latches therefore exclude each other.
+//! - A frame that is neither free nor claimed holds the page in its descriptor, and no other frame holds that page.
+//! - A frame whose memory was released to the operating system stays claimed, without an owner, until it is reused.
 
 use std::marker::PhantomData;
 use std::ops::Deref;
@@ -23,59 +23,59 @@ use sextant_redo::{PAGE_SIZE, PageId};
 use super::StorageError;
 use crate::sync::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, AtomicUsize, Mutex, Ordering, RawRwLock};
 
-/// Pin count of a claimed frame: far above what real pins reach.
+/// The pin count that marks a claimed frame. It is far above any real pin count.
 const CLAIMED: u32 = 1 << 31;
-/// Page id of a frame that holds no page.
+/// The page id of a frame that holds no page.
 const NO_PAGE: u64 = u64::MAX;
-/// Page id of a frame whose memory is the system's.
+/// The page id of a frame whose memory was released to the operating system.
 const GIVEN_BACK: u64 = u64::MAX - 1;
-/// Pins of a guest's page by the scan that reads it: it may have waited for the page and looked again.
+/// The number of times that a scan itself may pin a bulk-read page: it may wait for the page and then look it up again.
 const PINS_OF_A_SCAN: u8 = 2;
 
-/// What is known of one frame, in half a line of the processor's cache.
+/// The descriptor of one frame, which occupies half a CPU cache line.
 #[repr(align(32))]
 struct Frame {
     latch: RawRwLock,
     pins: AtomicU32,
     referenced: AtomicBool,
-    /// One more than the pins of a guest's page, see `guests`; 0: the page may stay.
+    /// For a bulk-read page (see `guests`), one more than the number of times it was pinned. 0 for an ordinary page.
     guest: AtomicU8,
     page: AtomicU64,
-    /// How often it was pinned for a page that it held.
+    /// The cumulative number of cache hits in this frame.
     hits: AtomicU64,
 }
 
-/// All frames.
+/// The memory and descriptors of all cache frames.
 pub(super) struct Arena {
-    /// Keeps the mapping alive; its bytes are reached through `base` only.
+    /// Keeps the mapping alive. Its bytes are accessed only through `base`.
     map: MmapMut,
     base: *mut u8,
     frames: Box<[Frame]>,
-    /// Frames that hold no page and are not claimed.
+    /// The frames that hold no page and are not claimed.
     free: Mutex<Vec<u32>>,
-    /// So many frames, the first ones, are there for pages. Those behind are on their way out, or were given back.
+    /// The number of leading frames available for pages. Later frames are being emptied or were released.
     len: AtomicUsize,
     given_back: AtomicUsize,
 }
 
-// SAFETY: `base` points into the mapping that the arena owns; which thread may touch which bytes is decided by latches
-// and claims (see the module), not by the thread.
+// SAFETY: `base` points into the mapping that the arena owns. Access to its bytes is governed by latches and claims (see the
+// module documentation), not by thread identity.
 unsafe impl Send for Arena {}
-// SAFETY: as above.
+// SAFETY: as for `Send`, latches and claims govern all access to the mapping.
 unsafe impl Sync for Arena {}
 
 impl Arena {
-    /// Maps `frames` frames. The system gives memory to a frame when it is first used.
+    /// Maps `frames` frames. The operating system allocates a frame's memory on first use.
     pub(super) fn new(frames: usize) -> Result<Arena, StorageError> {
         let bytes = frames.saturating_mul(PAGE_SIZE);
         let refused = |reason: String| StorageError::Arena { bytes, reason };
         let count = u32::try_from(frames).map_err(|_| refused("too many frames".into()))?;
         let mut map = MmapMut::map_anon(bytes).map_err(|e| refused(e.to_string()))?;
-        // Random look-ups in gigabytes of 4 KiB pages miss the processor's address cache more often than not. A hint only:
-        // a system without large pages works as well, but slower.
+        // With 4 KiB pages, most random lookups in a cache of several gigabytes miss the TLB. This is only a hint: without huge
+        // pages the cache works, but more slowly.
         #[cfg(target_os = "linux")]
         if let Err(error) = map.advise(Advice::HugePage) {
-            tracing::debug!(%error, "the page cache does without large pages");
+            tracing::debug!(%error, "huge pages are not available for the page cache");
         }
         let descriptors = (0..frames).map(|_| Frame {
             latch: RawRwLock::INIT,
@@ -95,28 +95,28 @@ impl Arena {
         })
     }
 
-    /// How many frames are there for pages.
+    /// Returns the number of frames currently available for pages.
     pub(super) fn len(&self) -> usize {
         self.len.load(Ordering::Relaxed)
     }
 
-    /// How many there can be.
+    /// Returns the maximum number of frames.
     pub(super) fn most(&self) -> usize {
         self.frames.len()
     }
 
-    /// How many pages need no other one's place.
+    /// Returns the number of free frames.
     pub(super) fn free(&self) -> usize {
         self.free.lock().len()
     }
 
-    /// How many frames hold a page, or are about to.
+    /// Returns the number of frames that hold a page or are about to.
     pub(super) fn used(&self) -> usize {
         let free = self.free.lock().len();
         self.most().saturating_sub(free + self.given_back.load(Ordering::Relaxed))
     }
 
-    /// How many were used since this was asked last. Who looks for a victim then takes one that was not.
+    /// Clears all reference bits and returns how many were set. Eviction then prefers frames that have not been used since.
     pub(super) fn take_references(&self) -> usize {
         let used = |frame: &&Frame| {
             frame.referenced.load(Ordering::Relaxed) && frame.referenced.swap(false, Ordering::Relaxed)
@@ -124,33 +124,33 @@ impl Arena {
         self.frames[..self.len()].iter().filter(used).count()
     }
 
-    /// Changes how many frames are there for pages, one caller at a time. Frames that come back are empty; those that have to go are to be
-    /// [claimed](Arena::claim) and [given back](Arena::give_back).
+    /// Changes the number of frames available for pages. Calls must not overlap. Added frames are empty. The caller must
+    /// [claim](Arena::claim) and [release](Arena::give_back) the removed ones.
     pub(super) fn set_len(&self, len: usize) {
         let before = self.len.swap(len, Ordering::Relaxed);
         for n in before..len {
             let frame = &self.frames[n];
             if frame.page.load(Ordering::Relaxed) == GIVEN_BACK {
                 self.given_back.fetch_sub(1, Ordering::Relaxed);
-                // Dropped it is a free frame.
+                // Dropping the claim puts the frame on the free list.
                 drop(Claimed { arena: self, frame: n as u32 });
             }
         }
     }
 
-    /// Whether the memory of frame `n` is the system's.
+    /// Whether the memory of frame `n` was released to the operating system.
     pub(super) fn is_given_back(&self, n: u32) -> bool {
         self.frame(n).page.load(Ordering::Relaxed) == GIVEN_BACK
     }
 
-    /// Claims the free frames that have to go.
+    /// Claims the free frames beyond the current size.
     pub(super) fn claim_free_behind(&self) -> Vec<Claimed<'_>> {
         let len = self.len();
         let behind: Vec<u32> = self.free.lock().extract_if(.., |n| *n as usize >= len).collect();
         let claim = |n| {
             let claimed = self.claim(n);
             if claimed.is_none() {
-                // As in `claim_free`.
+                // A reader that followed a stale hint has the frame pinned briefly, as in `claim_free`.
                 self.free.lock().push(n);
             }
             claimed
@@ -158,17 +158,17 @@ impl Arena {
         behind.into_iter().filter_map(claim).collect()
     }
 
-    /// Gives the memory of frames back to the system.
+    /// Releases the memory of these frames to the operating system.
     pub(super) fn give_back(&self, mut frames: Vec<Claimed<'_>>) {
         frames.sort_unstable_by_key(Claimed::number);
         for run in frames.chunk_by(|a, b| a.frame + 1 == b.frame) {
             let (from, bytes) = (run[0].frame as usize * PAGE_SIZE, run.len() * PAGE_SIZE);
-            // SAFETY: nobody reaches these bytes: the frames are claimed, and stay so. What is there is lost, and wanted by nobody:
-            // private memory reads as zeros from then on.
+            // SAFETY: these bytes are not accessed, because the frames are claimed and stay claimed. Their contents are discarded
+            // and no longer needed: private memory reads as zeros afterwards.
             if let Err(error) =
                 unsafe { self.map.unchecked_advise_range(UncheckedAdvice::DontNeed, from, bytes) }
             {
-                tracing::debug!(%error, "the page cache keeps memory that it does not use");
+                tracing::debug!(%error, "could not release unused page cache memory");
             }
         }
         for claimed in frames {
@@ -178,12 +178,12 @@ impl Arena {
         }
     }
 
-    /// What each frame holds, and how often it was pinned so far.
+    /// Returns each frame's page and its cumulative hit count.
     pub(super) fn uses(&self) -> impl Iterator<Item = (Option<PageId>, u64)> {
         (0..).zip(&self.frames).map(move |(n, frame)| (self.page_of(n), frame.hits.load(Ordering::Relaxed)))
     }
 
-    /// Pins so far.
+    /// Returns the total number of cache hits.
     pub(super) fn hits(&self) -> u64 {
         self.frames.iter().map(|frame| frame.hits.load(Ordering::Relaxed)).sum()
     }
@@ -198,7 +198,7 @@ impl Arena {
         unsafe { self.base.add(n as usize * PAGE_SIZE).cast() }
     }
 
-    /// The page in frame `n`, if any. A hint: it may change at once unless the page's shard is locked.
+    /// Returns the page in frame `n`, if any. The result may be stale unless the page's shard is locked.
     pub(super) fn page_of(&self, n: u32) -> Option<PageId> {
         match self.frame(n).page.load(Ordering::Relaxed) {
             NO_PAGE | GIVEN_BACK => None,
@@ -206,23 +206,24 @@ impl Arena {
         }
     }
 
-    /// Whether the page in frame `n` is a guest.
+    /// Whether frame `n` holds a bulk-read page.
     pub(super) fn is_guest(&self, n: u32) -> bool {
         self.frame(n).guest.load(Ordering::Relaxed) > 0
     }
 
-    /// Whether the frame was used since the clock's hand came by last.
+    /// Whether the frame was used since the clock hand last passed it.
     pub(super) fn is_referenced(&self, n: u32) -> bool {
         self.frame(n).referenced.load(Ordering::Relaxed)
     }
 
-    /// True when the frame was neither pinned nor used since the clock hand came by last; takes the reference bit.
+    /// Whether the frame is unpinned and was not used since the clock hand last passed it. Clears the reference bit of an unpinned
+    /// frame.
     pub(super) fn is_idle(&self, n: u32) -> bool {
         let frame = self.frame(n);
         frame.pins.load(Ordering::Relaxed) == 0 && !frame.referenced.swap(false, Ordering::Relaxed)
     }
 
-    /// Pins frame `n`. The caller holds the lock of the shard that maps a page to it, so it is not claimed.
+    /// Pins frame `n`. The caller holds the lock of the shard that maps a page to it, so the frame cannot be claimed.
     pub(super) fn pin(&self, n: u32) -> Pinned<'_> {
         let frame = self.frame(n);
         let before = frame.pins.fetch_add(1, Ordering::Acquire);
@@ -231,7 +232,7 @@ impl Arena {
         Pinned { arena: self, frame: n }
     }
 
-    /// Pins frame `n` without its shard's lock, unless it is claimed or holds no page; says which page it holds.
+    /// Pins frame `n` without its shard's lock and returns its page, unless the frame is claimed or empty.
     pub(super) fn pin_unmapped(&self, n: u32) -> Option<(PageId, Pinned<'_>)> {
         let frame = self.frames.get(n as usize)?;
         let mut pins = frame.pins.load(Ordering::Relaxed);
@@ -239,20 +240,20 @@ impl Arena {
             if pins >= CLAIMED - 1 {
                 return None;
             }
-            // Acquire: the page was written before the claim ended that put it here.
+            // Acquire: the page was written before the end of the claim that installed it.
             match frame.pins.compare_exchange_weak(pins, pins + 1, Ordering::Acquire, Ordering::Relaxed) {
                 Ok(_) => break,
                 Err(now) => pins = now,
             }
         }
         let pinned = Pinned { arena: self, frame: n };
-        // Asked only now: pinned it keeps its page, and a free one stays free.
+        // Read the page id only after pinning. A pinned frame keeps its page, and a pinned free frame stays free.
         let page = self.page_of(n)?;
         frame.used();
         Some((page, pinned))
     }
 
-    /// Has the processor fetch what is known of frame `n`, and the beginning of its page.
+    /// Issues CPU prefetches for the descriptor of frame `n` and the start of its page.
     pub(super) fn prefetch(&self, n: u32) {
         if let Some(frame) = self.frames.get(n as usize) {
             prefetch(std::ptr::from_ref(frame).cast());
@@ -262,21 +263,21 @@ impl Arena {
         }
     }
 
-    /// Claims a frame that holds no page.
+    /// Claims a frame from the free list.
     pub(super) fn claim_free(&self) -> Option<Claimed<'_>> {
         let n = self.free.lock().pop()?;
         let claimed = self.claim(n);
         if claimed.is_none() {
-            // Somebody follows a hint to it, and is about to see that it holds no page.
+            // A reader pinned the frame through a stale hint, and is about to see that it is empty.
             self.free.lock().push(n);
         }
         claimed
     }
 
-    /// Claims frame `n` if nobody has it pinned. The caller holds the lock of the shard of the frame's page.
+    /// Claims frame `n` if it is not pinned. The caller holds the lock of the shard of the frame's page.
     pub(super) fn claim(&self, n: u32) -> Option<Claimed<'_>> {
         let pins = &self.frame(n).pins;
-        // Acquire: what the last holder of a pin wrote is seen.
+        // Acquire: makes the writes of the last pin holder visible.
         pins.compare_exchange(0, CLAIMED, Ordering::Acquire, Ordering::Relaxed).ok()?;
         self.frame(n).guest.store(0, Ordering::Relaxed);
         Some(Claimed { arena: self, frame: n })
@@ -289,7 +290,7 @@ impl Frame {
         if !self.referenced.load(Ordering::Relaxed) {
             self.referenced.store(true, Ordering::Relaxed);
         }
-        // Two who come at once may count as one: then a page leaves that might have stayed.
+        // Two concurrent pins may count as one. At worst, a page is evicted that could have stayed.
         let pins = self.guest.load(Ordering::Relaxed);
         if pins > 0 {
             self.guest.store(if pins > PINS_OF_A_SCAN { 0 } else { pins + 1 }, Ordering::Relaxed);
@@ -297,12 +298,12 @@ impl Frame {
     }
 }
 
-/// Bytes of a line of the processor's cache.
+/// The size of a CPU cache line in bytes.
 const LINE: usize = 64;
 
-/// Has the processor fetch the line of its cache with this address, which may be any.
+/// Prefetches the CPU cache line at `address`, which need not be valid.
 pub(super) fn prefetch(address: *const u8) {
-    // SAFETY: a prefetch reads nothing that the program sees, and faults at no address.
+    // SAFETY: a prefetch has no effect that the program can observe, and does not fault at any address.
     #[cfg(target_arch = "x86_64")]
     unsafe {
         use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
@@ -312,7 +313,7 @@ pub(super) fn prefetch(address: *const u8) {
     let _ = address;
 }
 
-/// A pin: the frame keeps its page. No right to touch its bytes.
+/// A pin, which keeps a page in its frame but grants no access to its bytes.
 pub(super) struct Pinned<'a> {
     arena: &'a Arena,
     frame: u32,
@@ -330,37 +331,38 @@ impl<'a> Pinned<'a> {
         &self.arena.frame(self.frame).latch
     }
 
-    /// Latches for reading, waiting as long as it takes.
+    /// Takes the shared latch, waiting indefinitely.
     pub(super) fn read(self) -> Shared<'a> {
         self.latch().lock_shared();
         Shared { pinned: self, not_send: PhantomData }
     }
 
-    /// Latches for reading if that works at once.
+    /// Takes the shared latch if it is immediately available.
     pub(super) fn try_read(self) -> Option<Shared<'a>> {
         let got = self.latch().try_lock_shared();
         got.then(|| Shared { pinned: self, not_send: PhantomData })
     }
 
-    /// Latches for reading if that works in time; `patience` is asked for only if it does not work at once.
+    /// Takes the shared latch with a timeout. `patience` is called for the timeout only if the latch is not immediately available.
     pub(super) fn read_within(self, patience: impl FnOnce() -> Duration) -> Option<Shared<'a>> {
         let got = self.latch().try_lock_shared() || self.latch().try_lock_shared_for(patience());
         got.then(|| Shared { pinned: self, not_send: PhantomData })
     }
 
-    /// Latches for writing, waiting as long as it takes.
+    /// Takes the exclusive latch, waiting indefinitely.
     pub(super) fn write(self) -> Exclusive<'a> {
         self.latch().lock_exclusive();
         Exclusive { pinned: self, not_send: PhantomData }
     }
 
-    /// Latches for writing if that works at once.
+    /// Takes the exclusive latch if it is immediately available.
     pub(super) fn try_write(self) -> Option<Exclusive<'a>> {
         let got = self.latch().try_lock_exclusive();
         got.then(|| Exclusive { pinned: self, not_send: PhantomData })
     }
 
-    /// Latches for writing if that works in time; `patience` is asked for only if it does not work at once.
+    /// Takes the exclusive latch with a timeout. `patience` is called for the timeout only if the latch is not immediately
+    /// available.
     pub(super) fn write_within(self, patience: impl FnOnce() -> Duration) -> Option<Exclusive<'a>> {
         let got = self.latch().try_lock_exclusive() || self.latch().try_lock_exclusive_for(patience());
         got.then(|| Exclusive { pinned: self, not_send: PhantomData })
@@ -374,12 +376,12 @@ pub(super) struct Shared<'a> {
 }
 
 impl Shared<'_> {
-    /// Which frame.
+    /// Returns the frame number.
     pub(super) fn frame(&self) -> u32 {
         self.pinned.frame
     }
 
-    /// Its page, if that is a guest.
+    /// Returns the page id if this is a bulk-read page.
     pub(super) fn guest(&self) -> Option<PageId> {
         let Pinned { arena, frame } = &self.pinned;
         if arena.is_guest(*frame) { arena.page_of(*frame) } else { None }
@@ -390,14 +392,15 @@ impl Deref for Shared<'_> {
     type Target = [u8; PAGE_SIZE];
 
     fn deref(&self) -> &Self::Target {
-        // SAFETY: the shared latch is held until `self` is dropped, and so is the pin: nobody writes (see the module).
+        // SAFETY: the shared latch and the pin are held until `self` is dropped, so there is no writer (see the module
+        // documentation).
         unsafe { &*self.pinned.arena.at(self.pinned.frame) }
     }
 }
 
 impl Drop for Shared<'_> {
     fn drop(&mut self) {
-        // SAFETY: `self` is proof that the shared latch is held, by this thread, and it is given up once.
+        // SAFETY: `self` proves that this thread holds the shared latch, which is released exactly once.
         unsafe { self.pinned.latch().unlock_shared() }
     }
 }
@@ -409,13 +412,11 @@ pub(crate) struct Exclusive<'a> {
 }
 
 impl Exclusive<'_> {
-    /// The page.
     pub(crate) fn bytes(&self) -> &[u8; PAGE_SIZE] {
         // SAFETY: the exclusive latch and the pin are held until `self` is dropped; writing needs `&mut self`.
         unsafe { &*self.pinned.arena.at(self.pinned.frame) }
     }
 
-    /// The page, to change.
     pub(crate) fn bytes_mut(&mut self) -> &mut [u8; PAGE_SIZE] {
         // SAFETY: the exclusive latch and the pin are held until `self` is dropped, and `self` is borrowed for as long.
         unsafe { &mut *self.pinned.arena.at(self.pinned.frame) }
@@ -424,48 +425,46 @@ impl Exclusive<'_> {
 
 impl Drop for Exclusive<'_> {
     fn drop(&mut self) {
-        // SAFETY: `self` is proof that the exclusive latch is held, by this thread, and it is given up once.
+        // SAFETY: `self` proves that this thread holds the exclusive latch, which is released exactly once.
         unsafe { self.pinned.latch().unlock_exclusive() }
     }
 }
 
-/// A frame that nobody else can reach. Dropped, it becomes a free frame.
+/// Exclusive ownership of a frame that no other task can reach. Dropping it frees the frame.
 pub(super) struct Claimed<'a> {
     arena: &'a Arena,
     frame: u32,
 }
 
 impl<'a> Claimed<'a> {
-    /// Which frame.
+    /// Returns the frame number.
     pub(super) fn number(&self) -> u32 {
         self.frame
     }
 
-    /// What the frame holds.
     pub(super) fn bytes(&self) -> &[u8; PAGE_SIZE] {
         // SAFETY: the claim excludes every latch and every other claim until `self` is gone; writing needs `&mut self`.
         unsafe { &*self.arena.at(self.frame) }
     }
 
-    /// What the frame holds, to change.
     pub(super) fn bytes_mut(&mut self) -> &mut [u8; PAGE_SIZE] {
         // SAFETY: as for `bytes`, and `self` is borrowed for as long.
         unsafe { &mut *self.arena.at(self.frame) }
     }
 
-    /// The page that comes is a guest.
+    /// Marks the frame as holding a bulk-read page.
     pub(super) fn for_guest(self) -> Claimed<'a> {
         self.arena.frame(self.frame).guest.store(1, Ordering::Relaxed);
         self
     }
 
-    /// The frame keeps its page: nobody evicts it after all.
+    /// Ends the claim without evicting the frame's page.
     pub(super) fn keep(self) {
         self.end(0);
         std::mem::forget(self);
     }
 
-    /// The frame now holds `page`, with one pin. The caller then maps the page to it.
+    /// Ends the claim with `page` in the frame and one pin on it. The caller then maps the page to the frame.
     pub(super) fn holds(self, page: PageId) -> Pinned<'a> {
         let (arena, frame) = (self.arena, self.frame);
         arena.frame(frame).page.store(page.0, Ordering::Relaxed);
@@ -476,7 +475,7 @@ impl<'a> Claimed<'a> {
     }
 
     fn end(&self, pins: u32) {
-        // Release: what was written under the claim is seen by whoever pins or claims next.
+        // Release: makes the writes under the claim visible to the next task that pins or claims the frame.
         self.arena.frame(self.frame).pins.store(pins, Ordering::Release);
     }
 }

@@ -1,10 +1,13 @@
-//! Pages that a scan reads and nobody else, and that take nobody's place.
+//! Bulk-read pages ("guests"), which a large scan reads without evicting the working set.
 //!
-//! A scan over more than the cache can hold would push everything out, itself included: the next one would find nothing. So of the pages
-//! that such a scan reads ahead most are guests: when it is through with one, the frame goes to the next, unless somebody else has used the
-//! page meanwhile. PostgreSQL reads large tables through a ring of buffers for the same reason. The others stay: where a frame is free, and
-//! now and then where the clock's hand stands at a page that was not used since it came by last. So scans of a table up to about five times
-//! the size of the cache find there what fits, and what nobody uses any more makes room for it within some scans.
+//! A scan that is larger than the cache would evict everything, including its own pages, so the next scan would find nothing
+//! cached. Most pages that such a scan prefetches are therefore bulk-read pages: when the scan is done with one, its frame is
+//! reused for the next, unless another reader has used the page meanwhile. PostgreSQL reads large tables through a ring buffer for
+//! the same reason.
+//!
+//! A page stays in the cache if a frame is free, and occasionally if the clock hand points at a page that has not been used since
+//! its last pass. Scans of a table up to about five times the cache size thus find cached as much as fits, and unused pages make
+//! room for it within a few scans.
 
 use super::fetch::PATIENCE_WITH_PINS;
 use super::frame::Claimed;
@@ -12,19 +15,20 @@ use super::pool::Spot;
 use super::{BufferPool, StorageError};
 use crate::sync::Ordering;
 
-/// So many pages in a row are treated alike: what is missing lies side by side, and comes by few requests.
+/// The number of consecutive pages that are treated alike, so that uncached pages are adjacent and can be read with few requests.
 const ROW: usize = 256;
-/// For one row in so many the clock's hand moves with each page. If it came around within one scan, pages would go that the next one wants.
+/// The clock hand advances during only one in this many groups of pages. A full turn within one scan would evict pages that the
+/// next scan needs.
 const ROWS: usize = 4;
 
 impl BufferPool {
-    /// Whether so many pages are too many to stay beside anything else.
+    /// Whether a scan of this many pages is too large to cache, meaning more than three quarters of the frames.
     #[must_use]
     pub fn is_too_small_for(&self, pages: usize) -> bool {
         pages > self.arena.len() / 4 * 3
     }
 
-    /// A frame for a page of a scan that is too large for the cache.
+    /// Claims a frame for a page of a scan that is too large for the cache.
     pub(super) async fn claim_for_scan(&self) -> Result<Claimed<'_>, StorageError> {
         let has_room = self.arena.free() > self.lent.load(Ordering::Relaxed);
         let stays = if has_room { self.arena.claim_free() } else { None };
@@ -41,7 +45,8 @@ impl BufferPool {
         }
     }
 
-    /// For how many of so many pages that such a scan lacks there are frames to stay in. The hand moves as if all were read.
+    /// Returns how many of a large scan's `pages` missing pages can stay in the cache. The clock hand advances as if all were
+    /// read.
     pub(super) fn room_for_scan(&self, pages: usize) -> usize {
         let promised = self.lent.load(Ordering::Relaxed) + self.ahead.load(Ordering::Relaxed);
         let room = || self.arena.free().saturating_sub(promised).min(pages);
@@ -49,13 +54,13 @@ impl BufferPool {
         room()
     }
 
-    /// The frame at the clock's hand, now and then, if nobody uses its page.
+    /// Occasionally claims the frame at the clock hand, if its page is unused.
     fn claim_in_passing(&self) -> Option<Claimed<'_>> {
         let may_move = (self.passed_by.fetch_add(1, Ordering::Relaxed) / ROW).is_multiple_of(ROWS);
         may_move.then(|| self.claim_at_hand()).flatten()
     }
 
-    /// A scan is through with a page: the frame of a guest is free for the next one.
+    /// Reports that a scan is done with a page. If it is a bulk-read page, its frame is freed for the next one.
     pub fn let_go(&self, spot: Spot) {
         if self.arena.page_of(spot.frame) == Some(spot.page)
             && self.arena.is_guest(spot.frame)

@@ -1,25 +1,25 @@
-//! Where searches ended: a frame for the hash of what was looked for, so that the next one for it or its neighbours need
-//! neither come down from the root nor look the page up. InnoDB's adaptive hash index keeps the same; this one is a table of
-//! one word a slot, written without a lock, in which a newer entry takes an older one's place.
+//! Caches the frame in which a B+tree search ended, by the hash of its key. The next search for the same or a neighbouring key
+//! skips both the descent from the root and the page table lookup. This resembles InnoDB's adaptive hash index, but is a lock-free
+//! table with one word per slot, in which a newer entry replaces an older one.
 //!
-//! An entry is a hint: the frame may hold another page by now, or none. Whoever follows it asks the page what a search asks
-//! every node. That says nothing about pages of a tree that is freed, whose root a later tree may get: so everything is
-//! forgotten when a root is freed, and entries are made only by those who keep their tree from being freed.
+//! An entry is only a hint: the frame may now hold another page, or none. A search validates the page as it validates every node.
+//! That cannot detect pages of a freed tree whose root page a later tree reuses. All hints are therefore cleared when a root is
+//! freed, and only readers that keep their tree from being freed may add entries.
 
 use crate::sync::{AtomicBool, AtomicU64, Ordering};
 
-/// Slots a frame: a leaf of rows of two hundred bytes has three to four ranges of keys with a hash of their own.
+/// The number of slots per cache frame. A leaf of 200-byte rows covers three or four key ranges with distinct hashes.
 const SLOTS_PER_FRAME: usize = 4;
-/// 8 MiB. Forgetting them all takes a millisecond or two.
+/// The maximum number of slots (8 MiB). Clearing them all takes a millisecond or two.
 const SLOTS_MAX: usize = 1 << 20;
-/// Low half of a slot: the frame. High half: bits of the hash that tell its entries from others'.
+/// The low half of a slot, which holds the frame number. The high half holds hash bits that identify the entry.
 const FRAME_MASK: u64 = 0xffff_ffff;
 
-/// See the module.
+/// A lock-free table from key hashes to the frames in which searches for them ended.
 pub(super) struct FrameHints {
-    /// A power of two of them.
+    /// The slots, whose number is a power of two.
     slots: Box<[AtomicU64]>,
-    /// None is given or taken.
+    /// Whether hints are temporarily disabled.
     paused: AtomicBool,
 }
 
@@ -31,28 +31,28 @@ impl FrameHints {
     }
 
     fn slot(&self, hash: u64) -> &AtomicU64 {
-        // A remainder would be a division, several times a row.
+        // Use a mask, because a remainder would cost a division several times per row.
         &self.slots[hash as usize & (self.slots.len() - 1)]
     }
 
-    /// Where the entry for this hash lies.
+    /// Returns the address of this hash's slot, for prefetching.
     pub(super) fn address(&self, hash: u64) -> *const u8 {
         std::ptr::from_ref(self.slot(hash)).cast()
     }
 
-    /// In which frame a search with this hash ended.
+    /// Returns the frame in which the last search with this hash ended.
     pub(super) fn get(&self, hash: u64) -> Option<u32> {
         let entry = self.slot(hash).load(Ordering::Relaxed);
         let is_known = (entry ^ hash) & !FRAME_MASK == 0 && !self.paused.load(Ordering::Relaxed);
         is_known.then_some(entry as u32)
     }
 
-    /// A search with this hash ended in `frame`.
+    /// Records that a search with this hash ended in `frame`.
     pub(super) fn set(&self, hash: u64, frame: u32) {
         self.slot(hash).store(hash & !FRAME_MASK | u64::from(frame), Ordering::Relaxed);
     }
 
-    /// Stops or starts all of it. What there was is forgotten.
+    /// Disables or enables hints. Any change of state clears the table.
     pub(super) fn pause(&self, paused: bool) {
         if self.paused.load(Ordering::Relaxed) != paused {
             self.clear();
@@ -60,7 +60,6 @@ impl FrameHints {
         }
     }
 
-    /// Forgets everything.
     pub(super) fn clear(&self) {
         self.slots.iter().for_each(|slot| slot.store(0, Ordering::Relaxed));
     }

@@ -1,17 +1,17 @@
-//! Pages that left the cache a short time ago. One that is wanted again would have been found in a larger cache.
+//! A ghost list of recently evicted pages. A miss on one of them would have been a hit in a larger cache.
 //!
-//! A table of marks, as many as the cache can have frames: a page that leaves takes the place of one that left earlier. So it
-//! remembers about as many pages as a cache of its largest size would have kept, and is wrong once in billions of times.
+//! It is a table of fingerprints with one slot per possible cache frame, in which each evicted page overwrites an earlier one. It
+//! thus remembers about as many pages as the cache holds at its maximum size, with one false positive in billions of lookups.
 
 use sextant_redo::PageId;
 
 use super::table::spread;
 use crate::sync::{AtomicU32, Ordering};
 
-/// Nobody.
+/// The value of an empty slot.
 const NONE: u32 = 0;
 
-/// See the module.
+/// The fingerprints of recently evicted pages.
 pub(super) struct Left {
     marks: Box<[AtomicU32]>,
 }
@@ -23,17 +23,17 @@ impl Left {
 
     fn place(&self, page: PageId) -> (&AtomicU32, u32) {
         let bits = spread(page.0.wrapping_add(1));
-        // The low bits tell the place, the high ones the page.
+        // The low bits select the slot, and the high bits are the page's fingerprint.
         (&self.marks[bits as u32 as usize % self.marks.len()], (bits >> 32) as u32 | 1)
     }
 
-    /// The page has left.
+    /// Records that the page was evicted.
     pub(super) fn note(&self, page: PageId) {
         let (place, mark) = self.place(page);
         place.store(mark, Ordering::Relaxed);
     }
 
-    /// Whether the page had left; forgets it.
+    /// Whether the page was evicted recently. Removes its entry.
     pub(super) fn take(&self, page: PageId) -> bool {
         let (place, mark) = self.place(page);
         let is = place.load(Ordering::Relaxed) == mark;

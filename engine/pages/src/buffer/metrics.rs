@@ -1,5 +1,5 @@
-//! The page cache's figures, for people ([`PoolStats`]) and for Prometheus. Hits are counted under the shards' locks and
-//! summed when asked for, so that counting costs a look-up nothing.
+//! Page cache statistics, available as [`PoolStats`] and as Prometheus metrics. Hits are counted per frame and misses per shard,
+//! and both are summed on demand, which keeps lookups cheap.
 
 use std::sync::{Arc, LazyLock, Weak};
 
@@ -10,30 +10,30 @@ use prometheus::{IntCounter, IntGauge};
 
 use super::BufferPool;
 
-/// Counts of one page cache since its start, and its size.
+/// The cumulative counters and current size of one page cache.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PoolStats {
-    /// Look-ups that found their page.
+    /// The number of lookups that found their page in the cache.
     pub hits: u64,
-    /// Look-ups that did not.
+    /// The number of lookups that did not find their page in the cache.
     pub misses: u64,
-    /// Pages dropped to make room.
+    /// The number of pages evicted to make room.
     pub evictions: u64,
-    /// Times a page could not be dropped because it had changes above the VDL.
+    /// The number of times that a page could not be evicted because it had changes above the VDL.
     pub undurable_skips: u64,
-    /// Times a fetch found no frame at once and waited.
+    /// The number of times that a fetch had to wait for a frame.
     pub full_waits: u64,
-    /// Times a mini-transaction let go of its latches because another latch could not be had in time.
+    /// The number of times that a mini-transaction released its latches because another latch was not available in time.
     pub contended: u64,
-    /// Look-ups that did not find a page which had left a short time before: a larger cache would have kept it.
+    /// The number of misses on recently evicted pages, which a larger cache would have avoided.
     pub came_back: u64,
-    /// Frames of the cache.
+    /// The number of frames in the cache.
     pub frames: u64,
-    /// Frames that hold a page.
+    /// The number of frames that hold a page.
     pub frames_used: u64,
 }
 
-/// Sums up the pools of this process when Prometheus asks.
+/// Sums the statistics of all pools in this process for each Prometheus scrape.
 struct PoolCollector {
     pools: Arc<Mutex<Vec<Weak<BufferPool>>>>,
     descs: Vec<Desc>,
@@ -135,7 +135,7 @@ impl PoolStats {
     }
 }
 
-/// Exports the figures of `pool` for as long as it lives.
+/// Exports the metrics of `pool` for as long as the pool exists.
 pub(super) fn watch(pool: &Arc<BufferPool>) {
     let mut pools = POOLS.lock();
     pools.retain(|p| p.strong_count() > 0);

@@ -1,21 +1,21 @@
-//! The page cache: 8 KiB frames in one mapped arena, bounded in bytes. Pages are read and changed in place by
-//! synchronous steps; what a step misses is fetched between its tries, when no latch is held.
+//! The page cache (buffer pool): 8 KiB frames in one memory-mapped arena of bounded size. Synchronous steps read and modify pages
+//! in place. If a step needs a missing page, the page is fetched with no latches held and the step is retried.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `frame` | the arena, latches, pins, claims: who may touch which bytes; all `unsafe` |
-//! | `table` | page -> frame, sharded; which pages are being fetched |
-//! | `pool` | look-up, latching, CLOCK eviction of durable pages |
-//! | `fetch` | one request a page however many ask; why no stale image is ever installed |
-//! | `ahead` | pages that a scan will want, asked for together |
-//! | `guests` | pages of scans that are too large for the cache: they push nobody out |
-//! | `excerpts` | what storage cuts out of such pages, instead of sending them |
-//! | `replay` | another engine's log, applied to what is resident |
-//! | `size` | more frames or fewer while the cache is in use |
-//! | `left` | which pages left a short time ago |
-//! | `hints` | where searches ended, for the next one |
-//! | `run` | steps redone until done; log space; commit |
-//! | `step`, `error`, `metrics` | why a step stopped; what can go wrong; figures |
+//! | `frame` | the arena, latches, pins and claims; all `unsafe` code |
+//! | `table` | the sharded map from pages to frames, and the fetches in flight |
+//! | `pool` | lookup, latching, and CLOCK eviction of durable pages |
+//! | `fetch` | loads pages, with one request per page and never a stale image |
+//! | `ahead` | prefetches pages for scans in batches |
+//! | `guests` | bulk-read pages of large scans, which do not evict the working set |
+//! | `excerpts` | scan pushdown, in which storage returns filtered pages |
+//! | `replay` | applies the writer's log to a replica's resident pages |
+//! | `size` | resizes the cache while it is in use |
+//! | `left` | the ghost list of recently evicted pages |
+//! | `hints` | caches the leaves in which searches ended |
+//! | `run` | retries steps, reserves log space and commits |
+//! | `step`, `error`, `metrics` | the reasons why a step stops; errors; statistics |
 
 mod ahead;
 mod error;

@@ -1,8 +1,8 @@
-//! The pool: finding, pinning and latching resident pages, and making room.
+//! The buffer pool: looks up, pins, latches and evicts resident pages.
 //!
-//! Eviction is CLOCK. A victim is unpinned (so unlatched), and its page LSN is at or below the VDL: storage has all of
-//! its changes, so it is simply dropped (P17 section 4.2.3, with the comparison the right way round). Everything else
-//! stays. It happens under the lock of the page's shard, so nobody finds the page between the decision and the deed.
+//! Eviction uses CLOCK. A victim must be unpinned, and thus unlatched, and have a page LSN at or below the VDL. Storage then has
+//! all its changes, so it is simply dropped (P17 section 4.2.3, with the paper's comparison corrected). No other page is evicted.
+//! Eviction holds the lock of the page's shard, so no lookup can find the page between the decision and the removal.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -19,37 +19,38 @@ use super::table::PageTable;
 use super::{PoolStats, Step, Stop, StorageError, metrics};
 use crate::sync::{AtomicU64, AtomicUsize, Mutex, Ordering};
 
-/// Fewest frames: what one mini-transaction that splits a tree's pages up to the root may need at once, and some more.
+/// The minimum number of frames: enough for a mini-transaction that splits a tree up to its root, plus a margin.
 pub(super) const MIN_FRAMES: usize = 32;
 
-/// Frames among which one whose page was not used lately is looked for.
+/// The number of frames that `claim_near` searches for a page that was not used recently.
 const NEAR: usize = 32;
 
 /// The page cache of one volume.
 pub struct BufferPool {
     pub(super) store: Arc<dyn LogStore>,
-    /// See [`LogStore::begins`].
+    /// The LSN at which this volume branched from its origin. See [`LogStore::begins`].
     begins: Lsn,
     pub(super) arena: Arena,
-    /// See [`BufferPool::resize`].
+    /// The progress of a resize. See [`BufferPool::resize`].
     pub(super) size: Mutex<Size>,
     pub(super) left: Left,
-    /// Pages that are read ahead, see [`BufferPool::read_ahead`].
+    /// The number of pages with a prefetch in flight. See [`BufferPool::read_ahead`].
     pub(super) ahead: AtomicUsize,
-    /// Free frames that guests gave back, see `guests`, and pages that came by a scan too large for the cache.
+    /// The number of free frames returned by bulk reads (see `guests`). `passed_by` counts the pages read by scans that are too
+    /// large for the cache.
     pub(super) lent: AtomicUsize,
     pub(super) passed_by: AtomicUsize,
     pub(super) table: PageTable,
     pub(super) hints: FrameHints,
     hand: AtomicUsize,
-    /// Every page below has a protection group.
+    /// Every page below this number is known to have a protection group.
     ensured: AtomicU64,
-    /// Bounded waits for latches so far.
+    /// The number of latch waits with a timeout so far, which is used to vary the timeout.
     waits: AtomicU64,
     pub(super) counters: Counters,
 }
 
-/// What is counted outside the shards.
+/// The statistics counters that are not stored per shard or per frame.
 #[derive(Default)]
 pub(super) struct Counters {
     pub(super) evictions: AtomicU64,
@@ -65,7 +66,7 @@ impl Counters {
     }
 }
 
-/// Keeps a page resident, unlatched. May be held across an await.
+/// A pin that keeps a page resident without latching it. It may be held across an await.
 pub struct Pin<'a> {
     _pinned: Pinned<'a>,
 }
@@ -76,19 +77,19 @@ impl<'a> Pin<'a> {
     }
 }
 
-/// A page under a shared latch. Not `Send`, so that it cannot be held across an await. Whoever holds one must not read
-/// the same page again: a writer that waits in between would block both for ever.
+/// A page under a shared latch. It is not `Send`, so it cannot be held across an await. The holder must not read the same page
+/// again, because a writer that queues in between would cause a deadlock.
 pub struct ReadGuard<'a> {
     shared: Shared<'a>,
 }
 
 impl ReadGuard<'_> {
-    /// Where this page is.
+    /// Returns the page's current location in the cache.
     pub(crate) fn spot(&self, page: PageId) -> Spot {
         Spot { page, frame: self.shared.frame() }
     }
 
-    /// The same, if it is a guest there: to be given to [`BufferPool::let_go`].
+    /// Returns the page's location if it is a bulk-read page, for passing to [`BufferPool::let_go`].
     pub(crate) fn guest(&self) -> Option<Spot> {
         self.shared.guest().map(|page| self.spot(page))
     }
@@ -103,41 +104,41 @@ impl Deref for ReadGuard<'_> {
     }
 }
 
-/// A page and the frame that it was in: it most likely still is.
+/// A page and the frame in which it was last seen, and most likely still is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Spot {
     pub(crate) page: PageId,
     pub(super) frame: u32,
 }
 
-/// How long to wait for a latch.
+/// Specifies how long to wait for a latch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wait {
-    /// As long as it takes: for who holds no other latch.
+    /// Waits indefinitely. This is allowed only while holding no other latch.
     Forever,
-    /// A few milliseconds.
+    /// Waits a few milliseconds.
     Bounded,
-    /// Not at all.
+    /// Does not wait.
     Never,
 }
 
-/// What a search for a victim found.
+/// The result of a clock sweep for an eviction victim.
 pub(super) enum Sweep<'a> {
-    /// A frame to use.
+    /// A frame was claimed.
     Found(Claimed<'a>),
-    /// None; the lowest page LSN above the VDL among the frames passed over.
+    /// No frame could be evicted yet. Holds the lowest page LSN above the VDL among the skipped frames.
     Undurable(Lsn),
-    /// None: all are pinned.
+    /// No frame could be evicted, because all are pinned.
     Pinned,
 }
 
 impl BufferPool {
-    /// A cache over `store` whose pages take at most `capacity_bytes` (but never fewer than a handful of frames).
+    /// Creates a cache on `store` that holds at most `capacity_bytes` of pages, subject to a small minimum number of frames.
     pub fn new(store: Arc<dyn LogStore>, capacity_bytes: usize) -> Result<Arc<BufferPool>, StorageError> {
         BufferPool::with_frames(store, (capacity_bytes / PAGE_SIZE).max(MIN_FRAMES))
     }
 
-    /// As [`BufferPool::new`], with so many frames and not one more.
+    /// Like [`BufferPool::new`], but with exactly `frames` frames.
     pub(crate) fn with_frames(
         store: Arc<dyn LogStore>,
         frames: usize,
@@ -162,8 +163,8 @@ impl BufferPool {
         Ok(pool)
     }
 
-    /// The cache goes on over another store, in which every page is as it is here: a replica's, which is to write the volume. Nobody
-    /// else can have it, so nothing is on its way into it.
+    /// Moves the cache to another store with identical pages, when a replica is promoted to writer. The cache is taken by value,
+    /// so no fetch can be in flight.
     #[must_use]
     pub fn moved_to(self, store: Arc<dyn LogStore>) -> Arc<BufferPool> {
         let hints = FrameHints::new(self.arena.most());
@@ -173,20 +174,20 @@ impl BufferPool {
         pool
     }
 
-    /// The volume.
+    /// Returns the log store of the cached volume.
     #[inline]
     #[must_use]
     pub fn store(&self) -> &Arc<dyn LogStore> {
         &self.store
     }
 
-    /// Pages up to this LSN are as the volume's origin had them: see [`LogStore::begins`].
+    /// Returns the LSN up to which pages are unchanged from the volume's origin. See [`LogStore::begins`].
     #[inline]
     pub(crate) fn begins(&self) -> Lsn {
         self.begins
     }
 
-    /// Counts since the start.
+    /// Returns the cache's cumulative statistics.
     #[must_use]
     pub fn stats(&self) -> PoolStats {
         let load = |n: &AtomicU64| n.load(Ordering::Relaxed);
@@ -203,70 +204,70 @@ impl BufferPool {
         }
     }
 
-    /// The page under a shared latch, or [`Stop::Missing`].
+    /// Returns the page under a shared latch, or [`Stop::Missing`] if it is not resident.
     pub fn read(&self, page: PageId) -> Step<ReadGuard<'_>> {
         let shared = self.pin(page)?.read();
         Ok(ReadGuard { shared })
     }
 
-    /// The same at the spot where the page was; `None` when it is not there any more.
+    /// Reads a page from its last known frame, or returns `None` if it is no longer there.
     pub(crate) fn read_at(&self, spot: Spot) -> Option<ReadGuard<'_>> {
         let (page, pinned) = self.arena.pin_unmapped(spot.frame)?;
         (page == spot.page).then(|| ReadGuard { shared: pinned.read() })
     }
 
-    /// The same for who knows another way where the page is not resident.
+    /// Reads a page if it is resident, for callers that have a fallback.
     pub(crate) fn read_resident(&self, page: PageId) -> Option<ReadGuard<'_>> {
         let shared = self.pin_resident(page)?.read();
         Some(ReadGuard { shared })
     }
 
-    /// The page in which a search with this hash ended, if it is still there and its latch is free: whoever asks may hold
-    /// that of the page that came in its place.
+    /// Returns the page that the hint for this hash points to, if it can be latched without waiting. The frame may now hold
+    /// another page, whose latch the caller itself may hold.
     pub(crate) fn read_hinted(&self, hash: u64) -> Option<(PageId, ReadGuard<'_>)> {
         let (page, pinned) = self.arena.pin_unmapped(self.hints.get(hash)?)?;
         Some((page, ReadGuard { shared: pinned.try_read()? }))
     }
 
-    /// Which page that is. It may have left by the time that it is looked up.
+    /// Returns the id of the page that the hint for this hash points to. The page may be evicted before it is used.
     pub(crate) fn hinted(&self, hash: u64) -> Option<PageId> {
         self.arena.page_of(self.hints.get(hash)?)
     }
 
-    /// A search with this hash ended at `page`. Whoever says so keeps the page's tree from being freed.
+    /// Records that a search with this hash ended at `page`. The caller must keep the page's tree from being freed.
     pub(crate) fn leave_hint(&self, hash: u64, page: &ReadGuard<'_>) {
         self.hints.set(hash, page.shared.frame());
     }
 
-    /// A root is about to be freed, or may have been: there are no hints to any tree's pages any more.
+    /// Clears all leaf hints. Call it when a tree's root is about to be freed or may have been freed.
     pub fn forget_hints(&self) {
         self.hints.clear();
     }
 
-    /// Has the processor fetch what tells where the search with this hash ended.
+    /// Issues a CPU prefetch for the hint slot of this hash.
     pub(crate) fn prefetch_hint(&self, hash: u64) {
         frame::prefetch(self.hints.address(hash));
     }
 
-    /// Has the processor fetch the beginning of the page where it ended.
+    /// Issues a CPU prefetch for the start of the page that this hash's hint points to.
     pub(crate) fn prefetch_hinted(&self, hash: u64) {
         if let Some(frame) = self.hints.get(hash) {
             self.arena.prefetch(frame);
         }
     }
 
-    /// As [`BufferPool::read`] for someone who holds latches already and so must not wait for ever.
+    /// Like [`BufferPool::read`], but with a timeout, for callers that already hold latches.
     pub(crate) fn read_impatiently(&self, page: PageId) -> Step<ReadGuard<'_>> {
         let shared = self.pin(page)?.read_within(|| self.patience());
         Ok(ReadGuard { shared: shared.ok_or_else(|| self.contended(page))? })
     }
 
-    /// The page under an exclusive latch.
+    /// Returns the page under an exclusive latch.
     pub(crate) fn latch(&self, page: PageId, wait: Wait) -> Step<Exclusive<'_>> {
         self.latch_pinned(page, self.pin(page)?, wait)
     }
 
-    /// As [`BufferPool::latch`], for a page that was never written: no need to ask storage for its zeros.
+    /// Like [`BufferPool::latch`], for a page that was never written. The page is zero-filled without reading from storage.
     pub(crate) fn latch_new(&self, page: PageId, wait: Wait) -> Step<Exclusive<'_>> {
         let pinned = match self.pin_resident(page) {
             Some(pinned) => pinned,
@@ -289,8 +290,8 @@ impl BufferPool {
         latched.ok_or_else(|| self.contended(page))
     }
 
-    /// How long to wait for a latch while holding others. Never twice in a row the same, so that of two who wait for each
-    /// other one gives way, and the other goes on.
+    /// Returns the timeout for a latch requested while holding others. Consecutive timeouts differ, so that one of two deadlocked
+    /// tasks yields and the other proceeds.
     fn patience(&self) -> Duration {
         let n = self.waits.fetch_add(1, Ordering::Relaxed);
         Duration::from_micros(2000 + 700 * (n * 5 % 16))
@@ -310,7 +311,8 @@ impl BufferPool {
         Some(self.arena.pin(*shard.frames.get(&page)?))
     }
 
-    /// Makes the zero page resident. `Missing` when there is no room, or someone is fetching it: a fetch then waits.
+    /// Makes `page` resident as all zeros and pins it. Returns `Missing` if there is no free frame or the page is being fetched,
+    /// so that the caller waits in a fetch.
     fn pin_zero(&self, page: PageId) -> Step<Pinned<'_>> {
         let Sweep::Found(mut claimed) = self.sweep() else {
             return Err(Stop::Missing(page));
@@ -324,14 +326,14 @@ impl BufferPool {
         Ok(claimed.holds(page))
     }
 
-    /// Finds a frame to use: a free one, or one whose page may leave.
+    /// Claims a free frame, or evicts a page to obtain one.
     pub(super) fn sweep(&self) -> Sweep<'_> {
         if let Some(claimed) = self.arena.claim_free() {
             return Sweep::Found(claimed);
         }
         let storable = self.store.storable();
         let mut lowest = Lsn::MAX;
-        // Once around to take the reference bits, once more to find what was not used since.
+        // The first pass clears the reference bits, and the second finds frames that were not used since.
         for _ in 0..2 * self.arena.len() {
             let frame = self.next_frame();
             if !self.arena.is_idle(frame) {
@@ -346,14 +348,13 @@ impl BufferPool {
         if lowest == Lsn::MAX { Sweep::Pinned } else { Sweep::Undurable(lowest) }
     }
 
-    /// The next frame, if its page was not used since the clock's hand came by last, and may go.
+    /// Claims the frame at the clock hand, if its page is evictable and was not used since the hand's last pass.
     pub(super) fn claim_at_hand(&self) -> Option<Claimed<'_>> {
         let frame = self.next_frame();
         if self.arena.is_idle(frame) { self.try_evict(frame, self.store.storable()).ok()? } else { None }
     }
 
-    /// The next frame whose page may go: one that was not used lately where there is one near, else any. That a page was used is not
-    /// forgotten by the look.
+    /// Claims the next evictable frame, preferring a nearby one that was not used recently. Reference bits are not cleared.
     pub(super) fn claim_near(&self) -> Option<Claimed<'_>> {
         let storable = self.store.storable();
         let evict = |frame| self.try_evict(frame, storable).ok().flatten();
@@ -365,7 +366,7 @@ impl BufferPool {
         (self.hand.fetch_add(1, Ordering::Relaxed) % self.arena.len()) as u32
     }
 
-    /// Drops the page in `frame` if it may go. An error is its page LSN when that is not durable yet.
+    /// Evicts the page in `frame` if possible. If the page is not durable yet, returns its LSN as the error.
     pub(super) fn try_evict(&self, frame: u32, storable: Lsn) -> Result<Option<Claimed<'_>>, Lsn> {
         let Some(id) = self.arena.page_of(frame) else {
             return Ok(None);
@@ -394,7 +395,7 @@ impl BufferPool {
         if page.0 < self.ensured.load(Ordering::Relaxed) { Ok(()) } else { Err(Stop::NeedPages(page)) }
     }
 
-    /// Remembers that every page up to `last` has a protection group.
+    /// Records that every page up to `last` has a protection group.
     pub(super) fn set_ensured(&self, last: PageId) {
         self.ensured.fetch_max(last.0 + 1, Ordering::Relaxed);
     }

@@ -1,10 +1,10 @@
-//! Applying another engine's log to the pages that are resident: what a read replica's cache lives on.
+//! Applies the writer's log to the resident pages of a read replica's cache.
 //!
-//! Why a reader sees each mini-transaction (MTR) whole or not at all, and no page misses a record:
-//! 1. All resident pages of an MTR are latched before the first one changes.
-//! 2. The point at which pages are fetched is raised before an MTR looks its pages up. So a fetch that begins after the look-up
-//!    gets the record from storage; for one that began before, the record is kept beside it and applied to what it brings.
-//! 3. What a fetch brings becomes resident only once every MTR in it has been applied to all other pages
+//! A reader sees each mini-transaction (MTR) either completely or not at all, and no page misses a record, because:
+//! 1. All resident pages of an MTR are latched before the first one is changed.
+//! 2. The read point for fetches is raised before an MTR looks up its pages. A fetch that starts after the lookup gets the record
+//!    from storage. For a fetch that started earlier, the record is buffered and applied to the fetched page.
+//! 3. A fetched page becomes resident only after every MTR in it has been applied to all other pages
 //!    ([`sextant_volume::LogStore::replayed`]).
 
 use sextant_redo::{ApplyError, Lsn, PAGE_SIZE, PageId, Record, RecordLinks, apply, page};
@@ -15,10 +15,10 @@ use super::frame::Exclusive;
 use super::pool::Wait;
 use super::{BufferPool, Stop, StorageError};
 
-/// Log kept beside one fetch, in bytes; beyond that it is begun again at a later point.
+/// The maximum log bytes buffered for one fetch. Beyond that, the fetch restarts at a later read point.
 const BESIDE_MAX: usize = 64 * 1024;
 
-/// The changes of a page that came while it was being fetched.
+/// The log records for a page that arrived while the page was being fetched.
 #[derive(Default)]
 pub(super) struct Beside {
     changes: Vec<Change>,
@@ -32,14 +32,14 @@ struct Change {
     patches: Vec<u8>,
 }
 
-/// What is to become of a page that was fetched.
+/// The state of a fetched page relative to the replica's other pages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fetched {
-    /// It has everything, and nothing that other pages lack.
+    /// The page has all applied changes and none that the other pages lack, so it can be installed.
     Ready,
-    /// It is newer than other pages, for a moment.
+    /// The page is newer than the other pages, so it must wait briefly.
     Early,
-    /// There was too much to keep: it is to be fetched again.
+    /// Too many records arrived to buffer, so the page must be fetched again.
     Again,
 }
 
@@ -54,7 +54,7 @@ impl Beside {
         self.changes.push(Change { lsn, prev_page, patches: record.patches.to_vec() });
     }
 
-    /// Brings a fetched page up to date, unless it would get ahead of `replayed`.
+    /// Applies the buffered records to a fetched page, unless it would then be newer than `replayed`.
     pub(super) fn catch_up(
         &mut self,
         id: PageId,
@@ -78,32 +78,32 @@ impl Beside {
     }
 }
 
-/// Applies a record unless the page has it.
+/// Applies a record unless the page already contains it.
 fn change_page(record: &Record<'_>, target: &mut [u8; PAGE_SIZE]) -> Result<(), StorageError> {
-    // The volume's first record of a page that is as its origin had it. It brings the whole page.
+    // This is the volume's first record for a page inherited from its origin, and it contains the whole page.
     if record.prev_page == Lsn::ZERO && page::lsn(target) < record.links.lsn {
         target.fill(0);
     }
     match apply(record, target) {
         Ok(()) | Err(ApplyError::AlreadyApplied { .. }) => Ok(()),
         Err(error) => {
-            tracing::error!(page = %record.page, %error, "the writer's log does not fit a cached page");
-            let what = "the writer's log does not fit it";
+            tracing::error!(page = %record.page, %error, "a log record from the writer cannot be applied to a cached page");
+            let what = "a log record from the writer cannot be applied to it";
             Err(StorageError::Corrupt { page: record.page, what })
         }
     }
 }
 
-/// Log that does not follow on what there is.
+/// Returns the error for log that does not continue from the applied log.
 fn unfit(error: impl std::fmt::Display) -> StorageError {
     StorageError::Volume(VolumeError::Protocol(error.to_string()))
 }
 
 impl BufferPool {
-    /// Applies the writer's log up to `vdl` to the pages that are resident. `store` is what this cache lies on.
+    /// Applies the writer's log up to `vdl` to the resident pages. `store` must be this cache's store.
     ///
     /// # Errors
-    /// Log is missing, or does not fit a page: the cache cannot be relied on any more.
+    /// Log is missing or does not match a page. The cache can then no longer be trusted.
     pub fn replay(&self, store: &ReplicaStore, order: &mut Order, vdl: Lsn) -> Result<(), StorageError> {
         let mut mtr = Vec::new();
         while order.next(vdl, &mut mtr).map_err(unfit)? {
@@ -117,7 +117,7 @@ impl BufferPool {
 
     fn replay_mtr(&self, records: &[Record<'_>]) -> Result<(), StorageError> {
         let mut latched = loop {
-            // Readers hold a latch for microseconds, and none while they wait for anything.
+            // The retries are brief, because readers hold a latch for microseconds, and never while they wait for anything else.
             match self.latch_for_replay(records) {
                 Ok(latched) => break latched,
                 Err(Stop::Failed(error)) => return Err(error),
@@ -127,8 +127,8 @@ impl BufferPool {
         latched.iter_mut().try_for_each(|(record, latch)| change_page(record, latch.bytes_mut()))
     }
 
-    /// Latches the pages that are resident, and puts the records of those on their way beside them. After an error that may be done
-    /// again: a record that a page has is passed over.
+    /// Latches the resident pages of an MTR and buffers the records of pages that are being fetched. It may be retried after an
+    /// error, because a record that a page already has is skipped.
     fn latch_for_replay<'a, 'r>(
         &'a self,
         records: &'r [Record<'r>],
@@ -152,8 +152,8 @@ impl BufferPool {
         Ok(latched)
     }
 
-    /// While some statement sees what can no longer be relied on, searches leave no hints and follow none: one may lead into a tree
-    /// that is gone.
+    /// Disables or enables leaf hints. They must be disabled while a statement has an outdated view, because a hint could lead
+    /// into a dropped tree.
     pub fn pause_hints(&self, paused: bool) {
         self.hints.pause(paused);
     }

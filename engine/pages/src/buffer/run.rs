@@ -1,8 +1,8 @@
-//! Running steps: synchronous code over resident pages, redone until everything that it needs is there. All awaiting
-//! is here, between the tries, when no latch is held.
+//! Runs steps, which are synchronous code over resident pages, and retries them until they have everything that they need. All
+//! awaiting happens here, between attempts, when no latch is held.
 //!
-//! What waits has its state in a box of its own: a future is copied whole each time that another one begins to await it, and most
-//! steps find all that they need.
+//! The futures of the waiting paths are boxed, because a future is copied whole whenever another one awaits it, and most steps
+//! never wait.
 
 use std::sync::Arc;
 
@@ -14,26 +14,26 @@ use super::{BufferPool, Step, Stop, StorageError};
 use crate::mtr::MiniTxn;
 use crate::sync::yield_now;
 
-/// Log space taken before a step is tried: enough for all but splits, which ask again.
+/// The log bytes reserved before a step's first attempt. Only splits need more, and reserve again.
 const FIRST_RESERVATION: u64 = 2048;
-/// Most pins that a step keeps between tries. A step that ran into so many pages is not coming nearer to its end.
+/// The maximum number of pins that a step keeps between attempts. A step that misses this many pages is not making progress.
 const MAX_PINS: usize = 64;
-/// So many pages further than asked for are made sure of at once.
+/// The number of extra pages for which protection groups are ensured in advance.
 const PAGES_AHEAD: u64 = 64;
 
-/// Log space that goes back when nobody used it.
+/// A reservation of log space, which is released if it is dropped unused.
 pub(crate) struct LogSpace<'a> {
     store: &'a Arc<dyn LogStore>,
     reservation: Option<Reservation>,
 }
 
 impl LogSpace<'_> {
-    /// Bytes of log.
+    /// Returns the number of reserved log bytes.
     pub(crate) fn bytes(&self) -> u64 {
         self.reservation.as_ref().map_or(0, |r| r.bytes)
     }
 
-    /// For the append.
+    /// Takes the reservation for appending to the log.
     pub(crate) fn take(mut self) -> Option<Reservation> {
         self.reservation.take()
     }
@@ -48,7 +48,7 @@ impl Drop for LogSpace<'_> {
 }
 
 impl BufferPool {
-    /// Runs a step that only reads until it is done, fetching what it misses and keeping that pinned meanwhile.
+    /// Runs a read-only step until it succeeds, fetching its missing pages and keeping them pinned between attempts.
     pub async fn run<T>(&self, mut step: impl FnMut() -> Step<T> + Send) -> Result<T, StorageError> {
         let mut pins = Vec::new();
         loop {
@@ -60,8 +60,8 @@ impl BufferPool {
         }
     }
 
-    /// Runs a step in a mini-transaction until it is done, and commits that. Answers with the MTR's LSN (its
-    /// consistency point), or `Lsn::ZERO` when nothing was staged. Does not wait for that LSN to be durable.
+    /// Runs a step in a mini-transaction until it succeeds, and commits that. Returns the MTR's LSN (its consistency point), or
+    /// `Lsn::ZERO` if nothing was staged. Does not wait for that LSN to become durable.
     pub async fn write<T>(
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
@@ -69,8 +69,8 @@ impl BufferPool {
         self.write_with(step, |_| ()).await
     }
 
-    /// As [`BufferPool::write`]; `on_lsn` runs with the MTR's LSN before any other gets one and before the VDL can reach
-    /// it (see [`LogStore::append`]), once, and only when something was staged.
+    /// Like [`BufferPool::write`], but calls `on_lsn` once with the MTR's LSN if anything was staged. The call happens before any
+    /// later MTR gets an LSN and before the VDL can reach it (see [`LogStore::append`]).
     pub fn write_with<T>(
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
@@ -79,7 +79,7 @@ impl BufferPool {
         self.write_reserving(FIRST_RESERVATION, step, on_lsn)
     }
 
-    /// As [`BufferPool::write`] with a step that logs about so many bytes: with less it would be run twice.
+    /// Like [`BufferPool::write`], but reserves `bytes` of log first, so that a large step need not run twice.
     pub fn write_much<T>(
         &self,
         bytes: u64,
@@ -124,7 +124,7 @@ impl BufferPool {
         Ok((value, lsn))
     }
 
-    /// Takes away what stopped a step.
+    /// Resolves the condition that stopped a step, so that it can be retried.
     async fn clear_the_way<'a>(&'a self, stop: Stop, pins: &mut Vec<Pin<'a>>) -> Result<(), StorageError> {
         match stop {
             Stop::Missing(page) => self.fetch_for(page, pins).await,
@@ -153,7 +153,7 @@ impl BufferPool {
         }
         match self.fetch_another(page).await {
             Ok(pin) => pins.push(pin),
-            // Perhaps because of our own pins and those of others like us: let go and start over.
+            // The pins of this and other waiting steps may be the cause, so release them and start over.
             Err(StorageError::CacheFull { .. }) => pins.clear(),
             Err(error) => return Err(error),
         }

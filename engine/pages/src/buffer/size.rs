@@ -1,7 +1,7 @@
-//! The size of the cache, changed while it is in use.
+//! Resizes the cache while it is in use.
 //!
-//! Frames are mapped for the largest size that the cache can have. Those behind its size of now hold no page, and their memory is
-//! the system's. A cache that shrinks keeps the pages that are used: they move to frames that stay, in the place of others.
+//! Frames are mapped for the cache's maximum size. Those beyond the current size hold no page, and their memory is released to the
+//! operating system. When the cache shrinks, pages in use move to the remaining frames and evict others.
 
 use sextant_redo::{Lsn, PAGE_SIZE};
 
@@ -9,14 +9,14 @@ use super::BufferPool;
 use super::frame::Claimed;
 use super::pool::{MIN_FRAMES, Sweep};
 
-/// Frames that are emptied before their memory is given back: 2 MiB, the size of a large page.
+/// The number of frames that are emptied and released together: 2 MiB, the size of a huge page.
 const PART: usize = 256;
-/// Parts of one call: 64 MiB, copied in some 20 ms.
+/// The maximum number of such chunks per call: 64 MiB, which take about 20 ms to copy.
 const PARTS: usize = 32;
 
-/// See the module.
+/// The progress of shrinking the cache.
 pub(super) struct Size {
-    /// Every frame from here on was given back.
+    /// The memory of every frame from this number on has been released.
     end: usize,
 }
 
@@ -27,14 +27,14 @@ impl Size {
 }
 
 impl BufferPool {
-    /// Lets the pages take at most so many bytes from now on, within what the cache was made for. Returns how many frames have still to go:
-    /// to be called again then, with the same size. A call takes some 20 ms at most, and keeps nobody from a page for longer than
-    /// its copy takes.
+    /// Limits the cache to `bytes`, up to the size that it was created with. Returns the number of frames that remain to be
+    /// released. If that is not 0, call again with the same size. A call takes at most about 20 ms, and blocks access to a page
+    /// only while copying it.
     pub fn resize(&self, bytes: usize) -> usize {
         self.resize_to((bytes / PAGE_SIZE).max(MIN_FRAMES))
     }
 
-    /// As [`BufferPool::resize`], in frames.
+    /// Like [`BufferPool::resize`], with the size in frames.
     pub(crate) fn resize_to(&self, frames: usize) -> usize {
         let frames = frames.clamp(1, self.arena.most());
         let mut size = self.size.lock();
@@ -50,7 +50,7 @@ impl BufferPool {
             let emptied: Vec<_> = part.clone().filter_map(|n| self.empty(n as u32, storable)).collect();
             parts += usize::from(!emptied.is_empty());
             self.arena.give_back(emptied);
-            // Somebody looks at one, or its page has nowhere to go.
+            // A frame is still pinned, or its page has no frame to move to.
             if part.clone().any(|n| !self.arena.is_given_back(n as u32)) {
                 break;
             }
@@ -59,12 +59,13 @@ impl BufferPool {
         size.end - frames
     }
 
-    /// How many pages were used since this was asked last.
+    /// Returns the number of pages used since the last call, and clears their reference bits.
     pub fn take_references(&self) -> usize {
         self.arena.take_references()
     }
 
-    /// Claims a frame that has to go. Its page moves if it is used or not durable yet, and leaves else.
+    /// Claims a frame that is being removed. Its page moves to another frame if it is in use or not durable yet, and is evicted
+    /// otherwise.
     fn empty(&self, n: u32, storable: Lsn) -> Option<Claimed<'_>> {
         let page = self.arena.page_of(n)?;
         if self.arena.is_idle(n)
@@ -72,7 +73,7 @@ impl BufferPool {
         {
             return claimed;
         }
-        // Before the shard is locked: to find room takes other shards' locks.
+        // Find a frame before locking the shard, because the sweep locks other shards.
         let Sweep::Found(mut room) = self.sweep() else { return None };
         let mut shard = self.table.shard(page);
         if shard.frames.get(&page) != Some(&n) {

@@ -1,23 +1,23 @@
-//! What a synchronous step over resident pages answers.
+//! The result type of a synchronous step over resident pages.
 
 use sextant_redo::PageId;
 
 use super::StorageError;
 
-/// Why a step did not finish. Whatever it is, nothing was changed: the step is redone from its start once the reason
-/// is gone. [`super::BufferPool::run`] and [`super::BufferPool::write`] see to that; a step only passes it on with `?`.
+/// The reason why a step did not finish. Nothing was changed, and the step is rerun from its start once the cause is resolved.
+/// [`super::BufferPool::run`] and [`super::BufferPool::write`] handle this, so a step only propagates it with `?`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Stop {
-    /// This page is not in the cache: fetch it.
+    /// This page is not in the cache and must be fetched.
     Missing(PageId),
-    /// This page's latch could not be had in time while others were held: let go of all and try again.
+    /// This page's latch was not available in time while other latches were held. All must be released before a retry.
     Contended(PageId),
-    /// A page up to this one is about to be allocated and may have no protection group yet.
+    /// A page up to this one is about to be allocated and may not have a protection group yet.
     NeedPages(PageId),
-    /// The mini-transaction takes up to so many bytes of log, more than was reserved.
+    /// The mini-transaction needs up to this many log bytes, which is more than was reserved.
     NeedLog(u64),
-    /// The step failed for good.
+    /// The step failed and is not retried.
     Failed(StorageError),
 }
 

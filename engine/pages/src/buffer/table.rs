@@ -1,5 +1,5 @@
-//! The page table: which page is in which frame, and which are being fetched. Sharded by page id; a shard's lock is
-//! held for a look-up or a change of the map, never across a latch, a copy or an await.
+//! The page table, which maps pages to frames and tracks fetches in flight. It is sharded by page id. A shard's lock is held only
+//! for a lookup or a change of the map, never across a latch, a copy or an await.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
@@ -11,7 +11,7 @@ use super::StorageError;
 use super::replay::Beside;
 use crate::sync::{Mutex, MutexGuard};
 
-/// Spreads page numbers, which come in runs, over the bits that the map uses.
+/// A hasher that spreads consecutive page numbers over the bits that the map uses.
 #[derive(Default)]
 pub(super) struct PageHasher(u64);
 
@@ -31,7 +31,7 @@ impl Hasher for PageHasher {
     }
 }
 
-/// Multiplication by the odd number next to 2^64 / golden ratio, high bits folded down.
+/// Multiplies by the odd number nearest to 2^64 / golden ratio, and folds the high bits down.
 pub(super) fn spread(n: u64) -> u64 {
     let product = n.wrapping_mul(0x9e37_79b9_7f4a_7c15);
     product ^ (product >> 32)
@@ -39,25 +39,25 @@ pub(super) fn spread(n: u64) -> u64 {
 
 type PageMap<V> = HashMap<PageId, V, BuildHasherDefault<PageHasher>>;
 
-/// How a fetch ended, for those who wait for it: nothing yet, or the error. A success drops the sender.
+/// The value that a fetch's waiters see: `None` while it runs, or its error. On success, the sender is dropped.
 pub(super) type Outcome = Option<StorageError>;
 
-/// A fetch that is under way.
+/// A fetch in flight.
 #[derive(Default)]
 pub(super) struct Load {
-    /// Made for the first who waits: for most pages that are read ahead nobody does.
+    /// The channel to the waiters. It is created on first use, because most prefetched pages have no waiter.
     outcome: Option<watch::Sender<Outcome>>,
-    /// What changed meanwhile, on a replica.
+    /// On a replica, the page's log records that arrived during the fetch.
     pub(super) beside: Beside,
 }
 
 impl Load {
-    /// Tells how it ends.
+    /// Subscribes to the outcome of the fetch.
     pub(super) fn outcome(&mut self) -> watch::Receiver<Outcome> {
         self.outcome.get_or_insert_with(|| watch::Sender::new(None)).subscribe()
     }
 
-    /// It ends with an error.
+    /// Sends the error to all waiters.
     pub(super) fn fail(&self, error: &StorageError) {
         if let Some(outcome) = &self.outcome {
             outcome.send_replace(Some(error.clone()));
@@ -65,30 +65,30 @@ impl Load {
     }
 }
 
-/// One part of the table.
+/// One shard of the page table.
 #[derive(Default)]
 pub(super) struct Shard {
-    /// Resident pages.
+    /// The frame of each resident page.
     pub(super) frames: PageMap<u32>,
-    /// Pages that are being fetched. While a page is in here only its fetcher may make it resident.
+    /// The pages being fetched. Only its fetcher may make such a page resident.
     pub(super) loading: PageMap<Load>,
-    /// Look-ups that did not find their page. Counted under the lock, which is cheaper than a shared counter.
+    /// The number of cache misses. Counting under the lock is cheaper than a shared counter.
     pub(super) misses: u64,
 }
 
 impl Shard {
-    /// Whether a page is resident, or on its way.
+    /// Whether a page is resident or being fetched.
     pub(super) fn knows(&self, page: PageId) -> bool {
         self.frames.contains_key(&page) || self.loading.contains_key(&page)
     }
 }
 
-/// All shards.
+/// The sharded map from pages to frames.
 pub(super) struct PageTable {
     shards: Box<[Mutex<Shard>]>,
 }
 
-/// More than twice the threads that a machine of today runs at once; a power of two.
+/// The number of shards: a power of two, and more than twice the hardware threads of a typical machine.
 const SHARDS: usize = 128;
 
 impl PageTable {
@@ -98,12 +98,12 @@ impl PageTable {
 
     /// Locks the shard of `page`.
     pub(super) fn shard(&self, page: PageId) -> MutexGuard<'_, Shard> {
-        // Other bits than the map inside the shard uses.
+        // Use different hash bits from those that the shard's map uses.
         let at = (spread(page.0) >> 20) as usize % SHARDS;
         self.shards[at].lock()
     }
 
-    /// Misses so far.
+    /// Returns the total number of cache misses.
     pub(super) fn misses(&self) -> u64 {
         self.shards.iter().map(|shard| shard.lock().misses).sum()
     }

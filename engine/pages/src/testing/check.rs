@@ -1,4 +1,4 @@
-//! Walks a tree and checks everything that must hold of it; nobody changes it meanwhile.
+//! Checks the invariants of trees, free space and the cache in tests. There must be no concurrent changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,27 +13,27 @@ use crate::space::{
 
 type Image = Box<[u8; PAGE_SIZE]>;
 
-/// A page as the cache has it.
+/// Returns a copy of a page from the cache, fetching it if necessary.
 pub async fn page(pool: &BufferPool, page: PageId) -> Image {
     pool.run(|| Ok(Box::new(*pool.read(page)?))).await.unwrap()
 }
 
-/// What a sound tree consists of.
+/// The contents of a tree that passed the invariant checks.
 #[derive(Default)]
 pub struct Sound {
-    /// What it maps to what.
+    /// All keys and values in the tree.
     pub entries: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// Its nodes.
+    /// The pages of all the tree's nodes.
     pub pages: BTreeSet<PageId>,
-    /// Bytes used of each leaf, in key order.
+    /// The bytes used in each leaf, in key order.
     pub leaf_fill: Vec<usize>,
 }
 
-/// Panics with what is wrong.
+/// Checks all invariants of a tree and returns its contents. Panics on a violation.
 pub async fn check(pool: &BufferPool, tree: Tree) -> Sound {
     let mut sound = Sound { entries: BTreeMap::new(), pages: BTreeSet::new(), leaf_fill: Vec::new() };
     let root = page(pool, tree.root).await;
-    // One level after the other: (page, low fence, high fence) as the level above says.
+    // Walk level by level. Each item is (page, low fence, high fence) as the parent level specifies them.
     let mut level = vec![(tree.root, Vec::new(), None)];
     for expected in (0..=Node(&root).level()).rev() {
         let mut below = Vec::new();
@@ -80,7 +80,7 @@ fn check_keys(id: PageId, node: Node<'_>) {
     }
 }
 
-/// Every page on the free list, trunks included.
+/// Returns every page on the free list, including trunk pages.
 pub async fn free_pages(pool: &BufferPool) -> Vec<PageId> {
     let copy = async |page| pool.run(|| Ok(Box::new(*pool.read(page)?))).await.unwrap();
     let mut free = Vec::new();
@@ -96,7 +96,7 @@ pub async fn free_pages(pool: &BufferPool) -> Vec<PageId> {
     free
 }
 
-/// Every page of the volume is in one of the trees, free, or the control page.
+/// Asserts that every page of the volume is in one of the trees, is free, or is the control page.
 pub async fn check_space(pool: &BufferPool, trees: &[&Sound]) {
     let usage = pool.run(|| space::usage(pool)).await.unwrap();
     let mut seen: BTreeSet<PageId> = BTreeSet::from([PageId(0)]);
@@ -112,7 +112,7 @@ pub async fn check_space(pool: &BufferPool, trees: &[&Sound]) {
     assert_eq!(seen, all, "pages have leaked");
 }
 
-/// Every cached page equals what the store makes of its records. Returns how many were compared.
+/// Asserts that every cached page equals the page that the store builds from its records. Returns the number of pages compared.
 pub async fn check_cache(pool: &BufferPool) -> usize {
     let usage = pool.run(|| space::usage(pool)).await.unwrap();
     let mut compared = 0;

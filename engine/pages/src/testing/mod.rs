@@ -1,4 +1,5 @@
-//! For tests of this crate and of the layers above: a volume that is slow and fails, and a look at every page.
+//! Test support for this crate and the layers above it: a store with latency and injected failures, and invariant checks for
+//! pages.
 
 mod check;
 mod store;

@@ -1,4 +1,4 @@
-//! A log store for tests: that of `sextant_volume::memory` with latency, faults and bookkeeping.
+//! A log store for tests, which adds latency, injected failures and counters to that of `sextant_volume::memory`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, AtomicU64, Ordering};
@@ -9,40 +9,40 @@ use sextant_volume::memory::MemoryStore;
 use sextant_volume::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
 use tokio::sync::Semaphore;
 
-/// See the module's head.
+/// An in-memory log store with latency, injected failures and counters.
 pub struct TestStore {
-    /// What it lies over.
+    /// The underlying in-memory store.
     pub memory: Arc<MemoryStore>,
-    /// Reads begun.
+    /// The number of page reads started.
     pub reads: AtomicU64,
-    /// A read takes a permit and gives it back: with none, reads hang.
+    /// A semaphore from which each read takes a permit. Without permits, reads block.
     pub gate: Semaphore,
-    /// What the next read answers instead of the page.
+    /// A result that the next read returns instead of the real page.
     pub next_read: Mutex<Option<Result<Page, VolumeError>>>,
-    /// Requests for several pages.
+    /// The number of multi-page read requests.
     pub reads_of_several: AtomicU64,
-    /// Whether storage gives several pages at once. A read that fails is left out then.
+    /// Whether the store supports multi-page reads. Pages whose read fails are omitted from the result.
     pub gives_several: AtomicBool,
-    /// Which reads no copy answers.
+    /// Selects the reads that fail as if no storage copy responded.
     pub failing: Mutex<Failing>,
-    /// Reads that no copy has answered.
+    /// The number of injected read failures so far.
     pub failed: AtomicU64,
-    /// Bytes reserved and neither released nor used.
+    /// The log bytes that are reserved and neither released nor used.
     pub reserved: AtomicI64,
-    /// One more than the last page that was made sure of.
+    /// One more than the highest page passed to `ensure_pages`.
     pub ensured: AtomicU64,
-    /// The second that it tells.
+    /// The time in seconds that the store reports.
     pub second: AtomicU32,
 }
 
-/// Which reads fail.
+/// Selects the reads that fail.
 #[derive(Debug, Clone, Copy)]
 pub enum Failing {
-    /// None.
+    /// No read fails.
     Never,
-    /// The one behind so many, once.
+    /// One read fails, after this many have succeeded.
     After(u64),
-    /// About one in so many.
+    /// About one in this many reads fails.
     OneIn(u64),
 }
 
@@ -59,19 +59,19 @@ impl Failing {
                 *left -= 1;
                 false
             }
-            // Fibonacci hashing: no read in step with anything fails always.
+            // Fibonacci hashing keeps a periodically repeated read from always failing.
             Failing::OneIn(many) => (n.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32).is_multiple_of(*many),
         }
     }
 }
 
 impl TestStore {
-    /// Over a new volume.
+    /// Creates a test store for a new volume.
     pub fn new() -> Arc<TestStore> {
         TestStore::over(MemoryStore::new())
     }
 
-    /// Over a volume that there is.
+    /// Creates a test store for an existing in-memory volume.
     pub fn over(memory: Arc<MemoryStore>) -> Arc<TestStore> {
         Arc::new(TestStore {
             memory,
@@ -103,7 +103,7 @@ impl LogStore for TestStore {
     }
 
     fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
-        // Every third time there is none at once.
+        // Refuse about every third attempt, to exercise the waiting path.
         if self.reserved.fetch_add(bytes as i64, Ordering::Relaxed) % 3 == 0 {
             self.reserved.fetch_sub(bytes as i64, Ordering::Relaxed);
             return None;

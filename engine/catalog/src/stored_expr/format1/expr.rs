@@ -1,6 +1,6 @@
-//! Expressions of format 1.
+//! Parses expressions stored in format 1.
 //!
-//! | binds | operators |
+//! | precedence | operators |
 //! | --- | --- |
 //! | 140 | `::` |
 //! | 120 | COLLATE |
@@ -9,12 +9,12 @@
 //! | 80 | `+` `-` |
 //! | 70 | `\|\|` `&` `\|` `#` |
 //! | 60 | BETWEEN, IN, LIKE, ILIKE, OPERATOR() |
-//! | 50 | comparisons, `~` and its kin |
+//! | 50 | comparisons, `~` and related operators |
 //! | 40 | IS |
 //! | 30 | NOT |
 //! | 20, 10 | AND, OR |
 //!
-//! A sign's operand has what binds more strongly than 90, that of `@` and `|/` what does than 80.
+//! The operand of a unary `+` or `-` includes operators with a precedence above 90. That of `@` or `|/` includes those above 80.
 
 use sextant_parser::ast::{
     Argument, At, Elements, Expr, ExprKind, FunctionCall, Literal, Matching, ObjectName, Operation, Operator,
@@ -61,7 +61,7 @@ fn spelled(name: &str, args: Vec<Expr>, spelling: Spelling) -> Expr {
     node(ExprKind::Call(Box::new(call(&["pg_catalog", name], args, Some(spelling)))))
 }
 
-/// Adds an operation behind those that an expression has.
+/// Appends an infix operation to the expression's chain of operations.
 fn infix(mut left: Expr, op: Operator, right: Expr) -> Expr {
     let operation = Operation { op, at: At(0), right };
     if let ExprKind::Infix { rest, .. } = &mut left.kind {
@@ -72,7 +72,7 @@ fn infix(mut left: Expr, op: Operator, right: Expr) -> Expr {
 }
 
 impl Reader {
-    /// An operand and what follows it that binds more strongly than `before`.
+    /// Parses an operand and all following operators with a precedence above `before`.
     pub(super) fn expression(&mut self, before: u8) -> Read<Expr> {
         let mut left = self.operand()?;
         while let Some(binding) = self.binding().filter(|binding| *binding > before) {
@@ -190,7 +190,7 @@ impl Reader {
         Some(node(ExprKind::Quantified(Box::new(Quantified { left, op, all, right }))))
     }
 
-    /// What follows IS.
+    /// Parses the condition after IS.
     fn is_condition(&mut self, arg: Box<Expr>) -> Read<Expr> {
         let negated = self.eat("NOT");
         Some(node(if self.eat("NULL") {
@@ -198,7 +198,7 @@ impl Reader {
         } else if self.eat("DISTINCT FROM") {
             ExprKind::IsDistinct { left: arg, right: Box::new(self.expression(40)?), negated }
         } else if self.eat("UNKNOWN") {
-            // It was asked of values of all types.
+            // Format 1 allowed IS UNKNOWN on values of any type.
             ExprKind::IsNull { arg, negated }
         } else {
             let value = self.eat("TRUE");
@@ -232,7 +232,7 @@ impl Reader {
         }
     }
 
-    /// An operand that begins with a word.
+    /// Parses an operand that begins with a keyword or an unquoted name.
     fn word(&mut self, word: &str) -> Read<Expr> {
         if let Some(constant) = self.typed_constant() {
             return Some(constant);
@@ -268,7 +268,7 @@ impl Reader {
         }
     }
 
-    /// What stands in the parentheses of a function with a syntax of its own.
+    /// Parses the arguments of a function with special syntax, such as CAST or EXTRACT.
     fn special(&mut self, word: &str) -> Read<Expr> {
         match word {
             "CAST" => {
@@ -336,7 +336,7 @@ impl Reader {
         Some(node(ExprKind::Case { operand, whens, otherwise }))
     }
 
-    /// A column or a call.
+    /// Parses a column reference or a function call.
     fn named(&mut self) -> Read<Expr> {
         let names = self.names()?;
         if !self.is_sign("(") {
@@ -357,7 +357,7 @@ impl Reader {
         }))
     }
 
-    /// `(args) FILTER (WHERE condition)` behind a function's name.
+    /// Parses `(args) FILTER (WHERE condition)` after a function name.
     pub(super) fn call(&mut self, names: &[String]) -> Read<FunctionCall> {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         let mut call = call(&names, Vec::new(), None);
@@ -380,7 +380,7 @@ impl Reader {
         Some(call)
     }
 
-    /// `DATE '2026-01-01'`, `TIMESTAMP WITH TIME ZONE '...'`.
+    /// Parses a typed literal such as `DATE '2026-01-01'` or `TIMESTAMP WITH TIME ZONE '...'`.
     fn typed_constant(&mut self) -> Read<Expr> {
         let start = self.next;
         let constant = self.type_name().and_then(|ty| match self.token(0) {
@@ -421,7 +421,7 @@ impl Reader {
                 r.list(|r| match r.token(0)?.clone() {
                     Token::Number(number) => {
                         r.next += 1;
-                        // A length may say what it counts.
+                        // A length may be followed by its unit.
                         let _ = r.eat("CHARACTERS") || r.eat("OCTETS");
                         Some(number)
                     }
@@ -440,7 +440,7 @@ impl Reader {
     }
 }
 
-/// A prefix operator; a minus belongs to the number behind it.
+/// Applies a prefix operator. A minus sign is folded into a numeric literal.
 fn prefixed(sign: &str, mut arg: Expr) -> Expr {
     match &mut arg.kind {
         ExprKind::Literal(Literal::Integer(value)) if sign == "-" => {

@@ -1,13 +1,15 @@
-//! Texts of format 1: what the catalog kept until format 2 came. They are read for ever, and only read.
+//! Parses SQL text in format 1, which the catalog stored before format 2. This format must stay readable forever, but is never
+//! written.
 //!
-//! Their dialect is PostgreSQL's but for this:
+//! Its dialect differs from PostgreSQL's as follows:
 //!
-//! * Operators bind as [`expr`] says: `-a ^ b` is `-(a ^ b)`, `a ~ b || c` is `a ~ (b || c)`, and `a = b = c` is allowed.
-//! * Words that PostgreSQL reserves are names where nothing else can stand: `offset > 0`.
-//! * Names are folded to lower case in all alphabets, and as long as they are.
-//! * A sub-query in FROM needs no alias, a join no condition.
+//! * Operator precedence is as described in [`expr`]: `-a ^ b` is `-(a ^ b)`, `a ~ b || c` is `a ~ (b || c)`, and `a = b = c` is
+//!   allowed.
+//! * PostgreSQL's reserved words are identifiers wherever that is unambiguous: `offset > 0`.
+//! * Identifiers are folded to lower case in all alphabets, and are not truncated.
+//! * A subquery in FROM needs no alias, and a join needs no condition.
 //!
-//! Only what the binder of that time took can have been kept; all else gives `None`.
+//! Only what the binder of that version accepted can have been stored. Anything else yields `None`.
 
 mod expr;
 pub(crate) mod query;
@@ -16,15 +18,15 @@ mod tokens;
 use sextant_parser::ast::{Expr, Query};
 use tokens::{Token, tokens};
 
-/// What reading a part of a text gives.
+/// The result of a parse rule, which is `None` on a syntax error.
 type Read<T> = Option<T>;
 
-/// An expression.
+/// Parses an expression in format 1.
 pub(super) fn expression(text: &str) -> Read<Expr> {
     read(text, |reader| reader.expression(0))
 }
 
-/// A view's query.
+/// Parses a view's query in format 1.
 pub(super) fn query(text: &str) -> Read<Query> {
     read(text, Reader::query)
 }
@@ -35,11 +37,11 @@ fn read<T>(text: &str, rule: impl FnOnce(&mut Reader) -> Read<T>) -> Read<T> {
     if reader.tokens.len() == reader.next { Some(tree) } else { None }
 }
 
-/// A place in the tokens of a text.
+/// A recursive-descent parser over the tokens of one text.
 struct Reader {
     tokens: Vec<Token>,
     next: usize,
-    /// Sub-queries that were given an alias.
+    /// The number of subquery aliases generated so far.
     unnamed: usize,
 }
 
@@ -48,7 +50,7 @@ impl Reader {
         self.tokens.get(self.next + ahead)
     }
 
-    /// Whether this word comes next; in upper case.
+    /// Whether the next token is this keyword, given in upper case.
     fn is(&self, word: &str) -> bool {
         self.is_at(0, word)
     }
@@ -65,7 +67,7 @@ impl Reader {
         matches!(self.token(ahead), Some(Token::Sign(next)) if *next == sign)
     }
 
-    /// Moves past these words, between blanks, if they all follow.
+    /// Consumes these space-separated keywords if they all come next.
     fn eat(&mut self, words: &str) -> bool {
         let all = words.split(' ').enumerate().all(|(ahead, word)| self.is_at(ahead, word));
         self.next += if all { words.split(' ').count() } else { 0 };
@@ -86,7 +88,7 @@ impl Reader {
         self.eat_sign(sign).then_some(())
     }
 
-    /// A name, folded unless it is in quotes.
+    /// Parses an identifier, folding it to lower case unless it is quoted.
     fn name(&mut self) -> Read<String> {
         let name = match self.token(0)? {
             Token::Word(word) => word.to_lowercase(),
@@ -97,7 +99,7 @@ impl Reader {
         Some(name)
     }
 
-    /// `a.b.c`.
+    /// Parses a dotted name such as `a.b.c`.
     fn names(&mut self) -> Read<Vec<String>> {
         let mut names = vec![self.name()?];
         while self.is_sign(".") && !self.is_sign_at(1, "*") {
@@ -107,7 +109,7 @@ impl Reader {
         Some(names)
     }
 
-    /// Items between commas, at least one.
+    /// Parses one or more comma-separated items.
     fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Read<T>) -> Read<Vec<T>> {
         let mut items = vec![item(self)?];
         while self.eat_sign(",") {

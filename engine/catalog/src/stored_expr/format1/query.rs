@@ -1,4 +1,4 @@
-//! Queries of format 1.
+//! Parses queries stored in format 1.
 
 use sextant_parser::ast::{
     Alias, At, CommonTable, Distinct, Expr, ExprKind, FromItem, GroupBy, GroupingItem, JoinCondition,
@@ -9,7 +9,7 @@ use sextant_parser::ast::{
 use super::tokens::Token;
 use super::{Read, Reader};
 
-/// Words behind a table that are no alias of it.
+/// The keywords that are not taken as an alias when they follow a table name.
 const NO_ALIAS: [&str; 24] = [
     "WHERE",
     "GROUP",
@@ -50,7 +50,7 @@ fn bare(body: QueryBody) -> Query {
 }
 
 impl Reader {
-    /// Whether a query follows an opening parenthesis.
+    /// Whether the tokens after an opening parenthesis form a query.
     pub(super) fn is_query(&self) -> bool {
         let mut ahead = 0;
         while self.is_sign_at(ahead, "(") {
@@ -60,7 +60,8 @@ impl Reader {
             && (ahead == 0 || self.closes_as_query(ahead))
     }
 
-    /// Whether what opens with several parentheses is a query as a whole: `((SELECT 1) UNION ...)`, not `((SELECT 1) + 1)`.
+    /// Whether text that opens with several parentheses is a query as a whole, like `((SELECT 1) UNION ...)` but unlike `((SELECT 1)
+    /// + 1)`.
     fn closes_as_query(&self, opened: usize) -> bool {
         let (mut depth, mut ahead) = (opened, opened);
         while depth >= opened {
@@ -115,7 +116,7 @@ impl Reader {
         Some(With { recursive: false, queries, at: At(0) })
     }
 
-    /// Names in parentheses, if they follow.
+    /// Parses an optional parenthesized list of column names.
     fn columns(&mut self) -> Read<Vec<String>> {
         if !self.is_sign("(") {
             return Some(Vec::new());
@@ -221,7 +222,7 @@ impl Reader {
         Some(Target { value: Expr { kind: ExprKind::Star(names), at: At(0) }, alias: None })
     }
 
-    /// A table and what is joined to it.
+    /// Parses a FROM item and the joins that follow it.
     fn joins(&mut self) -> Read<FromItem> {
         let mut left = self.table()?;
         loop {
@@ -303,7 +304,7 @@ impl Reader {
         Some(Some(Alias { name: self.name()?, columns: self.columns()? }))
     }
 
-    /// PostgreSQL 16 calls them so.
+    /// Generates a subquery alias, named as in PostgreSQL 16.
     fn made_up_alias(&mut self) -> Alias {
         let number = if self.unnamed == 0 { String::new() } else { format!("_{}", self.unnamed) };
         self.unnamed += 1;

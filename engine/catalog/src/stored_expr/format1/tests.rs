@@ -1,4 +1,4 @@
-//! Texts as they lie in catalogs, with what they mean.
+//! Tests that SQL text stored in format 1 is parsed with its original meaning.
 
 fn expression(text: &str) -> String {
     super::expression(text).map_or_else(|| "unreadable".to_owned(), |expr| expr.to_string())
@@ -26,7 +26,7 @@ fn operators_bind_as_they_did() {
         ("-5 + -(-5)", "-5 + 5"),
     ] {
         assert_eq!(expression(text), meaning, "{text}");
-        // What is written now must be read as the same tree by the parser of today.
+        // The current parser must read the rewritten text as the same tree.
         assert_eq!(sextant_parser::parse_expression(meaning).ok(), super::expression(text), "{text}");
     }
 }
@@ -145,7 +145,7 @@ fn queries_of_views_are_read() {
     }
 }
 
-/// While a cluster is upgraded, an engine that knows format 1 alone may open what a newer one wrote.
+/// During a rolling upgrade, an engine that knows only format 1 may read what a newer one wrote.
 #[test]
 fn texts_of_format_2_mean_the_same_to_readers_of_format_1() {
     for text in [

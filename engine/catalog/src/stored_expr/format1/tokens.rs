@@ -1,27 +1,26 @@
-//! What texts of format 1 are made of.
+//! The tokenizer for SQL text in format 1.
 
-/// A token.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Token {
-    /// A word without quotes, as it was written.
+    /// An unquoted word, in its original case.
     Word(String),
-    /// A name in quotes, without them.
+    /// A quoted identifier, without the quotes.
     Name(String),
-    /// A string of any spelling, or a parameter, as it is written in PostgreSQL, too.
+    /// A string literal in any quoting style, or a parameter, as source text that PostgreSQL also accepts.
     Literal(String),
-    /// A number without a sign.
+    /// An unsigned numeric literal.
     Number(String),
-    /// All else.
+    /// An operator or punctuation mark.
     Sign(&'static str),
 }
 
-/// Longer ones first.
+/// The operators and punctuation marks, longest first.
 const SIGNS: [&str; 35] = [
     "!~~*", "!~~", "!~*", "~~*", "!~", "~~", "~*", "::", "||", "|/", "<>", "<=", ">=", "!=", "==", "~", "<",
     ">", "=", "+", "-", "*", "/", "%", "^", "&", "|", "#", "@", "(", ")", ",", ".", "[", "]",
 ];
 
-/// The tokens of a text; `None` if it has something else.
+/// Splits a text into tokens. Returns `None` if it contains an invalid token.
 pub(super) fn tokens(text: &str) -> Option<Vec<Token>> {
     let mut tokens = Vec::new();
     let mut rest = text.trim_start();
@@ -38,7 +37,7 @@ fn token(text: &str, first: char) -> Option<(Token, usize)> {
     match first {
         '\'' => string(text, 0, false),
         'E' | 'e' if second == Some(b'\'') => string(text, 1, true),
-        // Once it was a string like any other.
+        // Format 1 treated N'...' as an ordinary string.
         'N' | 'n' if second == Some(b'\'') => {
             let (token, length) = string(&text[1..], 0, false)?;
             Some((token, length + 1))
@@ -63,7 +62,7 @@ fn token(text: &str, first: char) -> Option<(Token, usize)> {
     }
 }
 
-/// Up to behind the closing quote; inside, it is doubled.
+/// Returns the length of a quoted token, including the closing quote. Quotes inside it are doubled.
 fn quoted_length(text: &str, quote: char, escapes: bool) -> Option<usize> {
     let mut chars = text.char_indices().skip(1).peekable();
     while let Some((at, c)) = chars.next() {
@@ -81,7 +80,7 @@ fn string(text: &str, prefix: usize, escapes: bool) -> Option<(Token, usize)> {
     Some((Token::Literal(text[..length].to_owned()), length))
 }
 
-/// `$tag$ ... $tag$`, or `$1`.
+/// Scans a dollar-quoted string (`$tag$ ... $tag$`) or a parameter (`$1`).
 fn dollar(text: &str) -> Option<(Token, usize)> {
     let rest = &text[1..];
     let tag = rest.find(|c: char| !(c.is_alphanumeric() || c == '_')).unwrap_or(rest.len());

@@ -1,4 +1,4 @@
-//! Runs of entries of which no two may have the same stem.
+//! Tests bulk inserts in which no two entries may share a key prefix, as in a unique index.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::btree::{Admit, RunEntry, run_log};
 use crate::mtr::MiniTxn;
 use crate::testing::check;
 
-/// Bytes behind the stem.
+/// The number of key bytes after the prefix that must be unique.
 const TAIL: usize = 8;
 
 fn entry(stem: u32, row: u64) -> Vec<u8> {
@@ -24,7 +24,7 @@ async fn no_two_entries_of_a_run_share_a_stem() {
         let mut run = BTreeSet::new();
         for n in 0..1 + random(&mut seed) % 900 {
             row += 1;
-            // Some rounds load behind all others, some among them.
+            // Some rounds insert after all existing keys, and others between them.
             let stem = if round.is_multiple_of(3) {
                 round * 1000 + n as u32
             } else {
@@ -51,7 +51,7 @@ async fn no_two_entries_of_a_run_share_a_stem() {
                     model.insert(stem, u64::from_be_bytes(row.try_into().unwrap()));
                 }
                 if is_free && refused.contains(&n) {
-                    // Its neighbours may be in another leaf.
+                    // An entry may be skipped needlessly, because its neighbours may be in another leaf.
                     needless += 1;
                     put(&pool, tree, key, &[]).await;
                 }

@@ -1,4 +1,4 @@
-//! Whatever the VDL at which an engine dies, the next one finds sound trees and no leaked page.
+//! Tests that after a crash at any VDL, the next engine finds consistent trees and no leaked pages.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ async fn the_tree_is_sound_at_any_vdl() {
     let (mut pool, tree) = fresh(store.clone(), 512).await;
     let mut durable: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
     for _ in 0..60 {
-        // The model follows the VDL: while it is held, changes are lost in a crash.
+        // The model tracks the VDL. Changes made while the VDL is held back are lost in a crash.
         let mut model = durable.clone();
         let held_from = random(&mut seed) % 300;
         for n in 0..300 {
@@ -44,7 +44,7 @@ async fn the_tree_is_sound_at_any_vdl() {
     }
 }
 
-/// Every prefix of the log that ends in a consistency point, one MTR at a time, over a run of splits and unlinks.
+/// Checks every prefix of the log that ends at a consistency point, one MTR at a time, over a series of splits and unlinks.
 #[tokio::test]
 async fn the_tree_is_sound_after_every_mtr() {
     let store = MemoryStore::new();

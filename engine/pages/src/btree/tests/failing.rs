@@ -1,5 +1,5 @@
-//! The n-th page read fails, for every n of a life of a tree: whoever asked is told, nothing is changed, and the next try
-//! goes through.
+//! Makes each page read of a workload fail in turn, and checks that the caller gets the error, nothing is changed, and a retry
+//! succeeds.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -15,7 +15,8 @@ use crate::testing::{check, check_cache, check_space};
 
 type Model = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// Five entries fill a leaf, so that puts split and removals unlink; with more leaves than the cache has frames.
+/// The value size at which five entries fill a leaf. Inserts then split, removals unlink, and there are more leaves than cache
+/// frames.
 const VALUE_BYTES: usize = 1500;
 const KEYS: u64 = 240;
 const STEPS: u64 = 150;
@@ -49,7 +50,7 @@ impl Life {
                 Err(StorageError::Volume(VolumeError::Unreadable { .. })) => self.refused += 1,
                 Err(error) => panic!("{error}"),
             }
-            // What was refused has left the tree as it was.
+            // A failed edit must leave the tree unchanged.
             assert_eq!(get(&self.pool, self.tree, key).await, self.model.get(key).cloned());
         }
     }
@@ -66,13 +67,13 @@ impl Life {
         self.model.remove(&key[..]);
     }
 
-    /// Runs of keys come and go, with looks in between.
+    /// Inserts and removes runs of keys, with lookups in between.
     async fn go_on(&mut self) {
         let mut seed = 5;
         for n in 0..STEPS {
             let at = random(&mut seed) % KEYS;
             match n % 5 {
-                // Removals of neighbours empty leaves.
+                // Removing adjacent keys empties leaves.
                 0 | 1 => {
                     for n in at..at + 7 {
                         self.remove(n).await;

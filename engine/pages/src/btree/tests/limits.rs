@@ -1,4 +1,4 @@
-//! The longest keys and values, emptied leaves, freed trees.
+//! Tests maximum-length keys and values, emptied leaves and freed trees.
 
 use sextant_volume::memory::MemoryStore;
 
@@ -13,7 +13,7 @@ async fn the_longest_keys_and_values_split_well() {
     for key_len in [8, 500, MAX_KEY] {
         let (pool, tree) = fresh(MemoryStore::new(), 64).await;
         let key = |n: u32| {
-            // Long common start: separators are as long as they get.
+            // A long common prefix makes the separators as long as possible.
             let mut key = vec![7; key_len];
             key[key_len - 4..].copy_from_slice(&n.to_be_bytes());
             key
@@ -73,7 +73,7 @@ async fn a_queue_does_not_grow() {
     for n in 30_000 - depth..30_000 {
         assert!(remove(&pool, tree, &n.to_be_bytes()).await.0);
     }
-    // Who is on the way to a leaf that has left the tree sees that.
+    // A search that reaches an unlinked leaf must be able to recognize it as dead.
     let free = crate::testing::free_pages(&pool).await;
     assert!(free.len() > 3);
     for id in free {

@@ -1,4 +1,4 @@
-//! How much log a change takes. Run with `--nocapture` to see the figures.
+//! Measures the log bytes that a change produces. Run with `--nocapture` to see the figures.
 
 use sextant_volume::memory::MemoryStore;
 
@@ -7,7 +7,7 @@ use crate::btree::{Admit, run_log};
 use crate::mtr::MiniTxn;
 use crate::testing::check;
 
-/// A row as the table layer writes it: a version header, then columns.
+/// Builds a row as the table layer writes it: a version header followed by the columns.
 fn row(n: u64, version: u64, text: &str) -> Vec<u8> {
     let mut row = version.to_be_bytes().to_vec();
     row.extend_from_slice(&n.to_be_bytes());
@@ -24,12 +24,12 @@ async fn a_single_row_change_logs_tens_of_bytes() {
         put(&pool, tree, &(2 * n).to_be_bytes(), &row(n, 1, "abc")).await;
     }
     for n in 0..2000u64 {
-        // Room in every page.
+        // Leave free space in every page.
         if n % 5 == 0 {
             remove(&pool, tree, &(2 * n).to_be_bytes()).await;
         }
     }
-    // The first that needs room compacts the page; that is not what is measured here.
+    // The first change that needs space compacts the page, which should not be measured.
     put(&pool, tree, &1498u64.to_be_bytes(), &row(749, 2, "abcdef")).await;
     let mut before = store.log_bytes();
     let mut took = move |store: &MemoryStore| {

@@ -1,4 +1,4 @@
-//! Tests of the trees, over a log store in memory.
+//! B+tree tests that use an in-memory log store.
 
 mod alone;
 mod crash;
@@ -19,8 +19,8 @@ use super::{Direction, Edit, Resume, Tree};
 use crate::buffer::BufferPool;
 use crate::space;
 
-/// Asks again as long as no copy answers, which is what the store of some tests does now and then: what was asked for has
-/// changed nothing then.
+/// Retries an operation while it fails because no storage copy responds, which some tests' stores simulate. A failed attempt
+/// changes nothing.
 macro_rules! answered {
     ($ask:expr) => {
         loop {
@@ -35,7 +35,7 @@ macro_rules! answered {
 }
 use answered;
 
-/// Xorshift: tests repeat.
+/// Returns the next xorshift random number, which keeps tests reproducible.
 pub(super) fn random(state: &mut u64) -> u64 {
     *state ^= *state << 13;
     *state ^= *state >> 7;
@@ -43,7 +43,7 @@ pub(super) fn random(state: &mut u64) -> u64 {
     *state
 }
 
-/// A formatted volume with an empty tree.
+/// Creates a formatted volume with an empty tree.
 pub(super) async fn fresh(store: Arc<dyn LogStore>, frames: usize) -> (Arc<BufferPool>, Tree) {
     let pool = BufferPool::new(store, frames * sextant_redo::PAGE_SIZE).unwrap();
     assert!(space::format_if_new(&pool).await.unwrap());
@@ -69,7 +69,7 @@ pub(super) async fn get(pool: &BufferPool, tree: Tree, key: &[u8]) -> Option<Vec
 
 type Entries = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// All entries from `from` on, in the scan's direction.
+/// Returns all entries from `from` on, in the scan's direction.
 pub(super) async fn scan(
     pool: &BufferPool,
     tree: Tree,
@@ -97,7 +97,7 @@ pub(super) async fn scan(
     }
 }
 
-/// Frees a tree whole.
+/// Frees a whole tree.
 pub(super) async fn free_all(pool: &BufferPool, tree: Tree) -> Result<(), crate::buffer::StorageError> {
     while !pool.write(|mtr| tree.free_some(mtr)).await?.0.root {}
     Ok(())

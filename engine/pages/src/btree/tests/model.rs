@@ -1,4 +1,4 @@
-//! A tree does what an ordered map does, with a cache so small that pages come and go all the time.
+//! Compares a tree with an ordered map, using a cache so small that pages are constantly evicted.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -58,7 +58,7 @@ fn op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// Inserts what is not there yet, a leaf's worth at a time.
+/// Inserts the entries that do not exist yet, one leaf at a time.
 async fn put_run(
     pool: &BufferPool,
     tree: Tree,

@@ -1,4 +1,4 @@
-//! A replica's cache under another engine's log: searches there meet what that log changes.
+//! Tests searches in a replica's cache while the writer's log is being applied.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -14,14 +14,14 @@ use super::super::{Direction, Tree};
 use super::{fresh, put, random, remove, scan};
 use crate::buffer::BufferPool;
 
-/// What a tree holds: of each value its first byte and its length.
+/// A summary of a tree's contents: the first byte and length of each key's value.
 type State = BTreeMap<Vec<u8>, (u8, usize)>;
 
 fn summary(value: &[u8]) -> (u8, usize) {
     (value[0], value.len())
 }
 
-/// Every mini-transaction of a writer that fills and empties leaves, and what the tree held behind each.
+/// The log of a writer that fills and empties leaves, with the tree's contents after each mini-transaction.
 struct History {
     store: Arc<MemoryStore>,
     tree: Tree,
@@ -54,7 +54,7 @@ async fn write(steps: u64) -> History {
     History { store, tree, states: Arc::new(states) }
 }
 
-/// A replica with an empty cache of so many frames.
+/// Creates a replica with an empty cache of `frames` frames.
 fn follow(history: &History, frames: usize) -> (Arc<BufferPool>, Arc<ReplicaStore>, Order) {
     let begins = history.states[0].0;
     let store = ReplicaStore::new(history.store.clone(), begins, vec![begins]);
@@ -84,7 +84,7 @@ async fn a_replica_has_each_state_of_the_writer() {
     }
 }
 
-/// Keys that no one touches are found by every search, and nothing is ever found damaged, while log is applied as fast as it can be.
+/// While log is applied at full speed, every search finds the unchanged keys and none reports damage.
 #[tokio::test(flavor = "multi_thread", worker_threads = 3)]
 async fn searches_meet_log_that_is_applied() {
     let history = write(200).await;
@@ -99,7 +99,7 @@ async fn searches_meet_log_that_is_applied() {
                 for (n, lsn) in points.into_iter().enumerate() {
                     pool.replay(&store, &mut order, lsn).unwrap();
                     at.store(n as u64, Ordering::SeqCst);
-                    // However busy the machine is, somebody searches between a few steps.
+                    // Wait for a search every few steps, so that searches overlap with replay even on a busy machine.
                     let before = looks.load(Ordering::SeqCst);
                     while n % 4 == 0 && looks.load(Ordering::SeqCst) == before {
                         std::thread::yield_now();
@@ -116,7 +116,7 @@ async fn searches_meet_log_that_is_applied() {
                     let key = (random(&mut seed) % 608).to_be_bytes().to_vec();
                     let before = at.load(Ordering::SeqCst) as usize;
                     let found = super::get(&pool, tree, &key).await.map(|value| summary(&value));
-                    // One more may be applied than is counted.
+                    // One more MTR may have been applied than has been counted.
                     let after = (at.load(Ordering::SeqCst) as usize + 1).min(states.len() - 1);
                     let possible =
                         states[before..=after].iter().any(|(_, state)| state.get(&key) == found.as_ref());
@@ -134,7 +134,7 @@ async fn searches_meet_log_that_is_applied() {
     }
 }
 
-/// The replica is promoted: its pages are there, and what it writes goes on from them.
+/// A promoted replica keeps its cached pages and continues writing from them.
 #[tokio::test]
 async fn a_cache_that_moves_to_the_writers_store_keeps_its_pages() {
     let history = write(100).await;

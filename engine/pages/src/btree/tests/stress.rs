@@ -1,4 +1,4 @@
-//! Many threads at once on one tree, over a store whose reads take their time and whose VDL lags.
+//! Stress-tests one tree from many threads, on a store with slow reads and a lagging VDL.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
@@ -13,7 +13,7 @@ use crate::buffer::BufferPool;
 use crate::testing::{Failing, TestStore};
 use crate::testing::{check, check_cache, check_space};
 
-/// Lets the VDL lag and catch up until told to stop.
+/// Alternately holds back and releases the VDL until `stop` is set.
 fn lagging(store: Arc<MemoryStore>, stop: Arc<AtomicBool>) -> std::thread::JoinHandle<()> {
     std::thread::spawn(move || {
         while !stop.load(Ordering::Relaxed) {
@@ -27,13 +27,13 @@ fn lagging(store: Arc<MemoryStore>, stop: Arc<AtomicBool>) -> std::thread::JoinH
 
 const WRITERS: u64 = 4;
 
-/// Each writer owns the keys that are its number modulo the number of writers, so it knows what they hold.
+/// Runs a writer that owns the keys congruent to its number modulo the number of writers, and so knows their values.
 async fn writer(pool: Arc<BufferPool>, tree: Tree, number: u64, ops: u64) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let mut seed = 1 + number;
     let mut model = BTreeMap::new();
     for n in 0..ops {
         let key = ((random(&mut seed) % 3000) * WRITERS + number).to_be_bytes().to_vec();
-        // Grow and shrink by turns, so that leaves split and empty.
+        // Alternate between growing and shrinking, so that leaves split and become empty.
         match (random(&mut seed) % 10, n / 3000 % 2) {
             (0, _) => assert_eq!(get(&pool, tree, &key).await, model.get(&key).cloned()),
             (1..=3, 0) | (1..=8, 1) => {
@@ -49,7 +49,7 @@ async fn writer(pool: Arc<BufferPool>, tree: Tree, number: u64, ops: u64) -> BTr
     model
 }
 
-/// Scans all the time; keys come in order, and those that nobody changes are all there.
+/// Scans repeatedly, checking that keys are in order and that all unchanged keys are present.
 async fn scanner(pool: Arc<BufferPool>, tree: Tree, direction: Direction, stop: Arc<AtomicBool>, fixed: u64) {
     while !stop.load(Ordering::Relaxed) {
         let mut from = Bound::Unbounded;
@@ -88,7 +88,7 @@ async fn storm(frames: usize, ops: u64, failing: Failing) {
     let slow = TestStore::new();
     let store = slow.memory.clone();
     let (pool, tree) = fresh(slow.clone(), frames).await;
-    // Keys of nine bytes lie between the writers' and are never touched.
+    // These nine-byte keys lie between the writers' keys and are never changed.
     let fixed = 300u64;
     for n in 0..fixed {
         put(&pool, tree, &[&(n * 19).to_be_bytes()[..], b"x"].concat(), b"fixed").await;
@@ -139,8 +139,7 @@ async fn threads_do_not_disturb_each_other_when_reads_fail() {
     storm(40, 8000, Failing::OneIn(10)).await;
 }
 
-/// Leaves of a handful of entries that are filled and emptied all the time: on the way to a leaf it splits, leaves the tree,
-/// and comes back as another one.
+/// Constantly fills and empties small leaves, so that a leaf may be split, unlinked or reused while a search is on its way to it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn leaves_come_and_go_under_everyones_feet() {
     let (pool, tree) = fresh(MemoryStore::new(), 512).await;
@@ -148,7 +147,7 @@ async fn leaves_come_and_go_under_everyones_feet() {
         let mut model = BTreeMap::new();
         let mut seed = 31 + number;
         for _ in 0..700 {
-            // A run of neighbours appears and goes again; the writers' keys are interleaved.
+            // Insert or remove a run of adjacent keys, which are interleaved with the other writers' keys.
             let start = random(&mut seed) % 200;
             let keys = (start..start + 12).map(|n| (n * WRITERS + number).to_be_bytes().to_vec());
             let fill = random(&mut seed).is_multiple_of(2);

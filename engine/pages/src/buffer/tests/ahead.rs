@@ -1,4 +1,4 @@
-//! Pages that are read before anybody asks for them.
+//! Tests prefetching and bulk reads.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -16,7 +16,7 @@ fn pages(numbers: std::ops::Range<u64>) -> Vec<PageId> {
     numbers.map(PageId).collect()
 }
 
-/// A cache of which eight pages may be read ahead.
+/// Creates a cache that allows eight prefetches in flight.
 async fn cache() -> (Arc<TestStore>, Arc<BufferPool>) {
     let store = TestStore::new();
     let pool = BufferPool::new(store.clone(), 64 * 8192).expect("a mapping");
@@ -24,7 +24,7 @@ async fn cache() -> (Arc<TestStore>, Arc<BufferPool>) {
     (store, pool)
 }
 
-/// Waits until nothing is on its way any more.
+/// Waits until no prefetch is in flight.
 async fn settled(pool: &BufferPool) {
     for _ in 0..1000 {
         if pool.ahead.load(Relaxed) == 0 {
@@ -112,7 +112,7 @@ async fn a_page_that_storage_does_not_give_with_others_comes_by_itself() {
     }
 }
 
-/// What a scan does with the pages of a table: reads ahead, looks at each once, and lets it go.
+/// Simulates a table scan, which prefetches, reads each page once and then releases it.
 async fn scan(pool: &Arc<BufferPool>, table: std::ops::Range<u64>) {
     let in_all = (table.end - table.start) as usize;
     for page in table.clone() {
@@ -130,7 +130,8 @@ async fn a_scan_that_is_too_large_for_the_cache_leaves_in_it_what_is_there() {
     let (store, pool) = cache().await;
     let table = 1000..1090;
     scan(&pool, table.clone()).await;
-    // Half of the first scan's pages find frames that nobody has used for a round; from then on the table's own pages are used.
+    // Half of the first scan's pages get frames that were idle for a clock pass. From then on, the table's own pages count as
+    // used.
     scan(&pool, table.clone()).await;
     let before = store.reads.load(Relaxed);
     scan(&pool, table.clone()).await;

@@ -97,7 +97,7 @@ async fn what_is_not_durable_stays_and_a_full_cache_says_so() {
             break;
         }
     }
-    // The control page was durable before, so it could go.
+    // The control page was already durable, so it could be evicted.
     let frames = FRAMES as usize;
     assert_eq!(refused, None);
     let error = pool.write(step(FRAMES + 1, 7)).await.unwrap_err();
@@ -107,7 +107,7 @@ async fn what_is_not_durable_stays_and_a_full_cache_says_so() {
     for n in 1..=FRAMES {
         assert!(pool.read(PageId(n)).is_ok_and(|p| p[100] == 7), "page {n} has left with its changes");
     }
-    // A fetch that waits goes on when the VDL moves.
+    // A waiting fetch continues when the VDL advances.
     let waiting = tokio::spawn({
         let pool = pool.clone();
         async move { pool.write(step(FRAMES + 1, 9)).await.map(drop) }
@@ -242,12 +242,12 @@ fn latches_in_opposite_order_do_not_block_for_ever() {
     assert_eq!(store.vdl(), runtime.block_on(async { pool.store().vdl() }));
 }
 
-/// Pages counted up by many tasks in a cache that holds few of them, with a VDL that lags: an image that lacks a change
-/// would lose a count.
+/// Many tasks increment counters in more pages than the cache holds, with a lagging VDL. A stale page image would lose an
+/// increment.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn no_change_is_lost_between_eviction_and_fetch() {
     let (store, pool) = small().await;
-    // By a task of its own: all of those that count may be waiting for a page that can be evicted.
+    // Move the VDL from a separate task, because all the counting tasks may be waiting for an evictable page.
     let of_lag = store.clone();
     let lag = tokio::spawn(async move {
         for held in [true, false].into_iter().cycle() {

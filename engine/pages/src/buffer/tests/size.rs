@@ -1,4 +1,4 @@
-//! Tests of a cache that grows and shrinks.
+//! Tests growing and shrinking the cache.
 
 use sextant_redo::PageId;
 
@@ -13,7 +13,7 @@ async fn a_smaller_cache_keeps_the_pages_that_are_used() {
         pool.write(step(n, n as u8)).await.unwrap();
     }
     pool.take_references();
-    // The last ones lie in the frames that have to go.
+    // The last pages are in the frames that will be removed.
     for n in [3, 30, 31] {
         assert_eq!(byte(&pool, n).await, n as u8);
     }
@@ -53,7 +53,7 @@ async fn what_is_pinned_or_not_durable_goes_later_and_nothing_is_lost() {
     for n in 2..20 {
         pool.write(step(n, n as u8)).await.unwrap();
     }
-    // Eighteen pages that may not leave find no room in four frames.
+    // Eighteen pages that cannot be evicted do not fit in four frames.
     assert!(pool.resize_to(4) > 0);
     for n in 2..20 {
         assert!(
@@ -80,7 +80,7 @@ async fn pages_that_come_back_are_counted() {
     }
     let came_back = pool.stats().came_back;
     assert!((10..=20).contains(&came_back), "{came_back}");
-    // A scan that sees each page once wants no larger cache.
+    // A scan that reads each page once would not benefit from a larger cache.
     for n in 1000..1200 {
         byte(&pool, n).await;
     }
