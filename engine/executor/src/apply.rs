@@ -1,4 +1,4 @@
-//! LATERAL: the right side is run for each left row.
+//! LATERAL joins, which run the right side once for each left row.
 
 use std::sync::Arc;
 
@@ -10,19 +10,19 @@ use sextant_values::{Datum, SqlResult};
 use super::Cx;
 use super::node::{BATCH, Node, values_of};
 
-/// See the module.
+/// The executor node for a LATERAL join.
 pub struct ApplyNode {
     apply: Arc<Apply>,
     left: Node,
     right: Arc<Plan>,
     watch: Option<Watch>,
-    /// The left rows at hand, and which of them the right side runs for.
+    /// The current batch of left rows. `row` is the index of the row for which the right side is running.
     batch: RowBatch,
     row: usize,
     running: Option<Running>,
 }
 
-/// A run of the right side.
+/// The execution of the right side for one left row.
 struct Running {
     args: Vec<Datum>,
     node: Node,
@@ -63,7 +63,7 @@ impl ApplyNode {
             let mut inner = Cx { outer: &running.args, ..cx.part() };
             let found = running.node.next_boxed(&mut inner).await?;
             running.matched |= found.is_some();
-            // One right row is enough where it does not come out.
+            // Semi and anti joins return no right columns, so they stop after the first match.
             if let Some(found) = found.filter(|_| !gives_left) {
                 for right in found.into_rows() {
                     out.push(left.iter().cloned().chain(right));

@@ -1,5 +1,5 @@
-//! Queries of WITH that are read more than once: each runs once, as far as its readers ask for rows. What was read is kept for the
-//! others, in memory as long as it fits `work_mem`, then in a file.
+//! Scans of CTEs that are referenced more than once. Each CTE runs once, and only as far as its readers need. Its rows are cached
+//! for the other readers, in memory up to `work_mem` and then in temporary files.
 
 use std::sync::Arc;
 
@@ -14,28 +14,28 @@ use super::Cx;
 use super::node::{Node, values_of};
 use super::spill::{Spool, Stored, StoredRows, budget, held};
 
-/// The rows of a query of WITH.
+/// The cached rows of a CTE, shared by its readers.
 pub(crate) struct SharedRows {
-    /// What the query runs for.
+    /// The values of the outer references for which the CTE runs.
     args: Vec<Datum>,
     kept: Mutex<Kept>,
 }
 
 struct Kept {
-    /// Gives the rows that are still to come.
+    /// The plan node that produces the remaining rows.
     source: Option<Box<Node>>,
-    /// Parts that are in files.
+    /// The chunks of rows that have spilled to temporary files.
     stored: Vec<Stored>,
-    /// The part behind those.
+    /// The rows that follow the spilled chunks.
     memory: Vec<RowBatch>,
     budget: Option<Budget>,
 }
 
-/// What a reader finds.
+/// The place from which a reader gets its next rows.
 enum Found {
     Batch(RowBatch),
     Stored(Stored),
-    /// No reader has come further.
+    /// The reader has consumed all cached rows and must run the CTE further.
     Source(Box<Node>),
     End,
 }
@@ -47,7 +47,7 @@ impl SharedRows {
         SharedRows { args, kept: Mutex::new(kept) }
     }
 
-    /// Reads the next rows of the query, and keeps them.
+    /// Reads the next batch of the CTE and caches it.
     async fn read_on(&self, mut source: Box<Node>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let mut inner = Cx { outer: &self.args, instead: &[], ..cx.part() };
         let Some(batch) = source.next_boxed(&mut inner).await? else { return Ok(()) };
@@ -75,16 +75,17 @@ impl SharedRows {
     }
 }
 
-/// A reader.
+/// The executor node that scans a shared CTE.
 pub struct CommonNode {
     query: Arc<CommonQuery>,
     args: Arc<Vec<Expr>>,
     rows: Option<Arc<SharedRows>>,
-    /// The part that it reads, the next batch there if that is in memory, and how many of its rows were read.
+    /// The index of the chunk being read. `batch` is the next batch if the chunk is in memory, and `read` counts the rows read
+    /// from the chunk.
     part: usize,
     batch: usize,
     read: usize,
-    /// The part that it reads from a file, and how many rows are to be left out.
+    /// The reader of a spilled chunk, and the number of rows to skip because they were already read from memory.
     file: Option<(StoredRows, usize)>,
 }
 

@@ -1,5 +1,6 @@
-//! What cannot be locked in FROM, functions and lists of values: beside rows that are locked it comes along whole. Where such a row is judged
-//! again, it is with the same row of this.
+//! Supports row locking for FROM items that cannot be locked, such as functions and VALUES lists. A copy of the item's whole row
+//! travels with the locked rows. When a locked row is rechecked after a concurrent update (EvalPlanQual), this node returns that
+//! copy.
 
 use sextant_catalog::RowBatch;
 use sextant_values::{Datum, SqlResult};
@@ -7,7 +8,7 @@ use sextant_values::{Datum, SqlResult};
 use super::node::Node;
 use super::{Cx, StandIn};
 
-/// See the module.
+/// The executor node that replays a copied row during an EvalPlanQual recheck, and otherwise passes its input through.
 pub struct CopiedNode {
     input: Node,
     alias: String,

@@ -1,5 +1,5 @@
-//! SELECT DISTINCT and UNION: each row once, as it comes. When there is no room to remember another row, those that were not
-//! seen yet go to partitions, whose rows come last.
+//! Duplicate elimination for SELECT DISTINCT and UNION. Each row is returned when it first occurs. Once the hash set is full,
+//! unseen rows spill to partitions, which are processed last.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -12,10 +12,10 @@ use super::Cx;
 use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget, hash_budget_at};
 
-/// Bytes of an entry of the set beside the row's.
+/// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
 
-/// See the module.
+/// The executor node for hash-based duplicate elimination.
 pub struct DistinctNode {
     source: Source,
     types: Arc<Vec<SqlType>>,
@@ -64,8 +64,8 @@ impl DistinctNode {
         }
     }
 
-    /// True when a row is to be given now: it is the first of its kind. One that nobody knows whether it is goes to the
-    /// partitions.
+    /// Whether a row occurs for the first time and must be returned now. An unseen row that does not fit in the hash set spills to
+    /// a partition instead.
     async fn is_fresh(&mut self, row: &[Datum], cx: &Cx<'_>) -> SqlResult<bool> {
         put_row_key(row, &self.types, &mut self.key);
         let key = self.key.as_slice();
@@ -90,7 +90,7 @@ impl DistinctNode {
         Ok(false)
     }
 
-    /// Begins another pass; false when there is nothing left.
+    /// Starts a pass over the next spilled partition. Returns false if none is left.
     async fn next_pass(&mut self, cx: &Cx<'_>) -> SqlResult<bool> {
         if let Some(partitions) = self.partitions.take() {
             self.stored.extend(partitions.finish().await?.into_iter().filter(|stored| stored.rows() > 0));

@@ -1,4 +1,4 @@
-//! EXPLAIN, and EXPLAIN ANALYZE, which runs the statement and says what its parts did.
+//! EXPLAIN and EXPLAIN ANALYZE. The latter runs the statement and reports statistics for each plan node.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use sextant_values::{Datum, SqlResult};
 use crate::subquery::Before;
 use crate::{Change, Cx, Node, Remembered};
 
-/// What is explained.
+/// The statement under EXPLAIN: a query or a data modification.
 pub enum Explained {
     Query(Plan),
     Change(Box<Change>),
@@ -20,12 +20,12 @@ pub enum Explained {
 pub struct Explain {
     pub explained: Explained,
     pub options: ExplainOptions,
-    /// How long it took to plan.
+    /// The planning time of the explained statement.
     pub planning: Duration,
 }
 
 impl Explain {
-    /// The answer; with ANALYZE the statement is run first.
+    /// Returns the output rows of EXPLAIN. With ANALYZE, the statement is run first.
     pub async fn rows(&self, before: &Before, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
         let watch = self.options.analyze.then(|| Watch::new(self.options.timing, &cx.db.spill));
         let began = Instant::now();
@@ -57,7 +57,7 @@ impl Explain {
         Ok(batch)
     }
 
-    /// How long it took to plan it, and to run it.
+    /// Returns the labels and values of the planning time and execution time lines.
     fn summary(&self, took: Duration) -> Vec<(&'static str, String)> {
         let ExplainOptions { analyze, summary, .. } = self.options;
         let all = [(true, "Planning Time", self.planning), (analyze, "Execution Time", took)];

@@ -1,5 +1,5 @@
-//! Sorting few rows. Those that are equal by the keys come out in the order that PostgreSQL's quicksort and heap leave them in, which
-//! programs have come to expect where ORDER BY does not say it.
+//! In-memory sort for small inputs. Rows with equal keys are returned in the order that PostgreSQL's quicksort and top-N heapsort
+//! produce, because applications rely on it even though ORDER BY does not guarantee it.
 
 use std::cmp::Ordering;
 
@@ -7,31 +7,32 @@ use sextant_values::Datum;
 
 use super::spill::held;
 
-/// More rows than these, or more bytes, are sorted in another way.
+/// Inputs with more than `ROWS` rows or `BYTES` bytes use the general sorter instead.
 const ROWS: usize = 4096;
 const BYTES: usize = 1 << 20;
 
-/// A row behind its key.
+/// An encoded sort key and its row.
 pub(super) type Entry = (Vec<u8>, Vec<Datum>);
 
-/// See the module.
+/// A sorter for small inputs that orders ties as PostgreSQL does.
 pub(super) struct Few {
     entries: Vec<Entry>,
-    /// How many of the first are wanted.
+    /// The number of leading rows that the caller needs.
     keep: usize,
-    /// The greatest entry comes first, no child is greater than its parent, and there are no more than are wanted.
+    /// Whether `entries` is a max-heap of at most `keep` entries.
     is_heap: bool,
     bytes: usize,
     bytes_most: usize,
 }
 
 impl Few {
-    /// Of whose rows only the first `keep` are wanted, and which may take so much memory.
+    /// Creates a sorter that returns the first `keep` rows and uses at most `memory` bytes.
     pub(super) fn new(keep: usize, memory: usize) -> Few {
         Few { entries: Vec::new(), keep, is_heap: false, bytes: 0, bytes_most: memory.min(BYTES) }
     }
 
-    /// Takes a row. False when they are no longer few: another takes [`Few::all`] then.
+    /// Adds a row. Returns false if the input has become too large, in which case the caller must move [`Few::all`] to the general
+    /// sorter.
     pub(super) fn push(&mut self, key: Vec<u8>, row: Vec<Datum>) -> bool {
         if self.is_heap {
             if key < self.entries[0].0 {
@@ -49,17 +50,17 @@ impl Few {
         self.entries.len() <= ROWS && self.bytes <= self.bytes_most
     }
 
-    /// The last row that is wanted so far, once there are more.
+    /// Returns the greatest retained row, once the sorter has switched to a top-N heap.
     pub(super) fn last_kept(&self) -> Option<&[Datum]> {
         self.entries.first().filter(|_| self.is_heap).map(|(_, row)| row.as_slice())
     }
 
-    /// What is held, in no order.
+    /// Returns all entries, unsorted.
     pub(super) fn all(self) -> Vec<Entry> {
         self.entries
     }
 
-    /// The rows in order.
+    /// Returns the entries in key order.
     pub(super) fn sorted(mut self) -> Vec<Entry> {
         if !self.is_heap {
             sort(&mut self.entries, &|a, b| a.0.cmp(&b.0));
@@ -104,7 +105,7 @@ impl Few {
         }
     }
 
-    /// Puts an entry in the place of the greatest one, which it gives.
+    /// Replaces the greatest entry of the heap and returns it.
     fn replace_top(&mut self, entry: Entry) -> Entry {
         let before = std::mem::replace(&mut self.entries[0], entry);
         let (mut at, count) = (0, self.entries.len());
@@ -126,7 +127,8 @@ impl Few {
     }
 }
 
-/// The quicksort of Bentley and McIlroy, as PostgreSQL has it: sorted input stays as it is, and few entries are inserted one by one.
+/// Sorts with PostgreSQL's variant of the Bentley-McIlroy quicksort, which leaves presorted input unchanged and uses insertion
+/// sort for short slices.
 fn sort<T>(mut all: &mut [T], compare: &impl Fn(&T, &T) -> Ordering) {
     loop {
         let count = all.len();
@@ -157,7 +159,7 @@ fn sort<T>(mut all: &mut [T], compare: &impl Fn(&T, &T) -> Ordering) {
     }
 }
 
-/// The place of the median of three.
+/// Returns the index of the median of three entries.
 fn median<T>(all: &[T], [a, b, c]: [usize; 3], compare: &impl Fn(&T, &T) -> Ordering) -> usize {
     let is = |a: usize, b: usize, wanted| compare(&all[a], &all[b]) == wanted;
     let (least, greatest) = (Ordering::Less, Ordering::Greater);
@@ -179,7 +181,7 @@ fn median<T>(all: &[T], [a, b, c]: [usize; 3], compare: &impl Fn(&T, &T) -> Orde
     }
 }
 
-/// Puts what is less than one of the entries before those that are equal to it, and what is greater behind: how many these are.
+/// Partitions the slice around a pivot into lesser, equal and greater entries. Returns the counts of lesser and greater entries.
 fn divide<T>(all: &mut [T], compare: &impl Fn(&T, &T) -> Ordering) -> (usize, usize) {
     let count = all.len();
     let mut pivot = count / 2;
@@ -194,7 +196,7 @@ fn divide<T>(all: &mut [T], compare: &impl Fn(&T, &T) -> Ordering) -> (usize, us
         pivot = median(all, [first, pivot, last], compare);
     }
     all.swap(0, pivot);
-    // Equal ones gather at both ends: up to `equal`, and behind `equal_from`.
+    // Entries equal to the pivot collect at both ends: before `equal` and after `equal_from`.
     let (mut equal, mut at, mut until, mut equal_from) = (1, 1, count - 1, count - 1);
     loop {
         while at <= until {
@@ -267,7 +269,7 @@ mod tests {
         assert_eq!(shown(few.sorted()), [0, 1, 2]);
     }
 
-    /// As `SELECT n FROM generate_series(0, 9) n ORDER BY n % 4`, and the same with LIMIT 3.
+    /// Compares with PostgreSQL's result for `SELECT n FROM generate_series(0, 9) n ORDER BY n % 4`, with and without LIMIT 3.
     #[test]
     fn equal_rows_are_where_postgresql_has_them() {
         let sorted = |keep| {

@@ -1,5 +1,5 @@
-//! Functions that give rows: those of FROM, and those of a select list, which are run for each row. Several run side by side: where
-//! one has ended, its columns are NULL until the last one ends.
+//! Executes set-returning functions in FROM and in a select list, where they run once for each input row. Several functions run in
+//! lockstep: when one ends, its columns are NULL until all have ended.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,14 +16,14 @@ use super::Cx;
 use super::node::{BATCH, BATCH_BYTES, Node};
 use crate::modify::returned::ReturnedRows;
 
-/// Functions being run side by side; `None` where one has ended.
+/// Set-returning functions that run in lockstep. An entry is `None` once its function has ended.
 struct Running(Vec<Option<Source>>);
 
-/// Where the rows of one come from.
+/// The source of the rows of one set-returning function.
 enum Source {
-    /// The mutex is never locked: it lets threads share a node that is looked at by one of them at a time.
+    /// A built-in function. The mutex is never locked; it only makes the node `Sync`, since one thread uses it at a time.
     Made(Mutex<Rows>),
-    /// Of a routine: those that are at hand, and those behind them.
+    /// A user-defined function: the current batch of its rows, and the remaining rows.
     Given(VecDeque<Vec<Datum>>, Box<ReturnedRows>),
 }
 
@@ -33,7 +33,7 @@ impl Running {
         items.iter().map(begin).collect::<SqlResult<_>>().map(Running)
     }
 
-    /// The same where there are routines among them, which have to be waited for.
+    /// Starts the functions like `begin`, but also supports user-defined functions, which run asynchronously.
     async fn begin_waiting(items: &[RowsItem], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Running> {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
@@ -53,7 +53,7 @@ impl Running {
         Ok(Running(sources))
     }
 
-    /// Sees to it that routines have a row at hand if they have one left.
+    /// Fetches the next batch for each user-defined function whose current batch is used up.
     async fn fetch(&mut self) -> SqlResult<()> {
         for source in self.0.iter_mut().flatten() {
             if let Source::Given(at_hand, rows) = source
@@ -66,7 +66,7 @@ impl Running {
         Ok(())
     }
 
-    /// Appends the next values of all; false, and nothing is appended, when all have ended.
+    /// Appends the next values of every function. Returns false and appends nothing when all functions have ended.
     fn put_next(&mut self, items: &[RowsItem], out: &mut Vec<Datum>) -> SqlResult<bool> {
         let (start, mut has_row) = (out.len(), false);
         for (running, item) in self.0.iter_mut().zip(items) {
@@ -97,7 +97,7 @@ fn has_routine(items: &[RowsItem]) -> bool {
     items.iter().any(|item| matches!(item.source, RowsSource::Routine(..)))
 }
 
-/// Whether a batch has room for another row.
+/// Tracks the row, byte and time limits of an output batch.
 struct Room {
     pace: Pace,
     bytes: usize,
@@ -116,7 +116,7 @@ impl Room {
     }
 }
 
-/// Functions of FROM being run.
+/// The executor node for set-returning functions in FROM.
 pub struct FunctionsNode {
     items: Arc<Vec<RowsItem>>,
     ordinality: bool,
@@ -161,11 +161,11 @@ impl FunctionsNode {
     }
 }
 
-/// Functions of a select list being run for each row.
+/// The executor node that runs the set-returning functions of a select list for each input row.
 pub struct ProjectSetNode {
     input: Node,
     sets: Arc<Vec<RowsItem>>,
-    /// The rows at hand, and which of them the functions run for.
+    /// The current input batch. `row` is the index of the row for which the functions are running.
     batch: RowBatch,
     row: usize,
     running: Option<Running>,
@@ -194,7 +194,7 @@ impl ProjectSetNode {
         }
     }
 
-    /// The same where routines are among the functions.
+    /// Fills `out` like `fill`, but also supports user-defined functions, which run asynchronously.
     async fn fill_waiting(&mut self, cx: &mut Cx<'_>, out: &mut RowBatch) -> SqlResult<()> {
         let mut room = Room::new();
         while self.row < self.batch.len() && room.is_there(out) {
@@ -216,7 +216,7 @@ impl ProjectSetNode {
         Ok(())
     }
 
-    /// Appends rows as long as there is room, and rows are at hand.
+    /// Appends output rows until `out` is full or the current input batch is used up.
     fn fill(&mut self, eval: &EvalCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
         let mut room = Room::new();
         while self.row < self.batch.len() && room.is_there(out) {

@@ -1,4 +1,5 @@
-//! The rows that a cursor has passed, for those who go back: in memory as long as they fit `work_mem`, then on the local disk.
+//! Stores the rows that a cursor has fetched, so that it can move backward. Rows stay in memory up to `work_mem` and then spill to
+//! local disk.
 
 use std::sync::Arc;
 
@@ -9,18 +10,18 @@ use sextant_values::{Datum, SqlResult};
 
 use super::spill::{Stored, budget_of, held, store};
 
-/// How far one can go back.
+/// How many of its past rows a cursor retains.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keeping {
-    /// Not beyond the rows that came last.
+    /// Only the latest batch is retained.
     Last,
-    /// To the first row, while all fit into memory.
+    /// All rows are retained while they fit in memory; after that, only the latest batch.
     InMemory,
-    /// To the first row.
+    /// All rows are retained, on disk if necessary.
     All,
 }
 
-/// Rows that came together, and how many came before them.
+/// One batch of stored rows. `first` is the position of its first row in the result.
 struct Chunk {
     first: u64,
     len: usize,
@@ -33,45 +34,44 @@ enum Place {
     Disk(Stored),
 }
 
-/// See the module.
+/// The rows that a cursor has fetched so far.
 pub struct KeptRows {
     keeping: Keeping,
     chunks: Vec<Chunk>,
     count: u64,
     budget: Budget,
     file: Option<SpillFile>,
-    /// What was read last from the disk, and which chunk that is.
+    /// The index and the rows of the chunk that was last read back from disk.
     read: Option<(usize, RowBatch)>,
-    /// Chunks before this one are on the disk.
+    /// The index of the first chunk in memory. Earlier chunks are on disk.
     in_memory: usize,
 }
 
 impl KeptRows {
-    /// None yet.
     #[must_use]
     pub fn new(db: &Arc<OpenDatabase>, ctx: &SessionContext, keeping: Keeping) -> KeptRows {
         let budget = budget_of(&db.spill, ctx);
         KeptRows { keeping, chunks: Vec::new(), count: 0, budget, file: None, read: None, in_memory: 0 }
     }
 
-    /// How many have come.
+    /// Returns the number of rows added so far, including discarded ones.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// How many of the first are gone.
+    /// Returns the number of leading rows that have been discarded.
     #[must_use]
     pub fn forgotten(&self) -> u64 {
         self.chunks.first().map_or(self.count, |chunk| chunk.first)
     }
 
-    /// From now on all that are there stay, and all that come.
+    /// Retains all current and future rows from now on.
     pub fn keep_all(&mut self) {
         self.keeping = Keeping::All;
     }
 
-    /// Adds rows.
+    /// Appends a batch, then discards or spills older rows if necessary.
     pub async fn push(&mut self, rows: RowBatch) -> SqlResult<()> {
         if self.keeping == Keeping::Last {
             self.chunks.clear();
@@ -108,7 +108,7 @@ impl KeptRows {
         Ok(())
     }
 
-    /// A row by its number from 0; `None` for one that has not come, or is gone.
+    /// Returns the row at a zero-based position, or `None` if it has not been added yet or was discarded.
     pub async fn get(&mut self, n: u64) -> SqlResult<Option<&[Datum]>> {
         let at = self.chunks.partition_point(|chunk| chunk.first <= n);
         let Some(at) = at.checked_sub(1).filter(|_| n < self.count) else { return Ok(None) };

@@ -1,30 +1,28 @@
-//! Running plans: nodes that are asked for batches of rows, from the top down. Expressions are synchronous; a node
-//! awaits only where it reads rows, waits for a lock, or asks the node below.
+//! The executor, which runs a plan as a tree of nodes that pull batches of rows from their children. Expressions are evaluated
+//! synchronously; a node awaits only to read rows, to wait for a lock or to pull from a child.
 //!
-//! What must hold: a loop whose length is the data's looks at the clock ([`turn`]), between rows too, and gives way. There others
-//! get the thread, and timeouts and cancellations stop the statement.
+//! Invariant: every loop whose length depends on the data checks its time slice ([`turn`]), between rows too, and yields when the
+//! slice ends. Yielding lets other sessions use the thread, and is where timeouts and cancellations stop the statement.
 //!
-//! | module | runs |
+//! | module | purpose |
 //! | --- | --- |
-//! | `scan`, `range` | tables and indexes |
-//! | `node` | filter, project, limit and the like, and the tree itself |
-//! | `apply` | LATERAL |
-//! | `common`, `recursive` | queries of WITH |
-//! | `remembered` | what sub-queries came to |
-//! | `functions` | functions that give rows, in FROM and in select lists |
-//! | `lock` | rows above joins and sorts |
-//! | `vectorized` | scans and aggregations by columns, where that goes |
-//! | `join`, `aggregate`, `window`, `distinct`, `sort`, `few`, `set` | what has to remember rows |
-//! | `spill`, `kept_rows` | rows that do not fit `work_mem`; those that a cursor may go back to |
-//! | `dml`, `conflict`, `merge`, `copy`, `refresh`, `returned` | changes of rows |
-//! | `statement` | what comes around and behind all of them |
-//! | `target`, `leaves`, `moving` | the rows that are changed, and where new ones go |
-//! | `loading` | index entries of many new rows |
-//! | `rules`, `foreign`, `deferred` | what a table's constraints want of them |
-//! | `policies` | what row-level security wants of them |
-//! | `triggers` | functions that are called when rows change |
-//! | `watched` | any of these, under EXPLAIN ANALYZE |
-//! | `vacuum` | cleaning up |
+//! | `node` | the node tree, and simple nodes such as filter, projection and limit |
+//! | `scan` | table and index scans |
+//! | `functions` | set-returning functions in FROM and in select lists |
+//! | `join`, `apply` | joins; LATERAL joins |
+//! | `aggregate`, `window` | aggregation; window functions |
+//! | `distinct`, `set` | duplicate elimination; set operations |
+//! | `sort`, `few`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
+//! | `common`, `recursive` | shared CTEs; recursive CTEs |
+//! | `subquery`, `remembered` | uncorrelated subqueries; cached results of correlated subqueries |
+//! | `lock`, `copied` | row locking above joins and sorts, with EvalPlanQual rechecks |
+//! | `modify` | INSERT, UPDATE, DELETE and MERGE, with constraints, triggers and policies |
+//! | `vectorized` | vectorized scans, joins and aggregation |
+//! | `spill`, `kept_rows` | rows that exceed `work_mem`; rows retained for cursors |
+//! | `routines` | the interface for calling user-defined functions |
+//! | `explain`, `watched` | EXPLAIN; instrumentation for EXPLAIN ANALYZE |
+//! | `analyze` | ANALYZE |
+//! | `large_objects` | large objects |
 
 mod aggregate;
 pub mod analyze;
@@ -88,7 +86,7 @@ pub use vectorized::allow_processors;
 use self::common::SharedRows;
 use self::routines::Routines;
 
-/// What a running statement has at hand.
+/// The execution context of a running statement.
 pub struct Cx<'a> {
     pub db: &'a Arc<OpenDatabase>,
     pub ctx: &'a SessionContext,
@@ -96,43 +94,43 @@ pub struct Cx<'a> {
     pub snapshot: &'a Snapshot,
     pub routines: &'static dyn Routines,
     pub params: &'a [Datum],
-    /// Results of the subqueries that were run before.
+    /// The results of the uncorrelated subqueries, which ran before the main plan.
     pub subqueries: &'a [Answer],
-    /// The arguments of the sub-query that this runs.
+    /// The values of the outer references of the subquery being executed.
     pub outer: &'a [Datum],
-    /// What the statement remembers; `None` where it has no sub-queries.
+    /// The statement's cache of subquery and CTE results, or `None` if it has no subqueries.
     pub remembered: Option<&'a Remembered>,
-    /// Where what does not fit goes.
+    /// The temporary storage for rows that do not fit in memory.
     pub spill: &'a Arc<Spill>,
-    /// Rows that stand for whole tables while a row that somebody changed is judged again.
+    /// The rows that replace whole tables while a concurrently updated row is rechecked (EvalPlanQual).
     pub instead: &'a [Instead],
-    /// Its WITH changes rows, which other parts of it may meet again.
+    /// Whether the statement has a data-modifying CTE, whose changed rows other parts of the statement may encounter.
     pub changes_in_with: bool,
 }
 
-/// What stands for all rows of that name in FROM.
+/// The single row that replaces the FROM item `alias` during an EvalPlanQual recheck.
 pub struct Instead {
     pub alias: String,
     pub row: StandIn,
 }
 
-/// A row; `None` in place of none.
+/// The row that an EvalPlanQual recheck uses for a FROM item. `None` means that the item contributed no row.
 pub enum StandIn {
-    /// The version of a table's, which is named by its OID.
+    /// A table row: the table's OID, the row id and the encoded row version.
     Version(Option<(u32, RowId, Vec<u8>)>),
-    /// Of what has none, the same again.
+    /// A copy of the row of a FROM item that has no row ids, such as a function.
     Copy(Option<Arc<Record>>),
 }
 
-/// What an evaluation came to.
+/// The outcome of one attempt to evaluate an expression.
 enum Attempt<T> {
     Done(T),
-    /// This first, then again.
+    /// The evaluation needs this asynchronous call and must then be retried.
     Wait(Wanted),
 }
 
 impl<'a> Cx<'a> {
-    /// Of a statement without parameters and subqueries.
+    /// Creates the context for a statement without parameters or subqueries.
     pub fn new(
         db: &'a Arc<OpenDatabase>,
         ctx: &'a SessionContext,
@@ -156,7 +154,7 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// The same, as seen by a part of the statement.
+    /// Reborrows the context, so that a part of the statement can override some of its fields.
     pub fn part(&mut self) -> Cx<'_> {
         Cx {
             db: self.db,
@@ -174,7 +172,7 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// For evaluating expressions; not to be held across an await.
+    /// Returns a context for evaluating expressions. It must not be held across an await.
     pub fn eval(&self) -> EvalCx<'_> {
         EvalCx {
             subqueries: self.subqueries,
@@ -203,19 +201,19 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// Keeps rows for the readers of a query of WITH.
+    /// Stores the rows that a data-modifying CTE returned, for the CTE's readers.
     pub(crate) fn put_rows(&self, reader: &Arc<CommonQuery>, rows: ReturnedRows) -> SqlResult<()> {
         self.remembered()?.put_common(reader, SharedRows::new(Node::Returned(Box::new(rows)), Vec::new()));
         Ok(())
     }
 
-    /// What the statement remembers.
+    /// Returns the statement's subquery cache, or an internal error if it has none.
     pub fn remembered(&self) -> SqlResult<&'a Remembered> {
-        self.remembered.ok_or_else(|| SqlError::internal("a sub-query in a statement that has none"))
+        self.remembered.ok_or_else(|| SqlError::internal("subquery executed without a subquery cache"))
     }
 
-    /// Evaluates anything: what may have sub-queries in it that look at the row, too. Most of it waits for nothing, so the state of
-    /// what does is in a box.
+    /// Runs the evaluation `f`, retrying it after each asynchronous call that it needs, such as a correlated subquery. Most
+    /// evaluations need none, so the future of the slow path is boxed.
     pub async fn compute<T>(
         &mut self,
         f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
@@ -228,7 +226,7 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// Goes on with an evaluation that wants something first.
+    /// Continues an evaluation that was suspended for the asynchronous call `wanted`.
     async fn compute_with<T>(
         &mut self,
         mut drawn: Drawn,
@@ -259,13 +257,13 @@ impl<'a> Cx<'a> {
                     let value = self.routines.call(&callee, &args, self).await?;
                     drawn.was_called((callee.routine.oid, bytes_of(&args)), value);
                 }
-                Attempt::Wait(_) => return Err(SqlError::internal("an evaluation that waits for nothing")),
+                Attempt::Wait(_) => return Err(SqlError::internal("unexpected pending call during expression evaluation")),
             }
         }
     }
 
-    /// Evaluates up to what has to be run first; what can be waited for without that was waited for. `first` is what the attempt before
-    /// came to, if nobody has seen to it yet.
+    /// Retries an evaluation until it finishes or needs a call that requires `&mut self`, and performs all other calls itself.
+    /// `first` is the outcome of the previous attempt, if it has not been handled yet.
     async fn evaluate_up_to_run<T>(
         &self,
         drawn: &mut Drawn,
@@ -291,7 +289,7 @@ impl<'a> Cx<'a> {
                 Attempt::Wait(Wanted::Crypt(password, salt)) => {
                     let call = call_of_crypt(&password, &salt);
                     let work = tokio::task::spawn_blocking(move || crypt(&password, &salt));
-                    let hash = work.await.map_err(|_| SqlError::internal("crypt did not end"))??;
+                    let hash = work.await.map_err(|_| SqlError::internal("the task running crypt() did not finish"))??;
                     drawn.was_called(call, Datum::text(hash));
                 }
                 Attempt::Wait(Wanted::Writer(table, row)) => {

@@ -1,8 +1,10 @@
-//! Locking rows above joins and sorts: what is locked is what the query gives, row by row, no more.
+//! Row locking (FOR UPDATE and similar clauses) above joins and sorts. Only the rows that the query returns are locked, one at a
+//! time.
 //!
-//! A row that somebody changed since the snapshot was taken is made again from the newest versions of its parts (READ
-//! COMMITTED; `lock_row` refuses it above): the plan below is run with each of its tables holding that one row. What it
-//! no longer gives is left out; what it gives takes the old row's place in the order, as in PostgreSQL.
+//! Under READ COMMITTED, a row that another transaction changed after the snapshot was taken is recomputed from the newest
+//! versions of its source rows (EvalPlanQual); at higher isolation levels, `lock_row` fails instead. The recheck runs the child
+//! plan with each table reduced to that one row. If the plan returns nothing, the row is skipped. Otherwise the new row takes the
+//! old row's position in the output, as in PostgreSQL.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,8 +19,8 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::node::Node;
 use super::{Cx, Instead, StandIn};
 
-/// Locks a row, its newest version in `bytes`: true when that is another than the snapshot's. `None` when the row is
-/// gone, or is to be skipped.
+/// Locks a row and puts its newest version in `bytes`. Returns whether that version is newer than the one the snapshot sees, or
+/// `None` if the row was deleted or must be skipped.
 pub(super) async fn lock_row(
     cx: &mut Cx<'_>,
     table: &TableInfo,
@@ -46,7 +48,7 @@ pub(super) async fn lock_row(
     }
 }
 
-/// See the module.
+/// The executor node that locks the rows of a query result, like PostgreSQL's LockRows.
 pub struct LockNode {
     plan: Arc<Plan>,
     input: Node,
@@ -59,7 +61,7 @@ impl LockNode {
         LockNode { input, plan, marks, found: VecDeque::new() }
     }
 
-    /// One row at a time, so that LIMIT locks no more than it returns.
+    /// Returns one row at a time, so that a LIMIT above locks no more rows than it returns.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
             while let Some(row) = self.found.pop_front() {
@@ -108,7 +110,7 @@ impl LockNode {
         if changed { self.again(&parts, cx).await } else { Ok(Some(row)) }
     }
 
-    /// The row as its parts make it now.
+    /// Recomputes an output row from the given versions of its source rows (EvalPlanQual).
     async fn again(&self, parts: &[Instead], cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         let mut cx = Cx { instead: parts, ..cx.part() };
         let made = Node::new(&self.plan).next_boxed(&mut cx).await?;

@@ -1,4 +1,4 @@
-//! The tree of running nodes.
+//! The tree of executor nodes, and simple nodes such as filter, projection and limit.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -34,12 +34,12 @@ use super::window::WindowNode;
 use crate::modify::returned::ReturnedRows;
 use crate::vectorized::tree::HeldRows;
 
-/// Rows of a batch that a node makes by itself.
+/// The target number of rows in a batch that a node produces.
 pub(super) const BATCH: usize = 256;
-/// Such a batch ends behind so many bytes of strings.
+/// A batch ends early once its strings reach this many bytes.
 pub(super) const BATCH_BYTES: usize = 1 << 20;
 
-/// A plan being run.
+/// The execution state of a plan node.
 pub enum Node {
     One(bool),
     Scan(Box<Scanner>),
@@ -61,13 +61,13 @@ pub enum Node {
     Common(Box<CommonNode>),
     Recursive(Box<RecursiveNode>),
     Working(Box<WorkingNode>),
-    /// Rows that were read ahead, and the node that gives those behind them.
+    /// Batches that were read ahead, and the node that produces the remaining rows.
     Ahead(VecDeque<RowBatch>, Option<Box<Node>>),
-    /// The rows of a node, each as a batch of its own; those that are at hand, the next one last.
+    /// Returns the rows of a node in batches of one. The vector holds the pending rows in reverse order.
     Singly(Box<Node>, Vec<Vec<Datum>>),
-    /// Rows of a join's right side that were read by columns, and are needed by rows.
+    /// The rows of a join's right side that the vectorized path loaded and the row executor now needs.
     Held(Box<HeldRows>),
-    /// Rows of a change that was made.
+    /// The RETURNING rows of a data-modifying statement that has already run.
     Returned(Box<ReturnedRows>),
     Aggregate(Box<AggregateNode>),
     Window(Box<WindowNode>),
@@ -78,39 +78,39 @@ pub enum Node {
     Ties(Box<TiesNode>),
     Distinct(Box<DistinctNode>),
     DistinctOn(Box<Node>, Arc<Vec<(Expr, SqlType)>>, Option<Vec<u8>>),
-    /// The next one last, with what is asked about them first.
+    /// The remaining inputs in reverse order, and the run-time partition pruning to apply before the first one.
     Append(Vec<Node>, Option<Arc<Pruning>>),
     Set(Box<SetNode>),
     Watched(Box<WatchedNode>),
 }
 
-/// Expressions over the rows of a node.
+/// The executor node that evaluates expressions for each input row.
 pub struct Projection {
     input: Node,
     exprs: Arc<Vec<Expr>>,
-    /// Where nothing is to be evaluated: which columns these are.
+    /// The input columns to return, if every expression is a distinct column reference and no evaluation is needed.
     columns: Option<Vec<usize>>,
-    /// The rows at hand, and how many of them are done.
+    /// The current input batch. `done` counts its projected rows.
     batch: RowBatch,
     done: usize,
 }
 
-/// LIMIT and OFFSET being run.
+/// The executor node for LIMIT and OFFSET.
 pub struct Limit {
     input: Node,
     limit: Option<Arc<Expr>>,
     offset: Option<Arc<Expr>>,
-    /// Rows to skip, rows to give; `None` before the start.
+    /// The remaining numbers of rows to skip and to return, or `None` before the first call.
     left: Option<(u64, u64)>,
 }
 
 impl Node {
-    /// A fresh run of a plan.
+    /// Builds the executor nodes for a plan.
     pub fn new(plan: &Plan) -> Node {
         Node::watched(plan, None)
     }
 
-    /// The same, with somebody who wants to know what each part of it does.
+    /// Builds the executor nodes for a plan, instrumented for EXPLAIN ANALYZE if `watch` is set.
     pub(crate) fn watched(plan: &Plan, watch: Option<&Watch>) -> Node {
         let new = |plan: &Plan| Node::watched(plan, watch);
         let boxed = |plan: &Plan| Box::new(new(plan));
@@ -166,7 +166,7 @@ impl Node {
                 Node::Distinct(Box::new(DistinctNode::new(new(input), types.clone())))
             }
             Plan::DistinctOn(input, keys) => Node::DistinctOn(boxed(input), keys.clone(), None),
-            // Taken from the back.
+            // The inputs are reversed because they are popped from the end.
             Plan::Append(inputs, pruning) => {
                 Node::Append(inputs.iter().rev().map(new).collect(), pruning.clone())
             }
@@ -180,7 +180,7 @@ impl Node {
         }
     }
 
-    /// Whether it is known that there are no more rows.
+    /// Whether the node is known to have no more rows.
     pub fn is_over(&self) -> bool {
         match self {
             Node::Scan(scanner) => scanner.is_over(),
@@ -191,7 +191,7 @@ impl Node {
         }
     }
 
-    /// The scan at the end of its left side, once that is read by columns.
+    /// Returns the leftmost scan below this node, which feeds a vectorized pipeline.
     pub(super) fn scanner(&mut self) -> Option<&mut Scanner> {
         match self {
             Node::Scan(scanner) => Some(scanner),
@@ -201,13 +201,13 @@ impl Node {
         }
     }
 
-    /// Tells it that one row is most likely enough.
+    /// Hints that the consumer probably needs only one row.
     pub(crate) fn want_one(&mut self) {
         self.want_few(true);
     }
 
-    /// Tells it that not all of its rows will be taken, or only one. A condition with an effect is then asked of no row behind the last that
-    /// is: a queue's `WHERE pg_try_advisory_lock(id) LIMIT 1` takes one lock.
+    /// Hints that the consumer will stop early, after one row if `is_one`. A filter with side effects is then not evaluated beyond
+    /// the last row consumed, so that `WHERE pg_try_advisory_lock(id) LIMIT 1` takes only one lock.
     pub(super) fn want_few(&mut self, is_one: bool) {
         match self {
             Node::Scan(scanner) if is_one => scanner.want_one(),
@@ -226,8 +226,8 @@ impl Node {
         }
     }
 
-    /// Tells a scan that rows behind `last` in the order of `keys` are of no use. Keys that have to be calculated may fail, and are asked
-    /// of all rows.
+    /// Lets a scan discard rows that sort after `last` by `keys`. This applies only to plain column keys: computed keys may raise
+    /// errors, so they must be evaluated for all rows.
     pub(super) fn want_none_behind(&mut self, last: &[Datum], keys: &[SortKey]) {
         let column = |key: &SortKey| if let Expr::Column(n) = key.expr { Some(n) } else { None };
         let Some(columns) = keys.iter().map(column).collect::<Option<Vec<usize>>>() else { return };
@@ -253,7 +253,7 @@ impl Node {
         scanner.want_only(Expr::Or(wanted));
     }
 
-    /// Whether all rows that its scan has read were given.
+    /// Whether every row that the underlying scan has buffered has been returned.
     pub(super) fn is_between(&self) -> bool {
         match self {
             Node::Scan(scanner) => scanner.is_between(),
@@ -264,7 +264,7 @@ impl Node {
         }
     }
 
-    /// The next rows, never an empty batch; `None` at the end. The frequent shapes are run without boxing a future.
+    /// Returns the next non-empty batch, or `None` at the end. The most common nodes run without boxing a future.
     pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         match self {
             Node::Scan(scanner) => scanner.next(cx).await,
@@ -273,7 +273,7 @@ impl Node {
         }
     }
 
-    /// As [`Node::next`], for any node.
+    /// Like [`Node::next`], but returns a boxed future, which allows recursion.
     pub(crate) fn next_boxed<'a>(
         &'a mut self,
         cx: &'a mut Cx<'_>,
@@ -345,14 +345,14 @@ impl Node {
     }
 }
 
-/// A row's bytes for finding equal rows.
+/// Encodes a row as a key for finding duplicates.
 pub(super) fn row_key(row: &[Datum], types: &[SqlType]) -> Vec<u8> {
     let mut key = Vec::with_capacity(16);
     put_row_key(row, types, &mut key);
     key
 }
 
-/// The same, over what was in `key`.
+/// Encodes a row as a key for finding duplicates, replacing the contents of `key`.
 pub(super) fn put_row_key(row: &[Datum], types: &[SqlType], key: &mut Vec<u8>) {
     key.clear();
     for (datum, ty) in row.iter().zip(types) {
@@ -361,7 +361,7 @@ pub(super) fn put_row_key(row: &[Datum], types: &[SqlType], key: &mut Vec<u8>) {
 }
 
 impl Projection {
-    /// What it is made of, before it has begun.
+    /// Returns the input and the expressions, or `None` if the projection has a buffered batch.
     pub(super) fn fresh(&self) -> Option<(&Node, &Arc<Vec<Expr>>)> {
         self.batch.is_empty().then_some((&self.input, &self.exprs))
     }
@@ -396,8 +396,7 @@ impl Projection {
     }
 }
 
-/// Evaluates expressions for the rows behind the first `done`, as long as their values are not too long for one batch and the
-/// turn lasts.
+/// Evaluates `exprs` for the rows from index `done` on, until the output batch reaches its byte limit or the time slice ends.
 pub(super) async fn project(
     batch: &RowBatch,
     done: &mut usize,
@@ -410,7 +409,7 @@ pub(super) async fn project(
         if batch.len() > 1 && sees_rows_before(exprs) { batch.len().min(*done + 1) } else { batch.len() };
     cx.compute(&mut |eval| {
         let mut pace = Pace::default();
-        // A row whose sequence ran dry is begun again.
+        // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
         while *done < end && bytes < BATCH_BYTES && !pace.is_over() {
             let row = batch.row(*done);
             out.push_with(|data| made(exprs, row, eval, data, &mut bytes))?;
@@ -426,19 +425,20 @@ pub(super) async fn project(
     Ok(out)
 }
 
-/// Whether a row has to be handed on before the next one is made: a volatile routine sees what the statement has inserted so far.
+/// Whether each row must be passed on before the next is computed, because a volatile routine must see the rows that the statement
+/// has inserted so far.
 fn sees_rows_before(exprs: &[Expr]) -> bool {
     exprs.iter().any(Expr::sees_earlier_rows)
 }
 
-/// Keeps the rows for which `keep` answers true.
+/// Retains the rows for which `keep` returns true.
 async fn sift(
     batch: &mut RowBatch,
     cx: &mut Cx<'_>,
     keep: &mut (dyn FnMut(&[Datum], &EvalCx<'_>) -> SqlResult<bool> + Send),
 ) -> SqlResult<()> {
     let mut sifted = Sifted::default();
-    // A row that had to wait is begun again.
+    // A row whose evaluation is suspended is evaluated again from the start.
     let mut some = |eval: &EvalCx<'_>| {
         batch.sift(&mut sifted, |row| {
             let is_kept = keep(row, eval)?;
@@ -452,7 +452,7 @@ async fn sift(
     Ok(())
 }
 
-/// Appends the values of a row, and counts the bytes of those that are made here.
+/// Appends the values of `exprs` for a row, and adds the size of newly computed values to `bytes`.
 fn made(
     exprs: &[Expr],
     row: &[Datum],
@@ -564,12 +564,12 @@ impl Limit {
     }
 }
 
-/// The values of expressions for a row.
+/// Evaluates a list of expressions for a row.
 pub(super) fn values_of(exprs: &[Expr], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
     exprs.iter().map(|expr| expr.eval(row, eval).map(Cow::into_owned)).collect()
 }
 
-/// The rows that LIMIT or OFFSET asks for.
+/// Evaluates the row count of a LIMIT or OFFSET clause. Returns `None` if it is absent or NULL.
 pub(super) fn count(
     expr: Option<&Expr>,
     eval: &EvalCx<'_>,

@@ -1,5 +1,5 @@
-//! WITH RECURSIVE: the first part of a query gives the first working table; the recursive part is run for one working table after the
-//! other, and what it gives is the next, until there is nothing.
+//! Executes WITH RECURSIVE. The non-recursive term fills the first working table. The recursive term then runs once per working
+//! table, and its output becomes the next one, until that is empty.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -15,12 +15,12 @@ use super::Cx;
 use super::node::{BATCH, Node, row_key};
 use super::spill::{Spool, Stored, StoredRows, budget, hash_budget, held};
 
-/// Bytes of an entry of a set beside the row's.
+/// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
 
-/// A working table.
+/// The rows of a recursive CTE's working table.
 pub(crate) struct WorkingRows {
-    /// Its own, of all that there ever are.
+    /// A process-wide unique id of this working table.
     pub(super) number: u64,
     held: Held,
 }
@@ -30,7 +30,7 @@ enum Held {
     Stored(Stored),
 }
 
-/// One being made.
+/// The next working table, while it is being filled.
 #[derive(Default)]
 struct Collected {
     rows: Vec<Vec<Datum>>,
@@ -71,16 +71,16 @@ impl Collected {
     }
 }
 
-/// A recursive query being run.
+/// The executor node for a recursive CTE.
 pub struct RecursiveNode {
     recursion: Arc<Recursion>,
     step: Arc<Plan>,
     watch: Option<Watch>,
-    /// What gives rows now: the first part, then a run of the recursive one.
+    /// The node that is producing rows: first the non-recursive term, then one iteration of the recursive term.
     running: Option<Node>,
     working: Option<Arc<WorkingRows>>,
     next: Collected,
-    /// Of UNION: all rows that came.
+    /// For UNION without ALL, the encoded rows seen so far.
     seen: HashSet<Vec<u8>>,
     budget: Option<Budget>,
 }
@@ -107,7 +107,7 @@ impl RecursiveNode {
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         while let Some(running) = &mut self.running {
             if let Some(working) = &self.working {
-                // Another run of the same query may have put its own there.
+                // Another execution of the same CTE may have installed its own working table.
                 cx.remembered()?.set_working(&self.recursion.working, working.clone());
             }
             if let Some(mut batch) = running.next_boxed(cx).await? {
@@ -128,7 +128,7 @@ impl RecursiveNode {
         Ok(None)
     }
 
-    /// Of UNION, leaves out rows that came before.
+    /// For UNION without ALL, removes the rows that were seen before.
     fn keep_new(&mut self, batch: &mut RowBatch, cx: &Cx<'_>) -> SqlResult<()> {
         let Some(types) = &self.recursion.distinct else { return Ok(()) };
         let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
@@ -145,7 +145,7 @@ impl RecursiveNode {
     }
 }
 
-/// Reads the working table.
+/// The executor node that scans a recursive CTE's working table.
 pub struct WorkingNode {
     table: Arc<WorkingTable>,
     rows: Option<Arc<WorkingRows>>,
@@ -164,7 +164,7 @@ impl WorkingNode {
             Some(rows) => rows.clone(),
             None => {
                 let rows = cx.remembered()?.working(&self.table);
-                let missing = || SqlError::internal("a working table that is not there");
+                let missing = || SqlError::internal("the working table of a recursive query is missing");
                 self.rows.insert(rows.ok_or_else(missing)?).clone()
             }
         };

@@ -1,8 +1,8 @@
-//! What a running statement remembers: what sub-queries came to for the values of their arguments, the rows of WITH queries, and the
-//! working tables of recursive ones.
+//! A running statement's cache of correlated subquery results by argument values, of CTE rows, and of the working tables of
+//! recursive CTEs.
 //!
-//! Answers may take `work_mem`. When they take more all go but those of the row that is being evaluated, which is begun again after
-//! each sub-query that it needs.
+//! Subquery results may use up to `work_mem`. Beyond that they are evicted, except those of the current row, whose evaluation
+//! restarts after each subquery that it needs.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,28 +21,28 @@ use super::recursive::WorkingRows;
 use super::spill::budget;
 use super::{Cx, subquery};
 
-/// Bytes of an answer beside its own and those of the arguments.
+/// The memory overhead of a cached result, in bytes.
 const OVERHEAD: usize = 120;
 
-/// The rows of a WITH query: where it lies, and the bytes of its arguments.
+/// A cached CTE: its address, its encoded arguments and its rows.
 type CommonRows = (usize, Vec<u8>, Arc<SharedRows>);
 
-/// See the module. One an execution.
+/// The subquery and CTE results cached during one execution of a statement.
 #[derive(Default)]
 pub struct Remembered {
     answers: Mutex<Answers>,
-    /// Counts the rows that expressions were evaluated for.
+    /// The number of rows evaluated so far, which identifies the current row.
     row: AtomicU64,
-    /// The rows of WITH queries for the last values that each was run for.
+    /// The rows of each CTE, for the arguments with which it last ran.
     common: Mutex<Vec<CommonRows>>,
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
-    /// Lists that values are looked up in.
+    /// Cached lookup sets for lists of values.
     value_sets: ValueSets,
-    /// Under EXPLAIN ANALYZE.
+    /// The instrumentation, under EXPLAIN ANALYZE.
     pub(super) watch: Option<Watch>,
 }
 
-/// By sub-query and the bytes of its arguments.
+/// Cached subquery results, keyed by the subquery's address and its encoded arguments.
 #[derive(Default)]
 struct Answers {
     known: HashMap<(usize, Vec<u8>), Answer>,
@@ -51,7 +51,7 @@ struct Answers {
 
 struct Answer {
     value: Datum,
-    /// The row that it was wanted for.
+    /// The number of the row for which the result was computed.
     row: u64,
     bytes: usize,
 }
@@ -61,7 +61,7 @@ fn place(query: &Arc<OuterSubquery>) -> usize {
 }
 
 impl Remembered {
-    /// Under EXPLAIN ANALYZE.
+    /// Creates a cache whose subqueries are instrumented for EXPLAIN ANALYZE.
     pub(crate) fn watched(watch: &Watch) -> Remembered {
         Remembered { watch: Some(watch.clone()), ..Remembered::default() }
     }
@@ -88,7 +88,7 @@ impl Remembered {
         }
     }
 
-    /// What an answer is for: values, and the working tables that there are.
+    /// Builds a cache key from the argument values and the ids of the current working tables.
     fn key(&self, args: &[Datum], working: &[Arc<WorkingTable>]) -> Vec<u8> {
         let mut key = bytes_of(args);
         for table in working {
@@ -98,12 +98,12 @@ impl Remembered {
         key
     }
 
-    /// Whether a WITH query has begun to give rows.
+    /// Whether any CTE has started to run.
     pub(crate) fn has_common_rows(&self) -> bool {
         !self.common.lock().is_empty()
     }
 
-    /// The rows of a WITH query for these values; `new` makes them if it did not run for them last.
+    /// Returns the cached rows of a CTE for these arguments. Calls `new` if the CTE has not run, or last ran with other arguments.
     pub(super) fn common(
         &self,
         query: &Arc<CommonQuery>,
@@ -127,12 +127,12 @@ impl Remembered {
         }
     }
 
-    /// Rows of a change, for the queries that read them.
+    /// Stores the RETURNING rows of a data-modifying CTE for its readers.
     pub(super) fn put_common(&self, query: &Arc<CommonQuery>, rows: SharedRows) {
         self.common.lock().push((Arc::as_ptr(query).addr(), Vec::new(), Arc::new(rows)));
     }
 
-    /// What the recursive part of a query reads now.
+    /// Returns the current working table of a recursive CTE.
     pub(super) fn working(&self, table: &Arc<WorkingTable>) -> Option<Arc<WorkingRows>> {
         self.working.lock().iter().find(|(other, _)| Arc::ptr_eq(other, table)).map(|(_, rows)| rows.clone())
     }
@@ -165,7 +165,7 @@ impl SubplanResults for Remembered {
     }
 }
 
-/// Runs a sub-query for these values, and remembers what it came to.
+/// Runs a correlated subquery with these arguments and caches its result.
 pub(crate) async fn run(query: Arc<OuterSubquery>, args: Vec<Datum>, cx: &mut Cx<'_>) -> SqlResult<()> {
     let remembered = cx.remembered()?;
     let mut inner = Cx { outer: &args, instead: &[], ..cx.part() };

@@ -38,16 +38,16 @@ pub trait Routines: Sync {
     fn fire<'a>(&self, fired: Fired<'a>, cx: &'a mut Cx<'_>) -> BoxFuture<'a, SqlResult<Option<Vec<Datum>>>>;
 }
 
-/// What a trigger fires for.
+/// The arguments of one trigger function call.
 pub struct Fired<'a> {
     pub trigger: &'a TriggerInfo,
     pub routine: &'a Arc<RoutineInfo>,
     pub event: Events,
-    /// Schema, name and OID of the relation.
+    /// The schema, name and OID of the relation.
     pub relation: &'a (String, String, u32),
-    /// The statement's rows, by the names that REFERENCING gives them.
+    /// The transition tables, under the names from the REFERENCING clause.
     pub tables: Vec<GivenTable>,
-    /// What its rows are.
+    /// The row type of the relation.
     pub shape: &'a Arc<RowShape>,
     pub old: Option<&'a [Datum]>,
     pub new: Option<&'a [Datum]>,

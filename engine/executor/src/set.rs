@@ -1,6 +1,6 @@
-//! INTERSECT and EXCEPT: the right rows are counted, and the left ones looked up as they come. When there is no room to count
-//! another row, rows of both sides that are not among those that are counted go to partitions, and each pair of partitions is
-//! worked on later like the whole.
+//! Hash-based INTERSECT and EXCEPT. The right rows are counted in a hash table, which the left rows then probe. When the table is
+//! full, rows of both sides that are not in it spill to partitions, and each pair of partitions is processed later in the same
+//! way.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -16,18 +16,18 @@ use super::Cx;
 use super::node::{Node, row_key};
 use super::spill::{LEVELS, Partitions, Source, Stored, hash_budget_at, partition_of};
 
-/// Bytes of a count beside its row's.
+/// The memory overhead of a hash table entry, in bytes.
 const OVERHEAD: usize = 56;
 
-/// A set operation being run.
+/// The executor node for INTERSECT and EXCEPT.
 pub struct SetNode {
     operation: Operation,
     pass: Option<Pass>,
-    /// What is to be worked on after the pass at hand: left rows, right rows.
+    /// The pairs of left and right inputs that remain after the current pass.
     later: Vec<(Rows, Rows)>,
 }
 
-/// What it does.
+/// The kind of set operation, and its column types.
 #[derive(Clone)]
 struct Operation {
     intersect: bool,
@@ -72,17 +72,18 @@ impl SetNode {
     }
 }
 
-/// Left rows being looked up.
+/// One pass that probes the counted right rows with left rows.
 struct Pass {
     operation: Operation,
     level: u32,
     left: Source,
-    /// How often each right row is left to be matched. Whether a row that is here, or could still come here, is kept is known.
+    /// The number of unmatched occurrences of each right row. A left row can be decided in this pass if it is in this map or could
+    /// still be added to it.
     counts: HashMap<Vec<u8>, u64, RandomState>,
     budget: Budget,
-    /// The right rows that are not counted.
+    /// The partitions of right rows that did not fit in `counts`.
     right: Vec<Stored>,
-    /// The left rows that wait for them.
+    /// The partitions of left rows that must wait for a later pass.
     waiting: Option<Partitions>,
 }
 
@@ -173,7 +174,7 @@ impl Pass {
                 *left -= u64::from(is_matched);
                 return keep(intersect == is_matched);
             }
-            // Each distinct row once: a matched one is used up, and for EXCEPT never comes.
+            // Without ALL, INTERSECT returns a matched row only once, and EXCEPT never returns it.
             *left = 0;
             return keep(intersect && is_matched);
         }
@@ -184,7 +185,7 @@ impl Pass {
         if intersect || all {
             return keep(!intersect);
         }
-        // EXCEPT gives it once, and has to remember that.
+        // EXCEPT returns an unmatched row only once, so it must remember the row.
         if self.is_full() {
             return Verdict::Wait;
         }
@@ -193,7 +194,7 @@ impl Pass {
         Verdict::Keep
     }
 
-    /// There are no more left rows: what is to be worked on later.
+    /// Ends the pass and returns the pairs of partitions that remain to be processed.
     async fn finish(self) -> SqlResult<Vec<(Rows, Rows)>> {
         let Some(waiting) = self.waiting else { return Ok(Vec::new()) };
         drop(self.counts);

@@ -1,4 +1,4 @@
-//! Sorting. With a LIMIT above, only as many rows are kept as it can give.
+//! The sort node. Under a LIMIT, it retains only as many rows as the limit can return.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::few::{Entry, Few};
 use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
 
-/// A sort being run.
+/// The executor node for a sort.
 pub struct SortNode {
     input: Node,
     keys: Arc<Vec<SortKey>>,
@@ -28,13 +28,13 @@ enum InOrder {
     Many(Sorted<Row>),
 }
 
-/// Takes rows: few of them in one way, more in another.
+/// The active sorter: the one for small inputs, or the general external sorter.
 enum Taking {
     Few(Few),
     Many(Sorter<Row>),
 }
 
-/// After so many rows the input is told again which ones are of no use.
+/// The number of input rows between updates of the top-N bound that is pushed down to the scan.
 const TOLD_AFTER: usize = 256;
 
 impl SortNode {
@@ -42,7 +42,7 @@ impl SortNode {
         SortNode { input, keys, sorted: None, width: 0 }
     }
 
-    /// The next rows in order. `keep`: how many are wanted at all.
+    /// Returns the next batch of sorted rows. `keep` is the total number of rows that the consumer needs.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>, keep: Option<usize>) -> SqlResult<Option<RowBatch>> {
         let sorted = match &mut self.sorted {
             Some(sorted) => sorted,
@@ -111,17 +111,17 @@ impl SortNode {
     }
 }
 
-/// Why no more rows were taken.
+/// The reason why `push_some` stopped adding rows.
 enum Pushed {
-    /// There are no more.
+    /// All rows were added.
     All,
-    /// There is no room for the next.
+    /// The sorter is full.
     Full,
-    /// The turn is over.
+    /// The time slice has ended.
     Some,
 }
 
-/// Takes rows as long as that is possible.
+/// Adds rows to the sorter until they run out, the sorter is full or the time slice ends.
 fn push_some(
     taking: &mut Taking,
     rows: &mut impl Iterator<Item = Vec<Datum>>,

@@ -1,7 +1,8 @@
-//! Rows on the local disk: how operators that have to remember rows go on when these do not fit `work_mem`.
+//! Spills rows to local disk for operators whose state exceeds `work_mem`.
 //!
-//! A sort writes sorted runs. Whatever hashes writes rows that it has no room for into **partitions** by the hash of their key:
-//! equal keys share one, and each is worked on later as if it were all there is, with another hash if need be.
+//! A sort writes sorted runs. A hash operator writes the rows that do not fit into **partitions** by the hash of their key. Equal
+//! keys share a partition, so each is processed later as an independent input, and partitioned again with a different hash if
+//! necessary.
 
 use std::hash::BuildHasher;
 use std::sync::Arc;
@@ -17,42 +18,44 @@ use sextant_values::{Datum, SqlResult};
 use super::Cx;
 use super::node::{BATCH, Node};
 
-/// Partitions at a time: their blocks take half of what an operator may hold.
+/// The number of partitions per level. Their write buffers take half of an operator's memory budget.
 pub(super) const PARTITIONS: usize = 8;
-/// So often rows are partitioned anew; a key of which there is more than fits is not made less by that.
+/// The maximum depth of recursive partitioning. Repartitioning cannot split the rows of a single key that exceed memory.
 pub(super) const LEVELS: u32 = 8;
-/// PostgreSQL's defaults, for sessions that say nothing.
+/// PostgreSQL's defaults, used when the session has no setting.
 const WORK_MEM: usize = 4 << 20;
 const HASH_MEM_MULTIPLIER: f64 = 2.0;
-/// The limit when spilling is off: more than any machine has, and small enough to calculate with.
+/// The memory limit when spilling is disabled: larger than any machine's memory, but small enough that arithmetic on it does not
+/// overflow.
 const UNLIMITED: usize = usize::MAX >> 16;
 
 fn work_mem(ctx: &SessionContext) -> usize {
     ctx.session().memory("work_mem").map_or(WORK_MEM, |kb| kb << 10)
 }
 
-/// What an operator of this statement may hold.
+/// Returns a memory budget of `work_mem` for one operator of this statement.
 pub(super) fn budget(cx: &Cx<'_>) -> Budget {
     budget_of(cx.spill, cx.ctx)
 }
 
-/// What something may hold in this session.
+/// Returns a memory budget of the session's `work_mem`.
 pub(super) fn budget_of(spill: &Arc<Spill>, ctx: &SessionContext) -> Budget {
     switched(spill, ctx, work_mem(ctx), 0)
 }
 
-/// What one may hold that hashes: `hash_mem_multiplier` times as much.
+/// Returns the memory budget of a hash operator: `work_mem` times `hash_mem_multiplier`.
 pub(crate) fn hash_budget(cx: &Cx<'_>) -> Budget {
     hash_budget_at(cx, 0)
 }
 
-/// The budget of a pass over rows that have been partitioned `level` times.
+/// Returns the hash budget for a pass over rows that have been partitioned `level` times.
 pub(super) fn hash_budget_at(cx: &Cx<'_>, level: u32) -> Budget {
     let multiplier = cx.ctx.session().number("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER);
     switched(cx.spill, cx.ctx, (work_mem(cx.ctx) as f64 * multiplier) as usize, level)
 }
 
-/// A budget that follows `sextant.debug_spill`. Forced spilling leaves the middle levels alone, or each key would get a file of its own.
+/// Creates a budget that honors `sextant.debug_spill`. Forced spilling skips the intermediate levels, because otherwise each key
+/// would get its own file.
 fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) -> Budget {
     match ctx.paths().spill {
         Switch::Force if level == 0 || level == LEVELS => Budget::new(spill, limit).eager(),
@@ -61,10 +64,10 @@ fn switched(spill: &Arc<Spill>, ctx: &SessionContext, limit: usize, level: u32) 
     }
 }
 
-/// A row on its way through a sort.
+/// A row as the payload of the external sorter.
 pub(super) struct Row(pub(super) Vec<Datum>);
 
-/// Bytes that a row takes in memory, about.
+/// Returns the approximate memory size of a row, in bytes.
 pub(super) fn held(row: &[Datum]) -> usize {
     size_of::<Vec<Datum>>() + size_of_val(row) + row.iter().map(|datum| datum.string_bytes()).sum::<usize>()
 }
@@ -83,22 +86,22 @@ impl Payload for Row {
     }
 }
 
-/// A key's hash at a level, of which the lowest bits say the partition.
+/// Hashes a key with the seed for a partitioning level. The lowest bits select the partition.
 pub(super) fn hash_of(level: u32, key: &[u8]) -> u64 {
     FixedState::with_seed(level.into()).hash_one(key)
 }
 
-/// The partition of such a hash.
+/// Returns the partition for a hash from `hash_of`.
 pub(super) fn partition(hash: u64) -> usize {
     (hash % PARTITIONS as u64) as usize
 }
 
-/// A key's partition among those of a level.
+/// Returns a key's partition at the given level.
 pub(super) fn partition_of(level: u32, key: &[u8]) -> usize {
     partition(hash_of(level, key))
 }
 
-/// Rows by the hash of their keys.
+/// A writer that spills rows to partitions by the hash of their keys.
 pub(super) struct Partitions {
     file: SpillFile,
     level: u32,
@@ -106,30 +109,30 @@ pub(super) struct Partitions {
 }
 
 impl Partitions {
-    /// Empty ones; `level` says which hash, and how often the rows have been partitioned before.
+    /// Creates empty partitions. `level` is the number of times the rows have been partitioned before, and selects the hash.
     pub(super) fn new(budget: &Budget, level: u32) -> SqlResult<Partitions> {
         let file = budget.file()?;
         let writers = (0..PARTITIONS).map(|_| file.writer()).collect();
         Ok(Partitions { file, level, writers })
     }
 
-    /// Puts a row to those with its key's hash. Answers which partition has to be flushed, if one has.
+    /// Adds a row to the partition for its key. Returns the partition's number if it must now be flushed.
     pub(super) fn push(&mut self, key: &[u8], row: &[Datum]) -> Option<usize> {
         let n = partition_of(self.level, key);
         self.put(n, row).then_some(n)
     }
 
-    /// Puts a row to those of a partition. True when that has to be flushed.
+    /// Adds a row to partition `n`. Returns true if that partition must now be flushed.
     pub(super) fn put(&mut self, n: usize, row: &[Datum]) -> bool {
         self.writers[n].push(|out| put_row(row, out))
     }
 
-    /// Writes a partition's block.
+    /// Writes a partition's buffered block to disk.
     pub(super) async fn flush(&mut self, n: usize) -> SqlResult<()> {
         self.writers[n].flush().await
     }
 
-    /// All rows are there.
+    /// Flushes all partitions and returns them for reading.
     pub(super) async fn finish(self) -> SqlResult<Vec<Stored>> {
         let mut stored = Vec::with_capacity(PARTITIONS);
         for writer in self.writers {
@@ -140,7 +143,7 @@ impl Partitions {
     }
 }
 
-/// Rows being written as they come.
+/// A writer that spills rows to a temporary file in arrival order.
 pub(super) struct Spool {
     file: SpillFile,
     writer: RunWriter,
@@ -159,18 +162,18 @@ impl Spool {
         Ok(())
     }
 
-    /// All rows are there.
+    /// Flushes the remaining rows and returns the spilled rows for reading.
     pub(super) async fn finish(self) -> SqlResult<Stored> {
         Ok(Stored { run: self.writer.finish().await?, file: self.file, level: LEVELS })
     }
 }
 
-/// Rows that were written.
+/// A sequence of rows in a temporary file.
 #[derive(Clone)]
 pub(super) struct Stored {
     file: SpillFile,
     run: Run,
-    /// How often they have been partitioned.
+    /// The number of times that these rows have been partitioned.
     pub(super) level: u32,
 }
 
@@ -184,7 +187,7 @@ impl Stored {
     }
 }
 
-/// Writes some rows to a file.
+/// Writes a batch of rows to a temporary file.
 pub(super) async fn store(file: &SpillFile, rows: &RowBatch) -> SqlResult<Stored> {
     let mut writer = file.writer();
     for row in rows.rows() {
@@ -195,7 +198,7 @@ pub(super) async fn store(file: &SpillFile, rows: &RowBatch) -> SqlResult<Stored
     Ok(Stored { run: writer.finish().await?, file: file.clone(), level: LEVELS })
 }
 
-/// Rows being read again.
+/// A reader of spilled rows.
 pub struct StoredRows {
     reader: RunReader,
     width: usize,
@@ -203,12 +206,12 @@ pub struct StoredRows {
 }
 
 impl StoredRows {
-    /// The next one alone, however wide it is.
+    /// Returns the next row, which may have any number of columns.
     pub(super) async fn next_row(&mut self) -> SqlResult<Option<Vec<Datum>>> {
         self.reader.next().await?.map(take_row).transpose()
     }
 
-    /// The next rows, never an empty batch; `None` at the end.
+    /// Returns the next non-empty batch, or `None` at the end.
     pub(super) async fn next(&mut self) -> SqlResult<Option<RowBatch>> {
         let (mut out, mut bytes) = (RowBatch::new(self.width), 0);
         while out.len() < BATCH && bytes < self.batch {
@@ -220,7 +223,7 @@ impl StoredRows {
     }
 }
 
-/// Where the rows of a pass come from.
+/// The input of one pass of a spilling operator: a plan node or spilled rows.
 pub(super) enum Source {
     Node(Box<Node>),
     Stored(StoredRows),
@@ -228,7 +231,7 @@ pub(super) enum Source {
 }
 
 impl Source {
-    /// The next rows, never an empty batch; `None` at the end, and from then on.
+    /// Returns the next non-empty batch, or `None` at the end and on every later call.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         let batch = match self {
             Source::Node(node) => node.next_boxed(cx).await?,
@@ -236,7 +239,7 @@ impl Source {
             Source::Nothing => None,
         };
         if batch.is_none() {
-            // What the node still holds goes.
+            // Drop the exhausted input to free its memory.
             *self = Source::Nothing;
         }
         Ok(batch)

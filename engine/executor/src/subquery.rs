@@ -11,7 +11,7 @@ use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 use super::{Change, Cx, Node, Remembered, Unsettled, hash_budget};
 
-/// The class of SQLSTATEs for values that are wrong.
+/// The SQLSTATE class of data exceptions.
 const DATA_EXCEPTION: &str = "22";
 
 async fn answer(subquery: &PlannedSubquery, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Answer> {
@@ -31,15 +31,15 @@ async fn answer(subquery: &PlannedSubquery, cx: &mut Cx<'_>, watch: Option<&Watc
     Ok(Answer::List(Box::new(list.finish().await?)))
 }
 
-/// Whether the statement can go on although this has failed so: by its values or their number, and with nothing half done, as a query
-/// of WITH would be that others read, too.
+/// Whether a subquery's error can be postponed until its result is used. This requires a data exception or cardinality violation,
+/// and no half-finished work such as a CTE that has other readers.
 fn may_fail_unasked(subquery: &PlannedSubquery, error: &SqlError, cx: &Cx<'_>) -> bool {
     let is_of_values =
         error.sqlstate == sqlstate::CARDINALITY_VIOLATION || error.sqlstate.starts_with(DATA_EXCEPTION);
     is_of_values && !subquery.is_volatile && !cx.remembered.is_some_and(Remembered::has_common_rows)
 }
 
-/// What it comes to as one value.
+/// Runs a subquery and returns its result as a single value.
 pub(crate) async fn value(
     subquery: &PlannedSubquery,
     cx: &mut Cx<'_>,
@@ -81,24 +81,24 @@ async fn scalar(node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Datum> {
     Ok(value.unwrap_or_default())
 }
 
-/// What is run before a statement.
+/// The uncorrelated subqueries and data-modifying CTEs that run before a statement's main plan.
 pub struct Before {
-    /// Sub-queries that look at nothing around them. One may have others in it, which come before it.
+    /// The uncorrelated subqueries in execution order. A nested subquery precedes the one that contains it.
     pub subqueries: Vec<PlannedSubquery>,
     pub changes: Vec<EarlyChange>,
 }
 
-/// A change of rows in WITH.
+/// A data-modifying CTE.
 pub struct EarlyChange {
-    /// What reads the rows of its RETURNING.
+    /// The CTE through which the statement reads the RETURNING rows.
     reader: Arc<CommonQuery>,
     change: Change,
-    /// So many sub-queries come before it.
+    /// The number of subqueries that must run before this CTE.
     subqueries: usize,
 }
 
 impl EarlyChange {
-    /// Changes all of its rows. The statement does not see what it did, but for the rows of RETURNING.
+    /// Runs the CTE to completion. The rest of the statement sees only its RETURNING rows, not its changes.
     async fn run<'c>(&'c self, made: &mut Unsettled<'c>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let returned = made.make(&self.change, cx).await?;
         cx.put_rows(&self.reader, returned)
@@ -106,7 +106,8 @@ impl EarlyChange {
 }
 
 impl Before {
-    /// Plans what the binder has collected. Each change has its reader and the number of sub-queries that come before it.
+    /// Plans the subqueries and data-modifying CTEs that the binder collected. Each CTE comes with its reader and the number of
+    /// subqueries that precede it.
     pub fn new(
         subqueries: Vec<Subquery>,
         changes: Vec<(Arc<CommonQuery>, BoundChange, usize)>,
@@ -127,13 +128,15 @@ impl Before {
         self.subqueries.is_empty() && self.changes.is_empty()
     }
 
-    /// Runs all of it, before a statement that changes no rows itself; what the sub-queries came to.
+    /// Runs the subqueries and CTEs, including the CTEs' checks and triggers, and returns the subquery results. For use when the
+    /// main statement modifies no rows.
     pub async fn run(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<Vec<Answer>> {
         let (answers, made) = self.begin(cx, watch).await?;
         made.settle(cx).await.map(|()| answers)
     }
 
-    /// The same before one that does.
+    /// Runs the subqueries and CTEs. Returns the subquery results, and the CTEs' queued checks and triggers, which the caller must
+    /// run after the main statement.
     pub async fn begin(
         &self,
         cx: &mut Cx<'_>,

@@ -1,4 +1,4 @@
-//! FETCH FIRST ... WITH TIES: so many sorted rows, and those behind them that are equal to the last one.
+//! Executes FETCH FIRST ... WITH TIES, which returns a number of sorted rows plus any following rows that tie with the last one.
 
 use std::sync::Arc;
 
@@ -9,13 +9,13 @@ use sextant_values::{Datum, SqlResult, key, sqlstate};
 use super::Cx;
 use super::node::{Node, count};
 
-/// See the module.
+/// The executor node for FETCH FIRST ... WITH TIES.
 pub struct TiesNode {
     input: Node,
     ties: Arc<Ties>,
-    /// Rows to skip, rows to give; `None` before the start.
+    /// The remaining numbers of rows to skip and to return, or `None` before the first call.
     left: Option<(u64, u64)>,
-    /// The key of the last row that was given.
+    /// The encoded sort key of the last row returned.
     last: Vec<u8>,
     is_done: bool,
 }
@@ -54,7 +54,7 @@ impl TiesNode {
         Ok(None)
     }
 
-    /// Keeps the rows that are to be given.
+    /// Removes the rows of a batch that fall before the offset, or after the limit and its ties.
     fn sift(
         &mut self,
         batch: &mut RowBatch,

@@ -1,5 +1,5 @@
-//! Operators under EXPLAIN ANALYZE: each tells what it gave, how long that took, and what it held and wrote. Otherwise there are
-//! no such nodes.
+//! Instrumentation for EXPLAIN ANALYZE. Each operator is wrapped in a node that records its row count, time, memory use and
+//! spilled bytes. Other statements have no such nodes.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use sextant_values::SqlResult;
 use super::Cx;
 use super::node::Node;
 
-/// An operator being watched.
+/// An executor node wrapped with instrumentation for EXPLAIN ANALYZE.
 pub struct WatchedNode {
     node: Node,
     seen: Arc<Seen>,
@@ -21,12 +21,12 @@ impl WatchedNode {
         WatchedNode { node, seen }
     }
 
-    /// See [`Node::want_few`].
+    /// Forwards the hint of [`Node::want_few`] to the wrapped node.
     pub(super) fn want_few(&mut self, is_one: bool) {
         self.node.want_few(is_one);
     }
 
-    /// The next rows. `keep`: of a sort, how many are wanted at all.
+    /// Returns the next batch. For a sort, `keep` is the total number of rows that the consumer needs.
     pub(super) async fn next(&mut self, cx: &mut Cx<'_>, keep: Option<usize>) -> SqlResult<Option<RowBatch>> {
         let mut cx = Cx { spill: self.seen.spill(), ..cx.part() };
         let next = async {
@@ -39,7 +39,7 @@ impl WatchedNode {
     }
 }
 
-/// Tells of a batch.
+/// Awaits a batch, and records its row count and the elapsed time.
 pub(super) async fn measured(
     seen: &Seen,
     next: impl Future<Output = SqlResult<Option<RowBatch>>>,

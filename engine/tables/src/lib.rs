@@ -1,14 +1,14 @@
-//! Tables and indexes that many transactions change at once.
+//! Transactional storage of tables and indexes, with multi-version concurrency control.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`txn`] | transactions: snapshots, versions, locks, what is undone and what is reclaimed |
-//! | [`table`] | rows and index entries in B+trees, vacuum |
-//! | [`spill`] | temporary files for what a sort or a hash cannot hold in memory |
-//! | [`turn`] | how work that never waits shares its thread |
+//! | [`txn`] | transactions: snapshots, row versions, locks, undo and space reclamation |
+//! | [`table`] | rows and index entries in B+trees, and vacuum |
+//! | [`spill`] | temporary files for sorts and hashes that exceed their memory |
+//! | [`turn`] | cooperative yielding for CPU-bound work |
 //!
-//! What must hold: a row is bytes here and an index key is what a function makes of them. What a column is, what a
-//! statement says and which tables there are is the business of the layer above.
+//! Invariant: in this crate a row is opaque bytes, and an index key is whatever a caller-supplied function computes from them.
+//! Columns, statements and the catalog belong to the layers above.
 
 pub mod spill;
 pub mod table;

@@ -1,4 +1,4 @@
-//! For tests of this crate and of the layers above: where every page of a volume is.
+//! Test support for this crate and the layers above: accounts for every page of a volume.
 
 use std::collections::BTreeSet;
 use std::ops::{Bound, ControlFlow};
@@ -31,8 +31,8 @@ async fn entries(pool: &BufferPool, tree: Tree) -> Vec<(Vec<u8>, Vec<u8>)> {
     }
 }
 
-/// Panics unless every page is free, the transaction layer's own, or in one of `trees`, and only one of these. How many drops
-/// are listed. Nobody changes anything meanwhile.
+/// Panics unless every page has exactly one use: free, internal to the transaction layer, or part of one of `trees`. Returns the
+/// number of pending drops. There must be no concurrent writes.
 pub async fn account(pool: &BufferPool, trees: &[Tree]) -> usize {
     let mut roots = Vec::new();
     let slots = [Roots::COMMIT_TABLE, Roots::UNDO, Roots::PENDING_DROPS, Roots::SEQUENCES, Roots::PROPERTIES];

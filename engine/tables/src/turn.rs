@@ -1,58 +1,58 @@
-//! Turns: how work that never waits shares its thread.
+//! Cooperative yielding for CPU-bound work.
 //!
-//! A task has its thread until it waits for something. Work over resident pages waits for nothing, so it looks at the clock
-//! between its steps and, once it has had the thread for [`TURN`], gives way. Timeouts and cancellations take effect there.
+//! A task holds its thread until it awaits something. Work on cached pages never waits, so it checks the clock between steps and
+//! yields after a time slice of [`TURN`]. Timeouts and cancellations take effect at these yields.
 //!
-//! | to be called | between |
+//! | function | call it between |
 //! | --- | --- |
-//! | [`give_way`] | steps that may take long: a leaf, a batch of rows |
-//! | [`give_way_often`] | steps of a few microseconds: one row |
-//! | [`Pace::is_over`] | rows, in a loop that cannot wait: it stops, and its caller gives way |
+//! | [`give_way`] | steps that may be slow, such as a leaf or a batch of rows |
+//! | [`give_way_often`] | steps of a few microseconds, such as one row |
+//! | [`Pace::is_over`] | rows of a synchronous loop, which then returns so that its caller can yield |
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-/// How long a task has its thread while others may want it.
+/// The time slice for which a task may run before it yields.
 pub const TURN: Duration = Duration::from_millis(1);
 
-/// So many short steps share one look at the clock, which costs as much as some of them.
+/// The number of short steps per clock check, since reading the clock costs as much as some steps.
 const STEPS: u32 = 16;
 
 thread_local! {
-    /// When the turn began that this thread's task has; `None` until it is asked for.
+    /// The start of the current task's time slice, or `None` until the first check.
     static BEGAN: Cell<Option<Instant>> = const { Cell::new(None) };
-    /// Its task gave way since [`begin`].
+    /// Whether the current task has yielded since [`begin`].
     static USED: Cell<bool> = const { Cell::new(false) };
-    /// Its task waits for something new to do since then.
+    /// Whether the current task has become idle since [`begin`].
     static RESTS: Cell<bool> = const { Cell::new(false) };
     static STEPS_LEFT: Cell<u32> = const { Cell::new(STEPS) };
 }
 
-/// Begins a turn: for the scheduler, before it runs a task.
+/// Starts a new time slice. The scheduler calls this before it polls a task.
 pub fn begin() {
     BEGAN.set(None);
     USED.set(false);
     RESTS.set(false);
 }
 
-/// Whether the task that has just run used its turn up, for the scheduler.
+/// Whether the task that just ran used up its time slice. The scheduler calls this.
 #[must_use]
 pub fn was_used_up() -> bool {
     USED.get()
 }
 
-/// Says that the task is done with what it did and waits for more.
+/// Marks the current task as idle: it has finished its work and is waiting for more.
 pub fn rest() {
     RESTS.set(true);
 }
 
-/// Whether the task that has just run is done with what it did, for the scheduler.
+/// Whether the task that just ran became idle. The scheduler calls this.
 #[must_use]
 pub fn rests() -> bool {
     RESTS.get()
 }
 
-/// Whether the turn is over: time to give way.
+/// Whether the current time slice has ended, so that the task should yield.
 #[must_use]
 pub fn is_over() -> bool {
     let now = Instant::now();
@@ -65,7 +65,7 @@ pub fn is_over() -> bool {
     }
 }
 
-/// Lets other tasks run if the turn is over.
+/// Yields to other tasks if the time slice has ended.
 pub async fn give_way() {
     if is_over() {
         USED.set(true);
@@ -74,7 +74,7 @@ pub async fn give_way() {
     }
 }
 
-/// The same between steps that are so short that looking at the clock each time would be felt.
+/// Like [`give_way`], but checks the clock only occasionally. Use it between very short steps.
 pub async fn give_way_often() {
     match STEPS_LEFT.get() {
         0 => {
@@ -85,15 +85,16 @@ pub async fn give_way_often() {
     }
 }
 
-/// Looks at the clock between the steps of a synchronous loop: after the first, the second, the fourth ... and every 64th. So
-/// short steps hardly pay for it, and a loop of long ones stops in time.
+/// Checks the time slice in a synchronous loop, after steps 1, 2, 4 and so on, and after every 64th. Short steps pay little for
+/// the checks, and a loop of slow steps still stops in time.
 #[derive(Debug, Default)]
 pub struct Pace {
     steps: u32,
 }
 
 impl Pace {
-    /// To be asked before each step; never true before the first, so that each call of a loop gets somewhere.
+    /// Whether the loop should stop so that its caller can yield. Call this before each step. The first call returns false, so the
+    /// loop always makes progress.
     #[must_use]
     pub fn is_over(&mut self) -> bool {
         let done = self.steps;
@@ -118,7 +119,7 @@ mod tests {
     #[test]
     fn a_task_gives_way_by_time_and_not_by_steps() {
         begin();
-        // However many, as long as they are done in time.
+        // Any number of steps may run without a yield until the time slice ends.
         while !is_over() {
             assert!(!was_used_up());
         }

@@ -1,5 +1,5 @@
-//! Aggregations whose rows come from a scan, perhaps by way of joins, take them by columns as far as that goes
-//! ([`columns`](crate::vectorized)). What cannot be taken so comes by rows, into the same groups.
+//! Runs an aggregation over a scan, possibly through joins, on the [vectorized](crate::vectorized) path as far as possible. Rows
+//! that the vectorized path cannot handle go through the row executor, into the same groups.
 
 use sextant_query::aggregates::Part;
 use sextant_query::expr::EvalCx;
@@ -18,7 +18,8 @@ use crate::spill::hash_budget;
 use crate::vectorized::parallel::Outcome;
 use crate::vectorized::{Folded, Folding, Next, Program, parallel, tree};
 
-/// Leaves the input to the way by rows, with what a program held of it. Once all rows were taken nothing has to be joined again.
+/// Hands the input back to the row executor, together with the state that the vectorized program took from it. If all rows were
+/// consumed, the input becomes an exhausted node, so that no join runs again.
 fn end(program: Program, is_done: bool, input: &mut Node) {
     if is_done {
         *input = Node::One(true);
@@ -27,12 +28,12 @@ fn end(program: Program, is_done: bool, input: &mut Node) {
     }
 }
 
-/// With less memory a batch may have more groups than there is room for.
+/// The smallest memory budget for vectorized aggregation, in bytes. With less, the groups of a single batch may not fit.
 const MEMORY_MIN: usize = 1 << 20;
 
 impl Pass {
-    /// Takes rows of the input by columns, until there are no more or they have to be taken otherwise. The width of rows that came by
-    /// rows.
+    /// Aggregates the input on the vectorized path until it ends or the row executor must take over. Returns the width of the rows
+    /// that went through the row executor, if any did.
     pub(super) async fn fold(&mut self, input: &mut Node, cx: &mut Cx<'_>) -> SqlResult<Option<usize>> {
         let paths = cx.ctx.paths();
         let is_wanted = match paths.vectorized {
@@ -81,7 +82,8 @@ impl Pass {
             match scanner.with_rows(|batch, taken| folding.take(&program, batch, taken)) {
                 Some(Next::Taken) => {}
                 Some(Next::ByRows) => {
-                    // The folding may have the group of such a row, which would come out twice if the row went to a partition.
+                    // The vectorized state may already hold this row's group, which would be returned twice if the row spilled to
+                    // a partition.
                     self.may_partition = false;
                     while !input.is_between()
                         && let Some(batch) = input.next_boxed(cx).await?
@@ -114,7 +116,7 @@ impl Pass {
         Ok(())
     }
 
-    /// Takes over groups as long as the turn lasts: false when there are no more.
+    /// Merges vectorized groups into this pass until the time slice ends. Returns false when no groups are left.
     fn join_some(&mut self, groups: &mut impl Iterator<Item = Folded>, cx: &Cx<'_>) -> SqlResult<bool> {
         let (eval, mut pace) = (cx.eval(), Pace::default());
         while !pace.is_over() {
@@ -134,7 +136,8 @@ impl Pass {
         Ok(())
     }
 
-    /// The group with these keys, which is made where there is none: they were in memory already.
+    /// Returns the index of the group with these keys. A missing group is created regardless of the budget, because its keys were
+    /// already in memory.
     fn group_with(&mut self, keys: Vec<Datum>) -> usize {
         if keys.is_empty() {
             return 0;

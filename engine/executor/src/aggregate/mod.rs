@@ -1,6 +1,6 @@
-//! Aggregation: groups by hash, in the order in which their first rows came. When there is no room for another group, rows of
-//! groups that are not there yet go to partitions, which are aggregated one after the other behind what is there. Rows of calls
-//! that want them in order are sorted, those of all groups together; so is what DISTINCT has no room to remember.
+//! Hash aggregation. Groups are returned in the order of their first rows. When memory has no room for another group, rows of new
+//! groups spill to partitions, which are aggregated one at a time after the in-memory groups. The arguments of order-sensitive
+//! aggregate calls go through one sort shared by all groups, as do DISTINCT arguments that do not fit in memory.
 
 mod folded;
 mod slot;
@@ -28,12 +28,12 @@ use super::Cx;
 use super::node::{BATCH, Node};
 use super::spill::{LEVELS, Partitions, Row, Stored, StoredRows, hash_budget_at, held};
 
-/// An aggregation being run.
+/// The executor node for hash aggregation.
 pub struct AggregateNode {
     input: Option<Node>,
     plan: Arc<Aggregation>,
     groups: std::vec::IntoIter<Group>,
-    /// Rows whose groups come later, and their width.
+    /// Spilled partitions that are still to be aggregated. `width` is the number of columns in their rows.
     stored: Vec<Stored>,
     width: usize,
 }
@@ -55,7 +55,6 @@ impl AggregateNode {
         AggregateNode { input: Some(input), plan, groups, stored: Vec::new(), width: 0 }
     }
 
-    /// What it computes.
     pub(super) fn plan(&self) -> &Aggregation {
         &self.plan
     }
@@ -109,7 +108,7 @@ impl AggregateNode {
     }
 }
 
-/// Lets the aggregates that users made say what the groups that come next have come to.
+/// Runs the final functions of user-defined aggregates for the next batch of groups.
 async fn finish_made(groups: &mut [Group], calls: &[AggregateCall], cx: &mut Cx<'_>) -> SqlResult<()> {
     for (n, call) in calls.iter().enumerate() {
         let Some(made) = &call.made else { continue };
@@ -125,35 +124,36 @@ async fn finish_made(groups: &mut [Group], calls: &[AggregateCall], cx: &mut Cx<
     Ok(())
 }
 
-/// What has to be done before the next row.
+/// An asynchronous step that must run before the next row is aggregated.
 enum Need {
     Flush(usize),
     Room,
-    /// The turn is over.
+    /// The time slice has ended, so the task must yield.
     Turn,
 }
 
-/// Rows going to groups as long as there is room for these.
+/// One pass of hash aggregation, which adds rows to in-memory groups and spills the rows of groups that do not fit.
 struct Pass {
     plan: Arc<Aggregation>,
     budget: Budget,
     level: u32,
     groups: Vec<Group>,
     by_key: HashMap<Vec<u8>, usize, RandomState>,
-    /// The keys of the row at hand, and their bytes.
+    /// The grouping keys of the current row. `key` is their encoding.
     keys: Vec<Datum>,
     key: Vec<u8>,
     partitions: Option<Partitions>,
-    /// Rows whose group does not fit may go to partitions.
+    /// Whether rows whose group does not fit in memory may spill to partitions.
     may_partition: bool,
-    /// Arguments to be sorted: by group, call and what sorts them.
+    /// Sorts aggregate arguments by group, call and sort key.
     sorter: Sorter<Row>,
-    /// Arguments of aggregates that users made, with group and call: their functions are called once a batch is through.
+    /// Pending arguments of user-defined aggregates, with their group and call indexes. The transition functions run at the end of
+    /// each batch.
     waiting: Vec<(usize, usize, Vec<Datum>)>,
 }
 
 impl Pass {
-    /// The first pass has the groups that are there even without rows.
+    /// Creates a pass. The first pass starts with the groups that exist even when the input is empty.
     fn new(plan: Arc<Aggregation>, budget: Budget, is_first: bool) -> Pass {
         let (mut groups, mut by_key) = (Vec::new(), HashMap::default());
         for keys in plan.always.iter().filter(|_| is_first) {
@@ -197,7 +197,7 @@ impl Pass {
         }
     }
 
-    /// Gives aggregates that users made their arguments.
+    /// Runs the transition functions of user-defined aggregates on their pending arguments.
     async fn take_waiting(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
         let plan = self.plan.clone();
         for (group, n, args) in self.waiting.drain(..) {
@@ -209,7 +209,7 @@ impl Pass {
         Ok(())
     }
 
-    /// Takes rows until there are no more, or something is needed.
+    /// Aggregates rows from index `at` until the batch ends or an asynchronous step is needed.
     fn take_some(&mut self, batch: &RowBatch, at: &mut usize, cx: &Cx<'_>) -> SqlResult<Option<Need>> {
         let (eval, mut pace) = (cx.eval(), Pace::default());
         while *at < batch.len() {
@@ -235,7 +235,7 @@ impl Pass {
         Ok(None)
     }
 
-    /// The row's group; `None` when that is not there and there is no room for it.
+    /// Returns the index of the row's group, or `None` if the group is new and does not fit in memory.
     fn group_of(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Option<usize>> {
         let Pass { plan, keys, key, .. } = self;
         if plan.keys.is_empty() {
@@ -267,7 +267,7 @@ impl Pass {
         self.groups.len() - 1
     }
 
-    /// Adds a row to its group. True when the arguments that are to be sorted need room.
+    /// Adds a row to its group. Returns true if the argument sorter is full and must spill.
     fn add(&mut self, group: usize, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<bool> {
         let plan = &*self.plan;
         let (budget, sorter, waiting) = (&mut self.budget, &mut self.sorter, &mut self.waiting);
@@ -300,7 +300,7 @@ impl Pass {
         Ok(is_full)
     }
 
-    /// Tells aggregates over sorted rows what comes.
+    /// Passes each ordered-set aggregate its direct arguments and the number of sorted rows that will follow.
     fn announce(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
         if !self.plan.calls.iter().any(AggregateCall::is_over_sorted) {
             return Ok(());
@@ -318,7 +318,7 @@ impl Pass {
         Ok(())
     }
 
-    /// The groups that had room, and the rows of the others.
+    /// Feeds the sorted arguments to their aggregates, then returns the in-memory groups and the spilled partitions.
     async fn finish(mut self, cx: &mut Cx<'_>) -> SqlResult<(Vec<Group>, Vec<Stored>)> {
         self.announce(cx)?;
         if !self.sorter.is_empty() {
@@ -353,7 +353,7 @@ impl Pass {
     }
 }
 
-/// The first bytes by which arguments are sorted: those of a call of a group come together.
+/// Returns the sort key prefix that keeps the arguments of one aggregate call in one group together.
 fn place(group: usize, call: usize) -> Vec<u8> {
     let mut key = (group as u64).to_be_bytes().to_vec();
     key.extend_from_slice(&(call as u32).to_be_bytes());

@@ -1,4 +1,4 @@
-//! What an aggregation keeps for one call of a group, and how a call's arguments come to it.
+//! The state of one aggregate call in one group, and the evaluation of the call's arguments.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -10,24 +10,24 @@ use sextant_values::functions::Call;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, key};
 
-/// Bytes of an entry of a hash table beside what it holds.
+/// The memory overhead of a hash table entry, in bytes.
 pub(super) const OVERHEAD: usize = 48;
 
-/// What [`Slot::admit`] says.
+/// The result of the DISTINCT check in [`Slot::admit`].
 pub(super) enum Admitted {
-    /// It counts; bytes taken to remember that.
+    /// The arguments must be aggregated. Holds the number of bytes used to remember them.
     Counts(usize),
     Seen,
-    /// There is no room to remember it: whether it comes more than once is found out later.
+    /// There is no memory to remember the arguments, so duplicates are removed later by sorting.
     Later,
 }
 
-/// One call's part of a group.
+/// The state of one aggregate call in one group.
 pub(super) struct Slot {
     pub(super) state: Box<dyn State>,
-    /// Rows that wait to be sorted.
+    /// The number of this call's rows that are waiting in the sorter.
     pub(super) sorted: u64,
-    /// Arguments seen, for DISTINCT where the order does not matter.
+    /// The encoded arguments seen so far, for a DISTINCT aggregate whose input order does not matter.
     seen: Option<HashSet<Vec<u8>>>,
 }
 
@@ -37,7 +37,7 @@ impl Slot {
         Slot { state: (call.aggregate.run.start)(), sorted: 0, seen }
     }
 
-    /// Whether arguments count: not when DISTINCT and seen before.
+    /// Decides whether to aggregate these arguments. A DISTINCT aggregate skips arguments that it has already seen.
     pub(super) fn admit(&mut self, call: &AggregateCall, args: &[Datum], has_room: bool) -> Admitted {
         let Some(seen) = &mut self.seen else { return Admitted::Counts(0) };
         let mut bytes = Vec::new();
@@ -54,12 +54,12 @@ impl Slot {
     }
 }
 
-/// Whether a call's rows are sorted before it takes them.
+/// Whether the input rows of an aggregate call must be sorted first.
 pub(super) fn is_sorted(call: &AggregateCall) -> bool {
     !call.order.is_empty() || (call.distinct && call.aggregate.run.takes != Takes::AnyOrder)
 }
 
-/// Appends the bytes by which a call's rows are sorted: equal ones of DISTINCT are the same arguments.
+/// Appends the sort key for an input row of an aggregate call. With DISTINCT, equal keys imply equal arguments.
 pub(super) fn put_sort_key(
     call: &AggregateCall,
     args: &[Datum],
@@ -82,14 +82,15 @@ fn put_args(call: &AggregateCall, args: &[Datum], out: &mut Vec<u8>) {
     }
 }
 
-/// What a call's state may look at.
+/// Builds the context that is passed to the state of an aggregate call.
 pub(crate) fn state_cx<'a>(call: &'a AggregateCall, eval: &'a EvalCx<'_>) -> StateCx<'a> {
     let formatting = eval.formatting();
     let call_cx = Call { formatting, types: &call.types, result: call.result, declared: None };
     StateCx { call: call_cx, order: &call.order }
 }
 
-/// Calls `f` with the arguments of a row, if it counts: not where FILTER says no, nor for NULL if the aggregate is strict.
+/// Evaluates the aggregate's arguments for a row and calls `f` with them. Returns `None` if FILTER rejects the row, or if the
+/// aggregate is strict and an argument is NULL.
 pub(crate) fn with_args<T>(
     call: &AggregateCall,
     row: &[Datum],

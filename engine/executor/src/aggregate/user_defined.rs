@@ -14,8 +14,8 @@ async fn call(step: &Step, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Datum> {
     cx.compute(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
 }
 
-/// What `array_append` makes of a state, which it changes where it is: it would copy all values before for each one. The state again
-/// where the function is another one.
+/// Applies an `array_append` transition function in place, which avoids copying the whole array for each row. Returns the
+/// unchanged state as `Err` if this shortcut does not apply.
 fn appended(step: &Step, mut state: Datum, args: &[Datum]) -> Result<Datum, Datum> {
     let (Expr::Call(call), [value]) = (&step.expr, args) else { return Err(state) };
     let is_plain = call.function.name == "array_append" && call.args == [Expr::Column(0), Expr::Column(1)];
@@ -31,16 +31,16 @@ fn appended(step: &Step, mut state: Datum, args: &[Datum]) -> Result<Datum, Datu
 
 /// Advances the state of a user-defined aggregate, whose functions may be routines.
 pub(crate) trait RunAggregate {
-    /// Takes the arguments of a row. Bytes that the state grew by.
+    /// Runs the transition function on a row's arguments. Returns the number of bytes by which the state grew.
     async fn take(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<usize>;
 
-    /// Takes the earliest row out again; false when that cannot be done.
+    /// Removes the earliest row from the state with the inverse transition function. Returns false if that is not possible.
     async fn give_back(&mut self, steps: &MadeSteps, args: &[Datum], cx: &mut Cx<'_>) -> SqlResult<bool>;
 
-    /// What the rows so far come to, of an aggregate with so many arguments, of which the first are these.
+    /// Computes the aggregate's result for the rows so far. `args` holds the direct arguments and the total number of arguments.
     async fn outcome(&self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<Datum>;
 
-    /// There are no more rows.
+    /// Computes and stores the final result after the last row.
     async fn finish(&mut self, steps: &MadeSteps, args: (&[Datum], usize), cx: &mut Cx<'_>) -> SqlResult<()>;
 }
 
@@ -107,7 +107,8 @@ impl RunAggregate for Folded {
             None => Ok(state),
             Some(finish) if finish.strict && state.is_null() => Ok(Datum::Null),
             Some(finish) => {
-                // FINALFUNC_EXTRA: it sees the types of the arguments.
+                // With FINALFUNC_EXTRA, the final function receives NULLs in place of the aggregated arguments, so that it sees
+                // their types.
                 let mut row = vec![Datum::Null; args + 1];
                 row[0] = state;
                 row[1..=direct.len()].clone_from_slice(direct);

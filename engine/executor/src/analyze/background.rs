@@ -1,4 +1,4 @@
-//! Tables that have changed much since they were looked at are analyzed again, by PostgreSQL's rule for its autovacuum.
+//! Automatic ANALYZE of tables that have changed substantially, using the same threshold as PostgreSQL's autovacuum.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -9,15 +9,16 @@ use sextant_values::SqlResult;
 
 use super::{is_analyzed, keep, learn};
 
-/// Between two looks at all tables.
+/// The interval between checks for tables that need ANALYZE.
 const INTERVAL: Duration = Duration::from_secs(10);
-/// Tables whose statistics are kept by one transaction: each makes every plan anew, and replicas read the catalog again.
+/// The maximum number of tables whose statistics are stored in one transaction. Each such transaction invalidates all plans and
+/// makes replicas reload the catalog.
 const AT_ONCE: usize = 32;
 /// `autovacuum_analyze_threshold` and `autovacuum_analyze_scale_factor`.
 const CHANGES_MIN: f64 = 50.0;
 const CHANGES_SHARE: f64 = 0.1;
 
-/// Starts it; it ends with the database.
+/// Starts the automatic ANALYZE task, which runs until the database is closed.
 pub fn watch(db: &Arc<OpenDatabase>) {
     tokio::spawn(passes(Arc::downgrade(db)));
 }
@@ -28,12 +29,12 @@ async fn passes(db: Weak<OpenDatabase>) {
         let Some(db) = db.upgrade().filter(|db| !db.is_gone()) else { return };
         match pass(&db).await {
             Ok(()) => {}
-            Err(error) => tracing::warn!(%error, "statistics could not be kept; they are taken again"),
+            Err(error) => tracing::warn!(%error, "automatic ANALYZE could not store statistics; will retry"),
         }
     }
 }
 
-/// Analyzes what is due.
+/// Analyzes every table that has changed enough since it was last analyzed.
 pub async fn pass(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let view = db.catalog.view(None);
     let tables = view.relations().filter_map(|relation| match relation {
@@ -46,9 +47,9 @@ pub async fn pass(db: &Arc<OpenDatabase>) -> SqlResult<()> {
         for oid in some {
             match learn(db, *oid, None).await {
                 Ok(found) => learned.extend(found),
-                // The others may have better luck.
+                // A failure on one table does not stop the analysis of the others.
                 Err(error) => {
-                    tracing::warn!(%error, table = oid, "a table could not be analyzed; it is tried again")
+                    tracing::warn!(%error, table = oid, "automatic ANALYZE of a table failed; will retry")
                 }
             }
         }
@@ -67,7 +68,7 @@ fn is_due(table: &TableInfo) -> bool {
     }
     let (rows, inserted) = match table.analyzed() {
         None => (0.0, ids),
-        // It was emptied since.
+        // The table was truncated after it was last analyzed.
         Some(then) if ids < then.ids => (0.0, ids),
         Some(then) => (then.rows, ids - then.ids),
     };

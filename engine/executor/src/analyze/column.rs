@@ -1,27 +1,27 @@
-//! From a sample of a column's values to what plans want to know of them. The rules are those of PostgreSQL's `std_typanalyze`.
+//! Computes planner statistics from a sample of a column's values, following PostgreSQL's `std_typanalyze`.
 
 use sextant_catalog::ColumnStatistics;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, key};
 
-/// Most common values, and parts of the histogram, at most.
+/// The maximum number of most common values, and of histogram buckets.
 const TARGET: usize = 64;
-/// Longer values are counted, and not kept.
+/// Values longer than this many bytes are counted but not stored in the statistics.
 const LONG: usize = 128;
 
-/// Values up to this length are compared.
+/// Only values of up to this many bytes are compared with each other.
 const COMPARED: usize = 1024;
 
-/// Values of a table's column, in the order of its rows.
+/// The sampled values of one column, in table order.
 pub(super) struct Sample<'a> {
     pub(super) column: usize,
     pub(super) ty: SqlType,
     pub(super) values: &'a [Datum],
-    /// Rows of the table.
+    /// The estimated number of rows in the table.
     pub(super) rows: f64,
 }
 
-/// Equal values of a sample.
+/// A distinct value and the number of times it occurs in the sample.
 struct Group<'a> {
     value: &'a Datum,
     count: usize,
@@ -47,11 +47,11 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         common: Vec::new(),
         histogram: Vec::new(),
     };
-    // Labels, rows and arrays of what users made are not kept as text.
+    // Statistics are stored as text, so they hold no values of enums, composite types or arrays.
     if there.is_empty() || !ty.is_comparable() || SqlType::from_oid(ty.oid).is_none() || ty.is_array() {
         return found;
     }
-    // Long values are taken to be all different, without looking at them.
+    // Long values are assumed to be distinct and are not compared.
     let (there, long): (Vec<&Datum>, Vec<&Datum>) =
         there.into_iter().partition(|value| width(value) <= COMPARED && !matches!(value, Datum::Large(_)));
     let mut sorted: Vec<(Vec<u8>, usize)> = Vec::with_capacity(there.len());
@@ -71,7 +71,7 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
     }
     let long = long.len() as f64 / all * rows;
     found.distinct = distinct(&groups, there.len(), rows * (1.0 - found.nulls) - long) + long;
-    // What grows with the table is kept as a share of it.
+    // A distinct count that is likely to grow with the table is stored as a negative fraction of the row count.
     if found.distinct > 0.1 * rows {
         found.distinct = -(found.distinct / rows.max(1.0)).min(1.0);
     }
@@ -84,7 +84,7 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
     found
 }
 
-/// Of how many values the column has, by those of a sample (Haas and Stokes, 1998).
+/// Estimates the number of distinct values in the column from a sample (Haas and Stokes, 1998).
 fn distinct(groups: &[Group<'_>], sampled: usize, rows: f64) -> f64 {
     let (d, n) = (groups.len() as f64, sampled as f64);
     let once = groups.iter().filter(|group| group.count == 1).count() as f64;
@@ -97,10 +97,10 @@ fn distinct(groups: &[Group<'_>], sampled: usize, rows: f64) -> f64 {
     (n * d / (n - once + once * n / rows)).clamp(d, rows.max(d))
 }
 
-/// Which values are so common that it pays to know their shares.
+/// Marks the values that are frequent enough for the list of most common values.
 fn common(groups: &[Group<'_>], sampled: usize, distinct: f64) -> Vec<bool> {
     let is_short = |group: &Group<'_>| group.value.string_bytes() <= LONG;
-    // All that there are.
+    // The sample contains every distinct value of the column, and they all fit in the list.
     if distinct > 0.0 && groups.len() <= TARGET && distinct <= groups.len() as f64 {
         return groups.iter().map(is_short).collect();
     }
@@ -115,7 +115,7 @@ fn common(groups: &[Group<'_>], sampled: usize, distinct: f64) -> Vec<bool> {
     marks
 }
 
-/// The ends of parts with equally many values.
+/// Returns the bucket bounds of an equal-frequency histogram.
 fn histogram(groups: &[(usize, &Group<'_>)]) -> Vec<Datum> {
     let groups: Vec<&Group<'_>> =
         groups.iter().map(|(_, group)| *group).filter(|group| group.value.string_bytes() <= LONG).collect();
@@ -138,7 +138,7 @@ fn histogram(groups: &[(usize, &Group<'_>)]) -> Vec<Datum> {
     found
 }
 
-/// Of the places that values have among the rows, and in their order.
+/// Returns the correlation between the physical order of the values and their sort order.
 fn correlation(sorted: &[(Vec<u8>, usize)]) -> f64 {
     let n = sorted.len() as f64;
     if n < 2.0 {
@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn values_of_a_sample_stand_for_those_that_it_missed() {
-        // Each of 10,000 values 100 times; of a million rows 3,000 are looked at.
+        // The table has a million rows, with 10,000 values that occur 100 times each. The sample has 3,000 rows.
         let mut random = 1u64;
         let values: Vec<Datum> = (0..3000)
             .map(|_| {

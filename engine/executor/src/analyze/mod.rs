@@ -1,11 +1,11 @@
-//! ANALYZE: what is known of a table's rows is learned from a sample of them, and kept in the catalog. Every plan that was made before
-//! is made anew then, by what is known now.
+//! ANALYZE: computes table statistics from a sample of rows and stores them in the catalog. Storing statistics invalidates all
+//! cached plans.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `sample` | rows drawn at random |
-//! | `column` | what a sample says of a column |
-//! | `background` | tables that have changed much, without being asked |
+//! | `sample` | random sampling of rows |
+//! | `column` | column statistics from a sample |
+//! | `background` | automatic ANALYZE of tables that have changed substantially |
 
 mod background;
 mod column;
@@ -24,23 +24,23 @@ pub use self::background::pass;
 pub use self::background::watch;
 use self::column::{Sample, summarize};
 
-/// What was learned of a table, to be kept.
+/// Statistics that were computed for a table and are not yet stored in the catalog.
 pub struct Learned {
     table: u32,
-    /// Where its rows were.
+    /// The B+tree that held the table's rows when they were sampled.
     tree: Tree,
-    /// Updates and deletes until then.
+    /// The table's count of updates and deletes when it was sampled.
     changes: u64,
     statistics: TableStatistics,
 }
 
-/// Whether a table has rows of its own that statistics are kept of.
+/// Whether ANALYZE applies to a table. System tables and partitioned tables have no statistics.
 pub fn is_analyzed(table: &TableInfo) -> bool {
     !table.is_system() && table.partitioning.is_none()
 }
 
-/// Learns about a table. `None` if it is gone, or if others keep its definition locked longer than `patience`; without that, nobody
-/// has asked for it.
+/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within `patience`. Automatic ANALYZE
+/// passes no `patience` and does not wait for the lock.
 pub async fn learn(
     db: &Arc<OpenDatabase>,
     oid: u32,
@@ -61,7 +61,7 @@ pub async fn learn(
     seen.learned(patience.is_none()).await.map(Some)
 }
 
-/// What a snapshot shows of a table.
+/// A sample of a table under one snapshot, with the table's counters at that time.
 struct Seen {
     table: Arc<TableInfo>,
     changes: u64,
@@ -72,7 +72,7 @@ struct Seen {
 impl Seen {
     async fn of(table: Arc<TableInfo>, snapshot: Snapshot) -> SqlResult<Seen> {
         let changes = table.activity.changes();
-        // Then it is known.
+        // This call loads the row id bound that `rows_known` returns.
         table.store.rows_at_most().await?;
         let ids = table.store.rows_known();
         let drawn = sample::draw(&table, snapshot).await?;
@@ -82,7 +82,7 @@ impl Seen {
     async fn learned(self, by_itself: bool) -> SqlResult<Learned> {
         let Seen { table, changes, ids, drawn } = self;
         let (oid, tree) = (table.oid, table.store.tree);
-        // Sorting the values of a column takes longer than a session may keep a thread.
+        // Sorting a column's values takes too long to run on a session's thread.
         let summary = tokio::task::spawn_blocking(move || summary(&table, drawn));
         let (rows, columns) = summary.await.map_err(|_| SqlError::internal("ANALYZE was interrupted"))?;
         let statistics = TableStatistics { rows, ids, at: now_micros(), by_itself, columns };
@@ -90,7 +90,8 @@ impl Seen {
     }
 }
 
-/// Learns about a table that a transaction may have made or filled, and keeps it with what else that has done.
+/// Analyzes a table inside the caller's transaction, which may have created or filled it. The statistics commit with that
+/// transaction.
 pub async fn learn_within(db: &OpenDatabase, txn: &mut Transaction, oid: u32) -> SqlResult<()> {
     txn.lock_table(oid, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
     txn.begin_statement();
@@ -114,8 +115,8 @@ fn summary(table: &TableInfo, drawn: sample::Drawn) -> (f64, Vec<sextant_catalog
     (all, columns)
 }
 
-/// Keeps what was learned, in one transaction. What was learned of a table that has other rows by now, or that somebody is changing, is
-/// forgotten.
+/// Stores computed statistics in one transaction. Skips tables that were rewritten since they were sampled, and tables on which
+/// another transaction holds a conflicting lock.
 pub async fn keep(db: &OpenDatabase, learned: &[Learned]) -> SqlResult<()> {
     if learned.is_empty() {
         return Ok(());

@@ -1,5 +1,5 @@
-//! Rows of a table drawn at random. A table of which all leaves would be visited anyway is read whole; of a larger one, rows are looked
-//! up by their ids, in order, so that the work does not grow with the table.
+//! Random sampling of a table's rows. A table is read in full if sampling would visit all of its leaves anyway. In a larger table,
+//! rows are looked up by id in ascending order, so that the cost does not grow with the table.
 
 use sextant_catalog::TableInfo;
 use sextant_query::session::random::Chance;
@@ -8,22 +8,22 @@ use sextant_tables::turn;
 use sextant_tables::txn::Snapshot;
 use sextant_values::{Datum, SqlResult};
 
-/// Rows of a sample: 300 for each part of a histogram of 100 parts, as PostgreSQL takes.
+/// The sample size in rows. As in PostgreSQL, it is 300 rows for each of 100 histogram buckets.
 const ROWS: usize = 30_000;
-/// Bytes of them.
+/// The maximum size of a sample, in bytes.
 const BYTES: usize = 32 << 20;
-/// With fewer row ids a table is read whole: it has fewer leaves than a sample has rows.
+/// A table with fewer row ids than this is read in full, because it has fewer leaves than a sample has rows.
 const WHOLE: u64 = 1_000_000;
 
-/// What was drawn.
+/// A random sample of a table's rows.
 pub(super) struct Drawn {
-    /// In the order of their ids.
+    /// The sampled rows, in row id order.
     pub(super) rows: Vec<Vec<Datum>>,
-    /// About how many rows the table has.
+    /// The estimated number of rows in the table.
     pub(super) all: f64,
 }
 
-/// Draws rows as a snapshot shows them; values that lie outside of their rows stay there.
+/// Samples the rows visible to a snapshot. Out-of-line values are not fetched.
 pub(super) async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<Drawn> {
     let ids = table.store.rows_at_most().await?;
     let (kept, all) = match ids < WHOLE {
@@ -38,7 +38,7 @@ pub(super) async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<Dra
     Ok(Drawn { rows, all })
 }
 
-/// Each row with the same chance, however many there are (Vitter's algorithm R); with fewer places once they take too much memory.
+/// Scans the whole table with reservoir sampling (Vitter's algorithm R). The reservoir shrinks if its rows take too much memory.
 async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowId, Vec<u8>)>, f64)> {
     let (mut scan, mut batch, mut chance) = (TableScan::new(snapshot), RowBatch::new(), Chance::default());
     let mut kept: Vec<(RowId, Vec<u8>)> = Vec::new();
@@ -67,7 +67,8 @@ async fn read_all(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowI
     Ok((kept, seen as f64))
 }
 
-/// One id of each of equally long stretches. Where rows were deleted, nothing is found: that says how many there are.
+/// Looks up one random row id in each of a series of equal id ranges. Deleted rows are not found, so the hit rate estimates the
+/// row count.
 async fn look_up(table: &TableInfo, snapshot: Snapshot, ids: u64) -> SqlResult<(Vec<(RowId, Vec<u8>)>, f64)> {
     let mut chance = Chance::default();
     let (mut kept, mut bytes): (Vec<(RowId, Vec<u8>)>, _) = (Vec::new(), Vec::new());
@@ -86,7 +87,7 @@ async fn look_up(table: &TableInfo, snapshot: Snapshot, ids: u64) -> SqlResult<(
             kept.push((id, bytes.clone()));
         }
         if held > BYTES {
-            // Half as many, of the stretches behind as well.
+            // Drop every second sampled row, and halve the sampling rate for the remaining ranges.
             let mut is_next = false;
             kept.retain(|_| {
                 is_next = !is_next;

@@ -1,5 +1,5 @@
-//! Right rows passing by blocks of left rows: for right rows that do not fit in memory and cannot be divided. Each block of left
-//! rows is as large as memory allows, and costs one reading of all right rows.
+//! Block nested loop join, for right rows that neither fit in memory nor can be partitioned. Each block holds as many left rows as
+//! fit in memory, and costs one scan of all right rows.
 
 use std::sync::Arc;
 
@@ -17,42 +17,42 @@ use crate::Cx;
 use crate::node::BATCH;
 use crate::spill::{Source, Stored, StoredRows};
 
-/// See the module.
+/// The state of a block nested loop join.
 pub(super) struct Blocks {
     join: Arc<Join>,
     left: Source,
-    /// Left rows for which the last block had no room, the first last.
+    /// Left rows that did not fit in the previous block, in reverse order.
     rest: Vec<Vec<Datum>>,
     right: Stored,
-    /// The block, and which of its rows have matched.
+    /// The current block of left rows. `matched` marks those that have found a match.
     table: Table,
     matched: Vec<bool>,
-    /// Of a full join: which right rows were found, by their number.
+    /// For a full join, marks the right rows that have found a match, by position.
     found: Vec<bool>,
     phase: Phase,
 }
 
 enum Phase {
-    /// A block is read.
+    /// Loading the next block of left rows.
     Load,
-    /// Right rows pass by it.
+    /// Scanning the right rows against the block.
     Pass(Box<Passing>),
-    /// Its rows from here on that come out alone do so.
+    /// Emitting the block's rows that are output without a right row, starting at this index.
     Alone(usize),
-    /// There are no more left rows: right rows that none of them found come out.
+    /// Emitting the unmatched right rows of a full join, after the last block.
     Rest(Box<StoredRows>, usize),
     Done,
 }
 
 struct Passing {
     rows: StoredRows,
-    /// The right rows at hand, and which of them is looking.
+    /// The current batch of right rows. `row` is the index of the one that is probing the block.
     batch: RowBatch,
     row: usize,
-    /// The number of the first one among all right rows.
+    /// The position of the batch's first row among all right rows.
     first: usize,
     scratch: RowBatch,
-    /// Its next candidate in the block; `None` when it did not begin.
+    /// The current right row's next candidate in the block, or `None` if that row has not started probing.
     candidate: Option<Option<usize>>,
     key: Vec<u8>,
 }
@@ -136,7 +136,7 @@ impl Blocks {
         }
     }
 
-    /// Reads the next block.
+    /// Loads the next block of left rows.
     async fn load(&mut self, cx: &mut Cx<'_>) -> SqlResult<()> {
         self.matched.clear();
         self.table = Table::new(self.table.budget.another());
@@ -151,12 +151,12 @@ impl Blocks {
         }
     }
 
-    /// A block has one row at least, however little may be held.
+    /// Whether the block is full. A block holds at least one row, however small the memory budget is.
     fn is_full(&self) -> bool {
         self.table.len() > 0 && self.table.budget.is_full()
     }
 
-    /// Takes rows as long as there is room.
+    /// Moves pending left rows into the block until it is full.
     fn load_rest(&mut self, cx: &Cx<'_>) -> SqlResult<()> {
         let eval = cx.eval();
         while !self.is_full()
@@ -171,7 +171,8 @@ impl Blocks {
 }
 
 impl Passing {
-    /// Joins the right rows at hand until they are used up (false), the batch is full, or the turn is over.
+    /// Joins the current batch of right rows with the block. Returns false when that batch is used up, and true when the output is
+    /// full or the time slice has ended.
     fn fill(
         &mut self,
         join: &Join,

@@ -1,5 +1,5 @@
-//! Right rows on their way into memory. When there is no more room some partitions are written to disk, with those of their
-//! rows that are here and all that come.
+//! The build phase of a hash join, which loads the right rows into a hash table. When memory runs out, some partitions spill to
+//! disk with all their current and future rows.
 
 use std::sync::Arc;
 
@@ -17,47 +17,47 @@ use super::table::Table;
 use crate::Cx;
 use crate::spill::{LEVELS, PARTITIONS, Partitions, Source, Spool, Stored, hash_of, partition};
 
-/// Whether rows have been seen to fit, in memory or by being divided.
+/// Whether the right rows fit in memory, if necessary by spilling partitions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fit {
     Yes,
-    /// There is no more room, and no use in dividing them.
+    /// Memory is full, and further partitioning would not help.
     No,
 }
 
-/// What has to be done before the next row.
+/// An asynchronous step that must run before the next row is added.
 enum Need {
     Flush(usize),
     Room,
-    /// The turn is over.
+    /// The time slice has ended, so the task must yield.
     Turn,
 }
 
-/// Rows that are divided: the first `resident` partitions are in memory.
+/// The partitioning state during the build phase. The first `resident` partitions are in memory.
 struct Dividing {
     resident: usize,
     partitions: Partitions,
     keys: OnDisk,
 }
 
-/// Right rows that were divided.
+/// The partitions of the right side after the build phase.
 pub(super) struct Divided {
     pub(super) level: u32,
     pub(super) resident: usize,
-    /// All partitions; those in memory are empty here.
+    /// The spilled rows of each partition. The entries of in-memory partitions are empty.
     pub(super) right: Vec<Stored>,
     pub(super) keys: OnDisk,
 }
 
-/// See the module.
+/// The state of the build phase of a hash join.
 pub(super) struct Build {
     join: Arc<Join>,
     table: Table,
     level: u32,
-    /// Rows that have keys.
+    /// The number of right rows added so far, in memory or on disk.
     rows: u64,
     dividing: Option<Dividing>,
-    /// Rows of the batch at hand that are still to be taken.
+    /// Rows of the current batch that were not added because memory ran out.
     rest: Vec<Vec<Datum>>,
 }
 
@@ -86,7 +86,7 @@ impl Build {
         Ok(Fit::Yes)
     }
 
-    /// Takes rows until there are no more, or something is needed.
+    /// Adds rows until none is left or an asynchronous step is needed.
     fn take_some(
         &mut self,
         rows: &mut impl Iterator<Item = Vec<Datum>>,
@@ -103,7 +103,7 @@ impl Build {
                 if self.join.kind != JoinKind::Full {
                     continue;
                 }
-                // No left row has this key.
+                // A full join must still output a row with a NULL key. The empty key matches no left row.
                 key.clear();
             }
             self.rows += 1;
@@ -125,7 +125,7 @@ impl Build {
         }
     }
 
-    /// Writes half of the partitions that are in memory.
+    /// Spills half of the in-memory partitions to disk.
     async fn divide(&mut self) -> SqlResult<()> {
         let dividing = match &mut self.dividing {
             Some(dividing) => dividing,
@@ -152,14 +152,14 @@ impl Build {
         Ok(())
     }
 
-    /// All rows were taken.
+    /// Ends the build phase. Returns the hash table and the spilled partitions, if any.
     pub(super) async fn finish(self) -> SqlResult<(Table, Option<Divided>)> {
         let Some(Dividing { resident, partitions, keys }) = self.dividing else {
             return Ok((self.table, None));
         };
         let mut right = partitions.finish().await?;
         for stored in &mut right {
-            // All rows in one partition: most likely they have one key, and no hash divides them.
+            // If one partition received every row, the rows probably share a key, and no other hash would split them.
             if stored.rows() == self.rows {
                 stored.level = LEVELS;
             }
@@ -167,12 +167,12 @@ impl Build {
         Ok((self.table, Some(Divided { level: self.level, resident, right, keys })))
     }
 
-    /// Rows that do not fit and are on disk anyway are let go of.
+    /// Discards the in-memory rows, which the caller already has on disk, and returns a fresh memory budget.
     pub(super) fn into_budget(self) -> Budget {
         self.table.budget.another()
     }
 
-    /// Rows that do not fit are written, with all that come from `right`.
+    /// Writes the rows added so far and all remaining rows of `right` to a temporary file.
     pub(super) async fn store(mut self, mut right: Source, cx: &mut Cx<'_>) -> SqlResult<(Stored, Budget)> {
         let mut spool = Spool::new(&self.table.budget)?;
         let mut drain = self.table.drain();

@@ -1,27 +1,27 @@
-//! Joins. The right rows are held in memory by their keys, and the left rows look for theirs as they come; so it stays as long as
-//! the right rows fit what the operator may hold. A join without keys is one whose rows all have the same, empty key.
+//! Hybrid hash join. The right rows are loaded into a hash table, which the left rows probe as they arrive. A join without keys
+//! treats all rows as having the same empty key.
 //!
-//! When they do not fit, both sides are written to partitions by the hash of their keys, and each pair of partitions is joined
-//! like the whole, with another hash. Some partitions stay in memory, fewer and fewer as right rows come. What another hash
-//! cannot divide, because it has one key only, is joined in blocks: as many left rows as fit are held, and all right rows pass
-//! by from disk, once for each block.
+//! If the right rows exceed the memory budget, both sides spill to partitions by the hash of their keys, and each pair of
+//! partitions is joined recursively with a different hash. Some partitions stay in memory; their number shrinks as more right rows
+//! arrive. A partition that no hash can split, because it has a single key, uses a block nested loop: each block holds as many
+//! left rows as fit, and the right rows are read from disk once per block.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | `rows` | keys of input rows, and output rows |
-//! | `table` | rows in memory by key |
-//! | `build` | right rows on their way into memory, or to partitions |
-//! | `on_disk` | keys of those that went to disk |
-//! | `probe` | left rows looking for theirs |
-//! | `blocks` | right rows passing by blocks of left rows |
+//! | `table` | the in-memory hash table |
+//! | `build` | loading right rows into the hash table or into partitions |
+//! | `on_disk` | a Bloom filter over the keys of spilled right rows |
+//! | `probe` | probing the hash table with left rows |
+//! | `blocks` | the block nested loop join |
 //!
-//! Where an index leads to the right rows and left rows are few, each looks up its own instead ([`Lookup`]).
+//! If the right side has a suitable index and the left side has few rows, each left row does an index lookup instead ([`Lookup`]).
 //!
-//! A full join marks the right rows that were found, and gives the others when all left rows have looked. Semi and anti joins give left
-//! rows alone.
+//! A full join marks the matched right rows and returns the others after the last left row. Semi and anti joins return only left
+//! columns.
 //!
-//! What must hold: a left row that finds nothing comes out of a left join once. In `probe` a row sees all right rows of its key
-//! in one pass, for equal keys share a partition; in `blocks` the mark of having found one lives as long as the row's block.
+//! Invariant: a left join returns each unmatched left row exactly once. In `probe`, a row sees all right rows with its key in one
+//! pass, because equal keys share a partition. In `blocks`, a row's match flag lives as long as its block.
 
 mod blocks;
 mod build;
@@ -46,26 +46,26 @@ use super::node::Node;
 use super::scan::ROWS_PER_LOOKUP;
 use super::spill::{LEVELS, Source, Stored, budget, hash_budget_at};
 
-/// So many left rows at most are held to see whether they are few.
+/// The maximum number of left rows that an adaptive join buffers while it chooses between index lookups and a hash join.
 const FEW_MAX: usize = 10_000;
 
-/// A join being run.
+/// The executor node for a join.
 pub struct JoinNode {
     join: Arc<Join>,
     pass: Option<Pass>,
-    /// What is to be joined after the pass at hand.
+    /// The pairs of inputs that remain to be joined after the current pass.
     later: Vec<Pair>,
     watch: Option<Watch>,
-    /// Whether it is known how the right rows are found; and what looks them up, if that is the way.
+    /// Whether the choice between hash join and index lookups has been made. `lookups` is set if index lookups were chosen.
     is_decided: bool,
     lookups: Option<Box<ApplyNode>>,
 }
 
-/// Rows of both sides that have to be joined.
+/// A left input and a right input that must be joined with each other.
 struct Pair {
     left: Side,
     right: Side,
-    /// How often they have been partitioned.
+    /// The number of times that these rows have been partitioned.
     level: u32,
 }
 
@@ -81,7 +81,7 @@ enum Pass {
 
 impl JoinNode {
     pub(super) fn new(left: Node, right: Node, join: Arc<Join>, watch: Option<&Watch>) -> JoinNode {
-        // The empty key cannot be divided.
+        // A join without keys cannot be partitioned.
         let level = if join.keys.is_empty() { LEVELS } else { 0 };
         let (left, right) = (Side::Node(Box::new(left)), Side::Node(Box::new(right)));
         let later = vec![Pair { left, right, level }];
@@ -89,7 +89,7 @@ impl JoinNode {
         JoinNode { join, pass: None, later, watch: watch.cloned(), is_decided, lookups: None }
     }
 
-    /// The join and its sides, before it has begun.
+    /// Returns the join and its two inputs, or `None` if execution has started.
     pub(super) fn fresh(&self) -> Option<(&Arc<Join>, &Node, &Node)> {
         match &self.later[..] {
             [Pair { left: Side::Node(left), right: Side::Node(right), .. }]
@@ -101,7 +101,7 @@ impl JoinNode {
         }
     }
 
-    /// Its sides under the same condition.
+    /// Returns mutable references to the two inputs, or `None` if execution has started.
     pub(super) fn sides_mut(&mut self) -> Option<(&mut Node, &mut Node)> {
         match &mut self.later[..] {
             [Pair { left: Side::Node(left), right: Side::Node(right), .. }] => Some((left, right)),
@@ -109,7 +109,7 @@ impl JoinNode {
         }
     }
 
-    /// Reads left rows until it is known whether they are few.
+    /// Chooses between index lookups and a hash join by buffering left rows until they end or exceed the threshold.
     async fn decide(&mut self, lookup: &Lookup, cx: &mut Cx<'_>) -> SqlResult<()> {
         self.is_decided = true;
         let Some(Pair { left: Side::Node(left), .. }) = self.later.first_mut() else { return Ok(()) };
@@ -167,13 +167,13 @@ impl JoinNode {
     }
 }
 
-/// So many left rows are few: each looks up its own.
+/// Returns the largest number of left rows for which index lookups are preferred to a hash join.
 pub(super) async fn few(lookup: &Lookup) -> SqlResult<usize> {
     let rows = lookup.table.store.rows_at_most().await?;
     Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(FEW_MAX, |few| few.min(FEW_MAX)))
 }
 
-/// Reads the right side; how the pair is joined depends on how much that is.
+/// Reads the right input and, depending on its size, starts a hash probe or a block nested loop.
 async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut Cx<'_>) -> SqlResult<Pass> {
     let budget = if join.keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
     let block = budget.block();
@@ -198,7 +198,7 @@ async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut Cx<'_>) -> SqlResult<P
 }
 
 impl Side {
-    /// Its rows; those of a node once, those that were written as often as they are asked for.
+    /// Returns a reader of this side's rows. A plan node can be read once, and spilled rows any number of times.
     fn source(&mut self, width: usize, block: usize) -> Source {
         match self {
             Side::Node(node) => Source::Node(std::mem::replace(node, Box::new(Node::One(true)))),

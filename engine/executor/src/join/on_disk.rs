@@ -1,19 +1,19 @@
-//! The keys of right rows that went to disk, as bits: a left row whose key is none of them need not go there to find nothing.
+//! A Bloom filter over the keys of spilled right rows. A left row whose key is not in the filter has no match and need not spill.
 
 use sextant_tables::spill::Budget;
 
-/// Bits for each of many keys: one in so many of the others passes.
+/// The number of filter bits per expected key. About one in this many absent keys is a false positive.
 const BITS: u64 = 16;
-/// Bytes of an entry in memory, about: so many keys are expected on disk as would fit there.
+/// The approximate size of a hash table entry, in bytes. The filter is sized for as many keys as would fit in memory.
 const ENTRY: u64 = 64;
 
-/// See the module.
+/// A Bloom filter, with one hash function, over the keys of spilled right rows.
 pub(super) struct OnDisk {
     words: Vec<u64>,
 }
 
 impl OnDisk {
-    /// No key yet. It takes a thirty-second part of what the join may hold.
+    /// Creates an empty filter, which takes 1/32 of the join's memory budget.
     pub(super) fn new(budget: &mut Budget) -> OnDisk {
         let bits = (budget.limit() as u64 / ENTRY * BITS).next_power_of_two().max(u64::BITS.into());
         let words = vec![0; (bits / u64::from(u64::BITS)) as usize];
@@ -21,7 +21,7 @@ impl OnDisk {
         OnDisk { words }
     }
 
-    /// The word and bit of a hash. Its lowest bits say the partition.
+    /// Returns the word index and bit mask for a hash. The lowest bits are skipped because they select the partition.
     fn place(&self, hash: u64) -> (usize, u64) {
         let place = hash >> 16;
         ((place >> 6) as usize & (self.words.len() - 1), 1 << (place % 64))
@@ -32,7 +32,7 @@ impl OnDisk {
         self.words[word] |= bit;
     }
 
-    /// False for what was not added; true for that, too, now and then.
+    /// Whether the hash may have been added. False positives are possible; false negatives are not.
     pub(super) fn may_have(&self, hash: u64) -> bool {
         let (word, bit) = self.place(hash);
         self.words[word] & bit != 0

@@ -1,5 +1,5 @@
-//! Left rows looking for the right rows of their key in memory. Where the right rows were divided, left rows of partitions
-//! that are on disk go there too.
+//! The probe phase of a hash join, in which left rows look up their keys in the hash table. A left row spills if its partition of
+//! right rows is on disk.
 
 use std::sync::Arc;
 
@@ -18,38 +18,39 @@ use crate::Cx;
 use crate::node::{BATCH, Node};
 use crate::spill::{Partitions, Source, hash_of, partition};
 
-/// See the module.
+/// The state of the probe phase of a hash join.
 pub(super) struct Probe {
     join: Arc<Join>,
     left: Source,
     table: Table,
     divided: Option<Divided>,
     partitions: Option<Partitions>,
-    /// The left rows at hand, and which of them is looking.
+    /// The current batch of left rows. `row` is the index of the one that is probing.
     batch: RowBatch,
     row: usize,
     looking: Option<Looking>,
     key: Vec<u8>,
-    /// Of a full join: which right rows in memory were found, and how many of these rows were looked at behind the last left row.
+    /// For a full join, marks the matched right rows in the hash table. `done` counts the rows checked in the final scan for
+    /// unmatched rows.
     found: Vec<bool>,
     done: usize,
     scratch: RowBatch,
 }
 
-/// How far a row is.
+/// The progress of one left row through its candidate matches.
 #[derive(Clone, Copy)]
 struct Looking {
     candidate: Option<usize>,
     matched: bool,
 }
 
-/// Why it stopped.
+/// The reason why probing paused.
 enum Stop {
-    /// There are no more left rows at hand.
+    /// The current batch of left rows is used up.
     Used,
-    /// The batch is full, or the turn is over.
+    /// The output batch is full, or the time slice has ended.
     Full,
-    /// A partition has to be flushed.
+    /// The buffer of this partition must be written to disk.
     Flush(usize),
 }
 
@@ -97,7 +98,7 @@ impl Probe {
         }
     }
 
-    /// Appends right rows that no left row found.
+    /// Appends the unmatched right rows of a full join.
     fn rest(&mut self, out: &mut RowBatch) {
         while self.done < self.found.len() && out.len() < BATCH {
             if !self.found[self.done] {
@@ -146,7 +147,7 @@ impl Probe {
                 if found && let Some(mark) = self.found.get_mut(n) {
                     *mark = true;
                 }
-                // One is enough where the right row does not come out.
+                // Semi and anti joins return no right columns, so they stop after the first match.
                 let is_enough = found && self.join.kind.gives_left();
                 looking.candidate = if is_enough { None } else { self.table.after(n) };
                 if out.len() >= BATCH || pace.is_over() {
@@ -162,10 +163,10 @@ impl Probe {
         Ok(Stop::Used)
     }
 
-    /// No left rows are left: what is still to be joined.
+    /// Ends the probe phase and returns the pairs of spilled partitions that remain to be joined.
     pub(super) async fn finish(self) -> SqlResult<Vec<Pair>> {
         let Some(divided) = self.divided else { return Ok(Vec::new()) };
-        // The table is let go of before the next one is made.
+        // Free this hash table before the next one is built.
         drop(self.table);
         let mut left = match self.partitions {
             Some(partitions) => partitions.finish().await?,
@@ -186,7 +187,7 @@ impl Probe {
 }
 
 impl Divided {
-    /// The partition of a key, if it is on disk and may have right rows of that key.
+    /// Returns the partition of a key if that partition has spilled and may contain right rows with the key.
     fn on_disk(&self, key: &[u8]) -> Option<usize> {
         let hash = hash_of(self.level, key);
         let n = partition(hash);

@@ -8,13 +8,13 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 
 /// The row operations of a join, which all its algorithms share.
 pub(super) trait JoinRows {
-    /// Columns of what it gives.
+    /// Returns the number of output columns.
     fn width(&self) -> usize;
 
-    /// Whether a left row comes out alone, having found something or not.
+    /// Whether a left row is output without a right row, given whether it found a match.
     fn gives_alone(&self, matched: bool) -> bool;
 
-    /// Whether two rows pass the rest of the condition; they are appended if the join gives both.
+    /// Whether two rows pass the residual join condition. If so, appends them to `out`, except in semi and anti joins.
     fn meet(
         &self,
         rows: (&[Datum], &[Datum]),
@@ -23,22 +23,22 @@ pub(super) trait JoinRows {
         out: &mut RowBatch,
     ) -> SqlResult<bool>;
 
-    /// Room for two rows side by side.
+    /// Creates an empty batch that is wide enough for a left row followed by a right row.
     fn scratch(&self) -> RowBatch;
 
-    /// Appends the bytes of a left row's key; false when a part of it is NULL, which equals nothing.
+    /// Appends the encoded join key of a left row. Returns false if a key column is NULL, because NULL matches nothing.
     fn left_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool>;
 
-    /// The same of a right row's.
+    /// Appends the encoded join key of a right row. Returns false if a key column is NULL.
     fn right_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool>;
 
-    /// Appends two rows side by side, if they pass the rest of the condition.
+    /// Appends the concatenation of two rows if it passes the residual join condition.
     fn pair(&self, rows: (&[Datum], &[Datum]), eval: &EvalCx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
 
-    /// Appends a right row that no left row found.
+    /// Appends an unmatched right row, with NULLs in the left columns.
     fn right_alone(&self, right: &[Datum], out: &mut RowBatch);
 
-    /// Appends a left row without a right one.
+    /// Appends a left row, with NULLs in the right columns if the join has any.
     fn alone(&self, left: &[Datum], out: &mut RowBatch);
 }
 

@@ -1,4 +1,4 @@
-//! Rows in memory, found by key. Rows with equal keys are found in the order in which they came.
+//! The in-memory hash table of a join. Rows with equal keys are returned in insertion order.
 
 use std::collections::HashMap;
 use std::collections::hash_map::{Entry, IntoIter};
@@ -9,25 +9,25 @@ use sextant_values::Datum;
 
 use crate::spill::held;
 
-/// Bytes of a row beside itself: the one behind it, and a mark.
+/// The memory overhead per row, in bytes: a link to the next row and a match flag.
 const ROW: usize = 16;
-/// Bytes of a key beside its own: its entry in the hash table, which is half empty at times.
+/// The memory overhead per key, in bytes: its entry in a hash table that may be half empty.
 const KEY: usize = 80;
 
-/// Behind the last row of a key.
+/// The link value that ends a key's chain of rows.
 const END: usize = usize::MAX;
 
-/// The first and the last row of a key.
+/// The indexes of the first and the last row with a given key.
 #[derive(Clone, Copy)]
 struct Chain {
     first: usize,
     last: usize,
 }
 
-/// See the module.
+/// A hash table from join keys to chains of rows.
 pub(super) struct Table {
     rows: Vec<Vec<Datum>>,
-    /// Behind each row the next one of its key.
+    /// For each row, the index of the next row with the same key.
     next: Vec<usize>,
     chains: HashMap<Vec<u8>, Chain, RandomState>,
     pub(super) budget: Budget,
@@ -38,7 +38,7 @@ impl Table {
         Table { rows: Vec::new(), next: Vec::new(), chains: HashMap::default(), budget }
     }
 
-    /// Adds a row; one without a key is never found.
+    /// Adds a row. A row without a key is stored, but no lookup finds it.
     pub(super) fn push(&mut self, key: Option<Vec<u8>>, row: Vec<Datum>) {
         let n = self.rows.len();
         let mut bytes = held(&row) + ROW;
@@ -67,17 +67,17 @@ impl Table {
         &self.rows[n]
     }
 
-    /// The first row of a key.
+    /// Returns the index of the first row with this key.
     pub(super) fn first(&self, key: &[u8]) -> Option<usize> {
         self.chains.get(key).map(|chain| chain.first)
     }
 
-    /// The row of the same key behind one.
+    /// Returns the index of the next row with the same key as row `n`.
     pub(super) fn after(&self, n: usize) -> Option<usize> {
         Some(self.next[n]).filter(|next| *next != END)
     }
 
-    /// Takes all rows out that have keys.
+    /// Empties the table and returns a reader of the rows that have keys.
     pub(super) fn drain(&mut self) -> Drain {
         Drain {
             chains: std::mem::take(&mut self.chains).into_iter(),
@@ -89,7 +89,7 @@ impl Table {
     }
 }
 
-/// Rows being taken out of a table, key by key.
+/// The rows removed from a hash table, grouped by key.
 pub(super) struct Drain {
     chains: IntoIter<Vec<u8>, Chain>,
     rows: Vec<Vec<Datum>>,
@@ -99,7 +99,7 @@ pub(super) struct Drain {
 }
 
 impl Drain {
-    /// The next row with its key; the table's budget has it back.
+    /// Returns the next row with its key, and releases its memory from `budget`.
     pub(super) fn next(&mut self, budget: &mut Budget) -> Option<(&[u8], Vec<Datum>)> {
         if self.at == END {
             let (key, chain) = self.chains.next()?;

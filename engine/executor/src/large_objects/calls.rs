@@ -1,4 +1,4 @@
-//! What the functions of large objects do.
+//! Implements the server-side large object functions, such as `lo_open`, `loread` and `lowrite`.
 
 use sextant_catalog::{CatalogView, Commented, Rights};
 use sextant_query::expr::Wish;
@@ -10,9 +10,9 @@ use super::owners::{Object, look_up, refuse_owner};
 use super::pages::Pages;
 use super::{find, open, owners};
 
-/// The longest object, as in PostgreSQL.
+/// The maximum size of a large object in bytes, as in PostgreSQL.
 const BYTES_MAX: i64 = i32::MAX as i64 * 2048;
-/// The longest value.
+/// The maximum size of a single read in bytes, which is the size limit of a `bytea` value.
 const READ_MAX: i64 = (1 << 30) - 1;
 
 const WRITE: i32 = 0x0002_0000;
@@ -22,7 +22,7 @@ fn invalid(message: String) -> SqlError {
     SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
 }
 
-/// Does it, as a part of the statement that calls.
+/// Executes a large object function as part of the calling statement.
 pub async fn run(
     wish: Wish,
     db: &OpenDatabase,
@@ -173,7 +173,7 @@ impl Calls<'_> {
         Ok(open::open(txn, oid, (!writes).then_some(snapshot)))
     }
 
-    /// The object that is open to be written, and where.
+    /// Returns the object OID and current offset of a descriptor, which must be open for writing.
     fn to_write(txn: &mut Transaction, descriptor: i32) -> SqlResult<(u32, i64)> {
         let open = open::get(txn, descriptor)?;
         if open.snapshot.is_some() {

@@ -1,13 +1,15 @@
-//! Large objects: values that are read and written in parts, by `lo_open` and its kin. libpq and JDBC do so, and `pg_dump`.
+//! Large objects: values that are read and written in pieces through `lo_open` and related functions. libpq, JDBC and `pg_dump`
+//! use this interface.
 //!
-//! An object is rows of `pg_largeobject`, a page of 2 KiB each, and a row that says whose it is. Pages of zeros between others may be missing.
+//! An object consists of one `pg_largeobject` row per 2 KiB page, and one metadata row with its owner. Interior pages that contain
+//! only zeros may be absent.
 //!
-//! | module | job |
+//! | module | purpose |
 //! | --- | --- |
 //! | `pages` | reading and writing the pages |
-//! | `owners` | whose an object is, and who may do what with it |
-//! | `open` | what a transaction has open |
-//! | `calls` | what the functions do |
+//! | `owners` | ownership and privileges |
+//! | `open` | a transaction's open descriptors |
+//! | `calls` | the SQL functions |
 
 mod calls;
 mod open;
@@ -18,7 +20,7 @@ pub use calls::run;
 pub use owners::{Object, find, owned, put, refuse_owner};
 use sextant_values::{SqlError, sqlstate};
 
-/// 42704
+/// Builds the error for a large object that does not exist (42704).
 pub(crate) fn missing(object: u32) -> SqlError {
     let message = format!("large object {object} does not exist");
     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)

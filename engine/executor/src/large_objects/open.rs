@@ -1,20 +1,21 @@
-//! The large objects that a transaction has open, by the numbers that `lo_open` gives.
+//! A transaction's open large objects, indexed by the descriptors that `lo_open` returns.
 
 use sextant_redo::Lsn;
 use sextant_tables::txn::{Attached, Snapshot, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-/// One of them.
+/// An open large object and its current offset.
 pub(super) struct Open {
     pub(super) object: u32,
     pub(super) at: i64,
-    /// What who only reads sees: all as it was when it was opened. `None` for who writes.
+    /// For a read-only descriptor, the snapshot taken when it was opened. `None` for a writable descriptor.
     pub(super) snapshot: Option<Snapshot>,
-    /// How many had been opened before.
+    /// The number of descriptors that the transaction opened before this one. A rollback to a savepoint uses it to close later
+    /// descriptors.
     serial: usize,
 }
 
-/// See the module.
+/// The large object descriptors of a transaction.
 #[derive(Default)]
 struct Descriptors {
     open: Vec<Option<Open>>,
@@ -49,7 +50,7 @@ pub(super) fn open(txn: &mut Transaction, object: u32, snapshot: Option<Snapshot
     free as i32
 }
 
-/// 42704 for a number that is none's.
+/// Returns the open large object for a descriptor. Fails with 42704 if the descriptor is invalid.
 pub(super) fn get(txn: &mut Transaction, descriptor: i32) -> SqlResult<&mut Open> {
     place(txn, descriptor)?.as_mut().ok_or_else(|| invalid(descriptor))
 }
@@ -58,7 +59,7 @@ pub(super) fn close(txn: &mut Transaction, descriptor: i32) -> SqlResult<()> {
     place(txn, descriptor)?.take().map(|_| ()).ok_or_else(|| invalid(descriptor))
 }
 
-/// Closes all of an object.
+/// Closes every descriptor of a large object.
 pub(super) fn close_all(txn: &mut Transaction, object: u32) {
     let all = txn.attached_mut::<Descriptors>().into_iter().flat_map(|all| &mut all.open);
     all.filter(|open| open.as_ref().is_some_and(|open| open.object == object)).for_each(|open| *open = None);

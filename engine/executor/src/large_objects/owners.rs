@@ -1,4 +1,4 @@
-//! Whose a large object is, and what was given on it.
+//! Ownership and privileges of large objects.
 
 use std::sync::Arc;
 
@@ -11,14 +11,14 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::missing;
 
-/// What is known of an object beside its content.
+/// The metadata of a large object.
 #[derive(Debug, Clone)]
 pub struct Object {
     pub oid: u32,
     pub owner: u32,
-    /// `None` for nothing but the usual.
+    /// The granted privileges, or `None` if the defaults apply.
     pub acl: Option<Acl>,
-    /// Where that is kept.
+    /// The id of the metadata row, if the object was looked up by OID.
     pub row: Option<RowId>,
 }
 
@@ -31,7 +31,7 @@ impl Object {
         let [Datum::Oid(oid), Datum::Oid(owner), acl] = values else {
             return Err(SqlError::corrupt("a large object without an owner"));
         };
-        let damaged = || SqlError::corrupt(format!("the rights on large object {oid} cannot be read"));
+        let damaged = || SqlError::corrupt(format!("the stored privileges of large object {oid} are corrupt"));
         let acl = acl.as_str().map(|text| Acl::of_stored(text).ok_or_else(damaged)).transpose()?;
         Ok(Object { oid: *oid, owner: *owner, acl, row: Some(row) })
     }
@@ -41,12 +41,12 @@ impl Object {
         [Datum::Oid(self.oid), Datum::Oid(self.owner), acl]
     }
 
-    /// What was given, the usual included.
+    /// Returns the effective ACL, which is the default ACL if none is stored.
     pub fn whole_acl(&self) -> Acl {
         self.acl.clone().unwrap_or_else(|| Acl::usual(Kind::LargeObject, self.owner))
     }
 
-    /// 42501 unless the session's role has a right on it.
+    /// Fails with 42501 unless the session's role has the given privilege on the object.
     pub(super) fn must_let(&self, view: &CatalogView, ctx: &SessionContext, right: Rights) -> SqlResult<()> {
         let held = self.whole_acl().held(ctx.role(), &|role, of| view.inherits(role, of));
         match held.has(right) || view.is_superuser(ctx.role()) {
@@ -60,7 +60,7 @@ fn denied(message: String) -> SqlError {
     SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
 }
 
-/// 42501 unless an object is the session's.
+/// Fails with 42501 unless the session's role owns the object, inherits from its owner or is a superuser.
 pub fn refuse_owner(view: &CatalogView, ctx: &SessionContext, object: &Object) -> SqlResult<()> {
     match view.inherits(ctx.role(), object.owner) || view.is_superuser(ctx.role()) {
         true => Ok(()),
@@ -72,7 +72,7 @@ fn table(view: &CatalogView) -> SqlResult<&Arc<TableInfo>> {
     large_objects(view).map(|(_, table)| table)
 }
 
-/// An object; 42704 where there is none of that number.
+/// Returns the metadata of a large object. Fails with 42704 if the object does not exist.
 pub async fn find(view: &CatalogView, snapshot: &Snapshot, oid: u32) -> SqlResult<Object> {
     look_up(view, snapshot, oid).await?.ok_or_else(|| missing(oid))
 }
@@ -84,7 +84,7 @@ pub(super) async fn look_up(view: &CatalogView, snapshot: &Snapshot, oid: u32) -
     found.first().map(|(row, values)| Object::read(*row, values)).transpose()
 }
 
-/// Writes what is known of an object: a new one, or another state of one that was found.
+/// Inserts the metadata of a new large object, or updates that of an existing one.
 pub async fn put(view: &CatalogView, txn: &mut Transaction, object: &Object) -> SqlResult<()> {
     let table = table(view)?;
     match object.row {
@@ -114,7 +114,7 @@ pub(super) async fn remove(view: &CatalogView, txn: &mut Transaction, object: &O
     Err(missing(object.oid))
 }
 
-/// The objects of a role, and those on which something was given to it.
+/// Returns the large objects that a role owns or that name the role in their ACL.
 pub async fn owned(view: &CatalogView, snapshot: Snapshot, role: u32) -> SqlResult<Vec<Object>> {
     let table = table(view)?;
     let mut found = Vec::new();

@@ -1,4 +1,4 @@
-//! The pages of large objects.
+//! Reads and writes the contents of large objects, which are stored as pages in `pg_largeobject`.
 
 use std::collections::VecDeque;
 use std::ops::Bound;
@@ -11,22 +11,22 @@ use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
-/// Bytes of a page, as in PostgreSQL.
+/// The size of a large object page in bytes, as in PostgreSQL.
 const PAGE: i64 = 2048;
 
-/// The table of the pages.
+/// A handle to the `pg_largeobject` table.
 pub(super) struct Pages {
     table: Arc<TableInfo>,
 }
 
-/// A page that there is.
+/// One stored page of a large object.
 struct Page {
     row: RowId,
     number: i64,
     data: Arc<[u8]>,
 }
 
-/// Pages of an object in order, or against it.
+/// A forward or backward scan of a large object's pages.
 struct Walk<'a> {
     pages: &'a Pages,
     snapshot: &'a Snapshot,
@@ -69,10 +69,10 @@ impl Pages {
 
     fn index(&self) -> SqlResult<&IndexInfo> {
         let index = self.table.indexes.first().map(|index| &**index);
-        index.ok_or_else(|| SqlError::corrupt("pg_largeobject misses an index"))
+        index.ok_or_else(|| SqlError::corrupt("the index of pg_largeobject is missing"))
     }
 
-    /// From a page on; backward from the last one.
+    /// Starts a scan of the pages numbered `from` and higher. A backward scan starts at the last page.
     fn walk<'a>(
         &'a self,
         snapshot: &'a Snapshot,
@@ -93,13 +93,13 @@ impl Pages {
         Ok(Walk { pages: self, snapshot, scan, entries: VecDeque::new() })
     }
 
-    /// How many bytes an object has.
+    /// Returns the size of a large object in bytes.
     pub(super) async fn size(&self, snapshot: &Snapshot, object: u32) -> SqlResult<i64> {
         let last = self.walk(snapshot, object, 0, Direction::Backward)?.next().await?;
         Ok(last.map_or(0, |page| page.number * PAGE + page.data.len() as i64))
     }
 
-    /// The bytes from a place on, at most so many.
+    /// Reads at most `count` bytes, starting at offset `from`.
     pub(super) async fn read(
         &self,
         snapshot: &Snapshot,
@@ -112,7 +112,7 @@ impl Pages {
         while at < end {
             let Some(page) = walk.next().await? else { break };
             let start = page.number * PAGE;
-            // Before it, pages may be missing.
+            // Missing pages before this one read as zeros.
             let gap = (start - at).clamp(0, end - at);
             read.resize(read.len() + gap as usize, 0);
             at += gap;
@@ -120,7 +120,7 @@ impl Pages {
             let taken = page.data.len().min(skipped + (end - at) as usize);
             read.extend_from_slice(&page.data[skipped..taken]);
             at += (taken - skipped) as i64;
-            // What a short page lacks counts once another one follows.
+            // A short page is padded with zeros unless it is the last page.
             let missing = (start + PAGE - at).clamp(0, end - at);
             if missing > 0 && at < end {
                 match self.has_behind(snapshot, object, page.number).await? {
@@ -139,7 +139,7 @@ impl Pages {
         Ok(self.walk(snapshot, object, page + 1, Direction::Forward)?.next().await?.is_some())
     }
 
-    /// Writes bytes at a place.
+    /// Writes `bytes` at offset `at`.
     pub(super) async fn write(
         &self,
         txn: &mut Transaction,
@@ -164,7 +164,7 @@ impl Pages {
         Ok(())
     }
 
-    /// A page, locked to be changed. Without its `content` only that it is there counts.
+    /// Locks a page for update and returns it. If `content` is false, the returned data may be stale.
     async fn page(
         &self,
         txn: &mut Transaction,
@@ -180,7 +180,7 @@ impl Pages {
                 if !content {
                     return Ok(Some(page));
                 }
-                // Somebody may have written it before the lock was free.
+                // Another transaction may have written the page while this one waited for the lock.
                 let newest = txn.newest();
                 let again = self.walk(&newest, object, number, Direction::Forward)?.next().await?;
                 return Ok(again.filter(|page| page.number == number));
@@ -204,7 +204,7 @@ impl Pages {
         }
     }
 
-    /// Makes an object so many bytes long: what is behind goes, what is missing is zeros.
+    /// Sets the length of a large object, either by discarding its tail or by extending it with zeros.
     pub(super) async fn truncate(&self, txn: &mut Transaction, object: u32, length: i64) -> SqlResult<()> {
         let (last, kept) = (length / PAGE, (length % PAGE) as usize);
         loop {
@@ -235,7 +235,7 @@ impl Pages {
             data.resize(kept, 0);
             self.put(txn, object, (last, old), data).await?;
         } else if length > 0 && !self.has_page(txn, object, last - 1).await? {
-            // The length shows only by the last page.
+            // The last page determines the object's length, so it must exist.
             self.put(txn, object, (last - 1, None), vec![0; PAGE as usize]).await?;
         } else if length > 0
             && let Some(old) = self.page(txn, object, last - 1, true).await?

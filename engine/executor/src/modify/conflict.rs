@@ -1,8 +1,8 @@
-//! INSERT ... ON CONFLICT, row by row: a row may conflict with one that came before it.
+//! INSERT ... ON CONFLICT. Rows are inserted one at a time, because a row may conflict with an earlier row of the same statement.
 //!
-//! As PostgreSQL's speculative insertion: a row is entered only where its keys are free, and one that meets another's key on the
-//! way is taken back before anything is waited for. So of two that insert one key at once one inserts it, the other one finds it,
-//! and neither stands in the way of the other meanwhile.
+//! As in PostgreSQL's speculative insertion, a row is inserted only if its keys are free, and an insertion that meets a concurrent
+//! one with the same key is undone before waiting. So when two transactions insert the same key at once, one inserts it and the
+//! other finds it, and they do not deadlock.
 
 use sextant_catalog::{Events, RowBatch, TableInfo, relation};
 use sextant_query::bind::{deferrable_arbiter, no_arbiter};
@@ -89,8 +89,8 @@ impl Change {
         }
     }
 
-    /// Locks the row that has the key: its newest version, with the row that was to be inserted behind it. `None` when it is gone
-    /// or has another key by now.
+    /// Locks the conflicting row. Returns its newest version followed by the proposed row, or `None` if it has been deleted or no
+    /// longer has the conflicting key.
     async fn lock_other(
         &self,
         (leaf, other): (usize, RowId),
@@ -104,7 +104,7 @@ impl Change {
         let lock = if sets_key { RowLock::Update } else { RowLock::NoKeyUpdate };
         let outcome = match leaf.table.store.lock_row(cx.txn, other, lock, LockWait::Block, &mut bytes).await
         {
-            // The new row belongs to this partition, where the key is free now.
+            // The conflicting row moved to another partition, so the key is now free in this one.
             Err(TxnError::RowMoved) => LockOutcome::Gone,
             outcome => outcome?,
         };
@@ -154,11 +154,11 @@ impl Change {
     }
 }
 
-/// Whoever keeps a snapshot may leave a row out only for one that it sees.
+/// Fails with a serialization error if DO NOTHING, at REPEATABLE READ or above, conflicts with a row that the snapshot cannot see.
 async fn refuse_unseen(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlResult<()> {
     if cx.txn.isolation().keeps_snapshot() {
         let mut snapshot = cx.txn.snapshot();
-        // This very statement may have inserted it.
+        // The current statement may have inserted the conflicting row itself.
         snapshot.command = u32::MAX;
         if !table.store.get(&snapshot, other, &mut Vec::new()).await? {
             return Err(TxnError::Serialization.into());
@@ -167,8 +167,8 @@ async fn refuse_unseen(table: &TableInfo, other: RowId, cx: &mut Cx<'_>) -> SqlR
     Ok(())
 }
 
-/// The indexes of `leaf`, a partition of `table` or that table itself, that decide a conflict: those for the indexes of `table` that the
-/// statement names, or all that can.
+/// Returns the arbiter indexes of `leaf`, which is `table` or one of its partitions. They correspond to the `named` indexes of
+/// `table`, or else are all valid unique and exclusion indexes.
 pub(crate) fn arbiters_of(
     leaf: &TableInfo,
     table: &TableInfo,

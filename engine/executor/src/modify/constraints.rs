@@ -1,4 +1,4 @@
-//! Putting a table's rules to a new row: what is generated is computed, then NOT NULL and CHECK are asked.
+//! Computes the generated columns of a new row, and checks its NOT NULL and CHECK constraints.
 
 use sextant_catalog::{ColumnInfo, RowBatch, TableInfo};
 use sextant_query::bind::{Check, Membership, Rules};
@@ -12,16 +12,17 @@ use crate::Cx;
     reason = "callers know the one implementing type, and so that its futures are Send"
 )]
 pub trait ApplyRules {
-    /// Makes a row whole.
+    /// Computes the generated columns of a row.
     async fn complete(&self, row: &mut [Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
 
-    /// Makes rows whole.
+    /// Computes the generated columns of every row in a batch.
     async fn complete_all(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch>;
 
-    /// Asks what domains want of values in some columns: 23502 or 23514.
+    /// Checks the domain constraints of the given columns. Fails with 23502 or 23514.
     async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
 
-    /// Asks a row that is whole: 23502 for a NULL where none may be, 23514 for what a CHECK forbids.
+    /// Checks a row whose generated columns are computed. Fails with 23502 for a NOT NULL violation, and with 23514 for a CHECK or
+    /// partition constraint violation.
     async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()>;
 }
 
@@ -75,7 +76,7 @@ impl ApplyRules for Rules {
     }
 }
 
-/// `23514` for a row that belongs to another partition.
+/// Fails with `23514` if the row is outside the partition's bounds.
 pub(super) fn check_bound(membership: &Membership, table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
     if membership.admits(row)? { Ok(()) } else { Err(outside_bound(table, row)) }
 }
@@ -105,7 +106,7 @@ pub fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
     .column(column.name.clone()))
 }
 
-/// `23514` for a row that a CHECK constraint forbids; what is neither true nor false forbids nothing.
+/// Fails with `23514` if a CHECK constraint is false for the row. A NULL result passes.
 pub async fn check_row(table: &TableInfo, checks: &[Check], row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
     if checks.is_empty() {
         return Ok(());
@@ -121,7 +122,7 @@ pub async fn check_row(table: &TableInfo, checks: &[Check], row: &[Datum], cx: &
     .await
 }
 
-/// `44000` for a new row that a view with a check option, through which it came, does not show.
+/// Enforces WITH CHECK OPTION. Fails with `44000` if a new row is not visible through the view by which it was written.
 pub(crate) async fn check_views(
     table: &TableInfo,
     checks: &[Check],

@@ -15,13 +15,13 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::foreign_keys::{must_be_there_if_needed, must_not_be_needed};
 use crate::{ChangedRow, Cx};
 
-/// Something to ask.
+/// A queued foreign key check or constraint trigger call.
 pub enum Check {
-    /// That a key of the child's is there, if a row still refers to it.
+    /// Checks that the key exists in the referenced table, if a row still references it.
     Refers(Arc<Link>, Vec<Datum>),
-    /// That nothing refers to a key of the parent's any more.
+    /// Checks that no row still references a key that was removed from the referenced table.
     Gone(Arc<Link>, Vec<Datum>),
-    /// A constraint trigger for a row: its place among those of the row's table.
+    /// Fires a constraint trigger for a row. The index selects one of the table's triggers.
     Fire(Arc<ChangedRow>, usize),
 }
 
@@ -42,12 +42,12 @@ impl PendingCheck for Check {
     }
 }
 
-/// Whether the transaction has deferrable constraints to ask about.
+/// Whether the transaction has any state for deferrable constraints.
 pub(crate) fn has_checks(txn: &Transaction) -> bool {
     txn.attached::<Deferred>().is_some()
 }
 
-/// What a statement has to ask at its end.
+/// Runs the queued constraint checks that are due at the end of a statement.
 pub async fn end_statement(cx: &mut Cx<'_>) -> SqlResult<()> {
     let checks = match cx.txn.attached_mut::<Deferred>() {
         None => return Ok(()),
@@ -61,7 +61,7 @@ pub async fn ask(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResu
     let mut links = CurrentLinks::default();
     for check in checks {
         turn::give_way().await;
-        // What was changed so far is seen.
+        // Start a new command, so that the check sees all changes so far.
         cx.txn.begin_statement();
         let check: &(dyn Any + Send + Sync) = &*check;
         if let Some(UniqueCheck { table, index, row }) = check.downcast_ref() {
@@ -91,7 +91,7 @@ pub async fn ask(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut Cx<'_>) -> SqlResu
 #[derive(Default)]
 struct CurrentLinks {
     catalog_version: u64,
-    /// By constraint, referencing table and referenced table.
+    /// The rebound foreign keys, by the OIDs of the constraint, the referencing table and the referenced table.
     rebound: BTreeMap<(u32, u32, u32), Option<Arc<Link>>>,
 }
 

@@ -1,8 +1,8 @@
-//! INSERT, UPDATE, DELETE; MERGE and ON CONFLICT in files of their own.
+//! Executes INSERT, UPDATE and DELETE. MERGE and ON CONFLICT have their own files.
 //!
-//! UPDATE and DELETE lock each row that their snapshot shows and that passes the condition. Under READ COMMITTED a row
-//! that somebody changed meanwhile is judged again in its newest version, and changed from there, as PostgreSQL does;
-//! under REPEATABLE READ that is 40001. What a statement changes it does not see, so no row is changed twice.
+//! UPDATE and DELETE lock each row that is visible to their snapshot and passes the condition. Under READ COMMITTED, a
+//! concurrently updated row is rechecked and modified in its newest version, as in PostgreSQL. Under REPEATABLE READ, the
+//! statement fails with 40001. A statement does not see its own changes, so it modifies no row twice.
 
 use std::sync::Arc;
 
@@ -33,63 +33,64 @@ use super::triggers::FireTriggers;
 use crate::node::{Node, project};
 use crate::{Cx, Unsettled};
 
-/// A planned change of rows.
+/// The plan of an INSERT, UPDATE, DELETE or MERGE statement.
 #[derive(Debug)]
 pub struct Change {
     pub table: Arc<TableInfo>,
     pub kind: Kind,
-    /// Where its rows lie.
+    /// The tables that store the target's rows: the table itself, or its partitions or child tables.
     pub leaves: Leaves,
-    /// What foreign keys want of it.
+    /// The foreign keys and triggers that the statement may invoke.
     pub referential: Referential,
-    /// RETURNING, over the table's row and what was found beside it; none when there is none.
+    /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
     pub returning: Vec<Expr>,
-    /// The same for rows that ON CONFLICT updated, where that tells them from those that were inserted: `xmax`.
+    /// The RETURNING expressions for rows updated by ON CONFLICT. Empty unless they use `xmax`, which distinguishes updated from
+    /// inserted rows.
     replaced: Vec<Expr>,
-    /// What views with a check option want of new rows.
+    /// The WITH CHECK OPTION conditions that new rows must satisfy.
     view_checks: Vec<Check>,
-    /// What policies want of rows.
+    /// The row-level security conditions that rows must satisfy.
     pub(crate) guards: Guards,
 }
 
-/// What is done.
+/// The kind of a data-modifying statement, with its plan.
 #[derive(Debug)]
 pub enum Kind {
-    /// Rows as wide as the table.
+    /// An INSERT, whose plan produces rows with all columns of the table.
     Insert(Plan, Option<Conflict>),
     Update(Rows, Sets),
     Delete(Rows),
     Merge(Box<Merge>),
 }
 
-/// What UPDATE makes of a row.
+/// The SET clause of an UPDATE.
 #[derive(Debug)]
 pub struct Sets {
-    /// Column, new value over the old row and what was found beside it.
+    /// Each assigned column with its new value, an expression over the old row and the joined columns.
     pub values: Vec<(usize, Expr)>,
-    /// Columns of unique keys that are set, perhaps to what they are.
+    /// The columns of unique keys that are assigned or generated, even if their values do not change.
     pub keys: Vec<usize>,
 }
 
-/// ON CONFLICT.
+/// The plan of an ON CONFLICT clause.
 #[derive(Debug)]
 pub struct Conflict {
-    /// The unique indexes whose keys count, of each table that rows lie in; or the error for a row that is routed there.
+    /// For each leaf table, the OIDs of its arbiter indexes, or the error to raise if a row is routed to it.
     pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
-    /// DO UPDATE, over the row that is there and the one that was to be inserted: the new values, and WHERE.
+    /// The SET clause and WHERE condition of DO UPDATE, over the existing row followed by the proposed row.
     pub update: Option<(Sets, Option<Expr>)>,
 }
 
-/// A new row as the table has it that it belongs to, which comes first.
+/// The index of the leaf table that receives a new row, and the row in that table's column order.
 pub(crate) type New = (usize, Vec<Datum>);
 
-/// What was done.
+/// The result of a data-modifying statement: its row count and its RETURNING rows.
 pub struct Changed {
     pub count: u64,
     pub returned: ReturnedRows,
 }
 
-/// What was done so far.
+/// The row count, RETURNING rows and pending foreign key and trigger work that a running statement has accumulated.
 pub struct Progress {
     count: u64,
     returned: Returned,
@@ -105,12 +106,12 @@ impl Sets {
         Sets { keys: changed.filter(of_key).collect(), values }
     }
 
-    /// The columns that get new values.
+    /// Returns the columns that are assigned.
     pub fn set(&self) -> impl Iterator<Item = usize> {
         self.values.iter().map(|(column, _)| *column)
     }
 
-    /// The columns that new values are made of.
+    /// Appends the columns that the assigned expressions read.
     pub fn columns(&self, columns: &mut Vec<usize>) {
         self.values.iter().for_each(|(_, value)| value.columns(columns));
     }
@@ -212,7 +213,7 @@ impl Change {
         }
     }
 
-    /// As EXPLAIN shows it.
+    /// Adds this statement's plan to the EXPLAIN output.
     pub fn explain(&self, shown: &mut Shown<'_>) {
         let (verb, rows) = match &self.kind {
             Kind::Insert(source, _) => return shown.change("Insert", &self.table.name, self.place(), source),
@@ -228,12 +229,13 @@ impl Change {
         }
     }
 
-    /// Where it lies. Not all of it: that may be where its plan lies, too.
+    /// Returns an address that identifies this node in EXPLAIN ANALYZE. It is a field's address, because the struct's own address
+    /// may equal that of its child plan.
     fn place(&self) -> usize {
         std::ptr::from_ref(&self.table).addr()
     }
 
-    /// Changes the rows. What foreign keys and triggers want behind that is left.
+    /// Modifies the rows. Also returns the foreign key work and AFTER triggers, which the caller must still run.
     pub(crate) async fn make(&self, cx: &mut Cx<'_>, watch: Option<&Watch>) -> SqlResult<(Changed, Changes)> {
         let returned = Returned::new(self.returning.len());
         let mut changed = Progress { count: 0, returned, keys: Changes::default() };
@@ -244,7 +246,7 @@ impl Change {
         }
         self.change_rows(cx, watch, &mut changed).await?;
         if !matches!(self.kind, Kind::Insert(..)) {
-            // Which partition had how many does not matter much.
+            // Spread the count evenly over the partitions; the statistics need not be exact.
             let leaves = self.leaves.all();
             let each = changed.count.div_ceil(leaves.len().max(1) as u64);
             leaves.iter().for_each(|leaf| leaf.table.activity.changed(each));
@@ -256,7 +258,7 @@ impl Change {
         Ok((Changed { count: changed.count, returned }, changed.keys))
     }
 
-    /// The columns that it sets, if it updates rows.
+    /// Returns the columns that the statement's UPDATE actions assign.
     pub(crate) fn set_columns(&self) -> Vec<usize> {
         match &self.kind {
             Kind::Update(_, sets) | Kind::Insert(_, Some(Conflict { update: Some((sets, _)), .. })) => {
@@ -267,13 +269,13 @@ impl Change {
         }
     }
 
-    /// The triggers of one of its tables that come before a row changes.
+    /// Returns the triggers of a leaf table if any of them is a BEFORE ROW trigger for `event`.
     pub fn before(&self, leaf: usize, event: Events) -> Option<&Arc<Triggers>> {
         let triggers = self.referential.triggers.get(&self.leaves.get(leaf).table.oid)?;
         triggers.come_before(event, None).then_some(triggers)
     }
 
-    /// Rows to be inserted, once triggers have seen them.
+    /// Fires BEFORE INSERT row triggers, and returns the rows that remain to be inserted.
     pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut Cx<'_>) -> SqlResult<RowBatch> {
         let mut left = RowBatch::new(rows.width());
         for row in rows.into_rows() {
@@ -294,7 +296,8 @@ impl Change {
         Ok(left)
     }
 
-    /// Whether rows must be inserted one by one, for a trigger sees those before its own.
+    /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so that the trigger sees the
+    /// earlier ones.
     pub(crate) fn is_seen_before(&self) -> bool {
         (0..self.leaves.all().len()).any(|leaf| self.before(leaf, Events::INSERT).is_some())
     }
@@ -310,7 +313,7 @@ impl Change {
             .any(Expr::sees_earlier_rows)
     }
 
-    /// The same under EXPLAIN ANALYZE.
+    /// Runs the statement with instrumentation for EXPLAIN ANALYZE.
     pub(crate) async fn run_watched(
         &self,
         cx: &mut Cx<'_>,
@@ -372,7 +375,8 @@ impl Change {
         Ok(())
     }
 
-    /// Changes a row that triggers see first: as it is by now, so it is locked before.
+    /// Updates or deletes a row that has BEFORE ROW triggers. The row is locked first, so that the triggers see its newest
+    /// version.
     async fn change_triggered(
         &self,
         triggers: &Triggers,
@@ -404,7 +408,7 @@ impl Change {
         self.replace(at, &old, new, cx, changed).await
     }
 
-    /// The new row of an UPDATE, once triggers have seen it.
+    /// Computes the new row of an UPDATE and passes it through the BEFORE ROW triggers. Returns `None` if a trigger skips the row.
     pub(crate) async fn triggered_row(
         &self,
         triggers: &Triggers,
@@ -429,7 +433,7 @@ impl Change {
         finished.map(Some)
     }
 
-    /// Puts a new row in the place of one that is locked, or where it belongs now; `old` has what was found beside it, too.
+    /// Updates a locked row, moving it to another partition if necessary. `old` holds the row followed by the joined columns.
     pub async fn replace(
         &self,
         (from, id): (usize, RowId),
@@ -444,7 +448,7 @@ impl Change {
         let mut place = None;
         if from == to {
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
-            // Triggers alone ask for them.
+            // Only triggers need the list of assigned columns.
             if !self.referential.triggers.is_empty() {
                 changed.keys.set = Some(leaf.set_by(&self.set_columns()));
             }
@@ -470,7 +474,7 @@ impl Change {
             check_views(&self.table, &self.view_checks, &row, cx).await?;
             row.extend_from_slice(beside);
             if let Some(place) = place {
-                // Beside a partition's row there is first where it was.
+                // A partition's row is followed by its row id and table OID, which the move has changed.
                 row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
             }
             let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
@@ -479,7 +483,7 @@ impl Change {
         .await
     }
 
-    /// Deletes a row that is locked; `old` has what was found beside it, too.
+    /// Deletes a locked row. `old` holds the row followed by the joined columns.
     pub async fn remove(
         &self,
         (from, id): (usize, RowId),
@@ -554,7 +558,8 @@ impl Change {
         Ok(())
     }
 
-    /// Counts rows that were inserted.
+    /// Does the work that follows an insertion: counts the rows, queues foreign key checks and triggers, checks view options and
+    /// evaluates RETURNING.
     pub(crate) async fn inserted(
         &self,
         leaf: usize,
@@ -582,7 +587,8 @@ impl Change {
         returned(&self.returning, &shared, cx, changed).await
     }
 
-    /// Locks a row, and makes the new one: both, or `None` when it is gone or no longer meant.
+    /// Locks a row and computes its new version. Returns the old and the new row, or `None` if the row was deleted or no longer
+    /// qualifies.
     async fn lock_to_update(
         &self,
         target: &Target<'_>,
@@ -605,7 +611,7 @@ impl Change {
         }
     }
 
-    /// What a change of a row locks it with: one that moves to another partition is deleted where it was.
+    /// Returns the row lock mode for an update. A row that moves to another partition is locked as for a deletion.
     pub(crate) fn lock_for(&self, sets: &Sets, from: &Leaf, old: &[Datum], (to, new): &New) -> RowLock {
         let to = self.leaves.get(*to);
         match () {
@@ -615,9 +621,9 @@ impl Change {
         }
     }
 
-    /// Makes the new row of the newest version of one that is locked. Which lock is needed is known when the new row is: as in
-    /// PostgreSQL it is made of the row that was seen, and once more when that is not the newest. A key's column that is set to
-    /// what it is leaves the key alone, so nobody who holds the row FOR KEY SHARE is waited for.
+    /// Recomputes the new row from the newest version of a locked row, and upgrades the lock if necessary. The lock mode depends
+    /// on the new row, so, as in PostgreSQL, that row is first computed from the visible version and again if a newer version
+    /// exists. Assigning a key column its current value does not change the key, so it does not wait for FOR KEY SHARE locks.
     async fn update_newest(
         &self,
         target: &Target<'_>,
@@ -634,7 +640,7 @@ impl Change {
         Ok(Some((old, new)))
     }
 
-    /// The new row of the one at `from`.
+    /// Applies SET to the row at `from`, then routes and validates the new row.
     pub(crate) async fn new_row(
         &self,
         from: (usize, RowId),
@@ -646,7 +652,7 @@ impl Change {
         self.leaves.finish(new, Some(from), &self.guards.updated, cx).await
     }
 
-    /// What SET makes of a row.
+    /// Returns the row that results from applying SET to `old`.
     async fn set_row(&self, sets: &Sets, old: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
         cx.compute(&mut |eval| {
@@ -689,7 +695,8 @@ async fn returned(
     Ok(())
 }
 
-/// RETURNING of an INSERT for rows that were there: their `xmax` is who locked them. Nothing where it does not ask.
+/// Rewrites the RETURNING list of an INSERT for rows updated by ON CONFLICT, whose `xmax` is the locking transaction. Returns an
+/// empty list if `xmax` is not used.
 fn replaced(returning: &[Expr]) -> Vec<Expr> {
     let is_asked = |part: &Expr| matches!(part, Expr::Call(call) if call.function.name == "_xmax_of_new_row");
     fn replace(expr: &mut Expr) {
@@ -709,13 +716,13 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
     replaced
 }
 
-/// Whether triggers look at whole rows.
+/// Whether triggers need all columns of the modified rows.
 fn sees_all(table: &TableInfo, referential: &Referential) -> bool {
     let of_rows = referential.triggers.values().any(|triggers| triggers.looks_at_rows());
     of_rows && (table.partitioning.is_some() || referential.triggers.contains_key(&table.oid))
 }
 
-/// The columns that indexes and foreign keys look at when a row is changed.
+/// Returns the columns that indexes and foreign keys read when a row is modified.
 fn of_constraints(table: &TableInfo, referential: &Referential) -> Vec<usize> {
     let mut columns: Vec<usize> =
         table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();

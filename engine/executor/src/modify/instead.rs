@@ -1,4 +1,4 @@
-//! Changes of a view's rows that triggers make in its place.
+//! Executes INSERT, UPDATE and DELETE on a view through its INSTEAD OF triggers.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use super::triggers::FireTriggers;
 use crate::Cx;
 use crate::node::{Node, project};
 
-/// See the module.
+/// The plan of a statement that modifies a view through INSTEAD OF triggers.
 #[derive(Debug)]
 pub struct InsteadOf {
     triggers: Arc<Triggers>,
@@ -32,7 +32,7 @@ impl InsteadOf {
         InsteadOf { triggers, event, rows: plan::plan(rel, rewrites), returning: returning.exprs }
     }
 
-    /// Has it made, all of it.
+    /// Runs the statement, firing the INSTEAD OF triggers for each row.
     pub async fn run(&self, cx: &mut Cx<'_>) -> SqlResult<Changed> {
         let (triggers, event) = (&self.triggers, self.event);
         let (mut count, mut returned) = (0, Returned::new(self.returning.len()));

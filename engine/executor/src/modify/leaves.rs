@@ -1,4 +1,5 @@
-//! Where the rows of a statement's table lie: in itself, or in the partitions that they belong to.
+//! The tables that store the rows of a statement's target (the table itself, or its partitions or child tables), and the routing
+//! of rows to them.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -14,31 +15,31 @@ use super::constraints::{ApplyRules, check_bound};
 use super::policies::{Asked, ask_policies};
 use crate::Cx;
 
-/// A table that has rows of its own.
+/// A table that stores rows of a statement's target: the target itself, a leaf partition or a child table.
 #[derive(Debug)]
 pub struct Leaf {
     pub table: Arc<TableInfo>,
-    /// What each new row goes through.
+    /// The generated columns and constraints that apply to each new row.
     pub rules: Rules,
-    /// The places of the statement's columns, where they are others.
+    /// The position in this table of each target column, or `None` if the two layouts are identical.
     columns: Option<Arc<[Option<usize>]>>,
-    /// Whether it has columns that the statement's table lacks.
+    /// Whether this table has columns that the target table lacks.
     has_more: bool,
-    /// The columns of the statement's table that are in its own unique keys.
+    /// The target's columns that belong to a unique key of this table.
     pub keys: Vec<usize>,
 }
 
-/// All of them.
+/// All tables that store rows of a statement's target.
 #[derive(Debug)]
 pub struct Leaves {
     partitions: Option<Arc<Partitions>>,
-    /// The bounds of a partitioned table that is itself a partition.
+    /// The partition bounds of the target, if it is itself a partition.
     above: Option<Membership>,
     all: Vec<Leaf>,
 }
 
 impl Leaf {
-    /// A row of the statement's table as this one has it.
+    /// Converts a row from the target table's column layout to this table's.
     pub fn own<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
         let Some(columns) = &self.columns else { return Cow::Borrowed(row) };
         let mut own = vec![Datum::Null; self.table.columns.len()];
@@ -50,7 +51,8 @@ impl Leaf {
         Cow::Owned(own)
     }
 
-    /// A row that is there, with values that the statement gives it. What the statement's table lacks stays as it is.
+    /// Converts new values for the existing row `id` to this table's layout. Columns that the target table lacks keep their stored
+    /// values.
     pub async fn whole<'r>(
         &self,
         id: RowId,
@@ -74,7 +76,7 @@ impl Leaf {
         .await
     }
 
-    /// Its columns that get new values when these of the statement's table are set: the same, and those that are generated of them.
+    /// Maps assigned columns of the target to this table's columns, and adds the generated columns that depend on them.
     pub(crate) fn set_by(&self, set: &[usize]) -> Arc<[usize]> {
         let own = |n: usize| self.columns.as_ref().map_or(Some(n), |columns| columns[n]);
         let set: Vec<usize> = set.iter().copied().filter_map(own).collect();
@@ -84,7 +86,7 @@ impl Leaf {
         set.iter().copied().chain(generated).collect()
     }
 
-    /// A row of this one as the statement's table has it.
+    /// Converts a row from this table's column layout to the target table's.
     pub fn shared(&self, own: Vec<Datum>) -> Vec<Datum> {
         let Some(columns) = &self.columns else { return own };
         columns.iter().map(|at| at.map_or(Datum::Null, |at| own[at].clone())).collect()
@@ -119,27 +121,27 @@ impl Leaves {
         &self.all[n]
     }
 
-    /// The statement's table.
+    /// Returns the statement's target table.
     fn table(&self) -> &TableInfo {
         self.partitions.as_ref().map_or(&self.all[0].table, |partitions| &partitions.table)
     }
 
-    /// Whether rows tell which table they are in.
+    /// Whether the target has partitions or child tables, so that each row carries the OID of its table.
     pub fn is_divided(&self) -> bool {
         self.partitions.is_some()
     }
 
-    /// The place of a table among them.
+    /// Returns the index of the leaf table with this OID.
     pub fn place(&self, oid: i64) -> SqlResult<usize> {
         let found = self.all.iter().position(|leaf| i64::from(leaf.table.oid) == oid);
-        found.ok_or_else(|| SqlError::internal("a row of a partition that is not there"))
+        found.ok_or_else(|| SqlError::internal("row belongs to a partition that is not among the statement's target tables"))
     }
 
-    /// Where a row of the statement's table belongs; 23514 when there is no partition for it.
+    /// Routes a row of the target to a leaf table and returns its index. Fails with 23514 if no partition accepts the row.
     pub fn of(&self, row: &[Datum]) -> SqlResult<usize> {
         match &self.partitions {
             None => Ok(0),
-            // The first is the table itself.
+            // With inheritance, new rows go to the parent table, which is the first leaf.
             Some(partitions) if partitions.inherited => Ok(0),
             Some(partitions) => {
                 self.above.iter().try_for_each(|above| check_bound(above, &partitions.table, row))?;
@@ -148,12 +150,12 @@ impl Leaves {
         }
     }
 
-    /// Whether they are a table and its heirs, whose rows stay where they are.
+    /// Whether the target is an inheritance parent, in which case rows never move between tables.
     pub fn is_inherited(&self) -> bool {
         self.partitions.as_ref().is_some_and(|partitions| partitions.inherited)
     }
 
-    /// Whether a row of the partition at `at`, which a trigger has changed, still belongs to it.
+    /// Whether a row that a trigger has modified still belongs to the partition at index `at`.
     pub fn stays(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
         if !self.is_divided() {
             return self.all[at].rules.has_place(own);
@@ -164,8 +166,9 @@ impl Leaves {
         }
     }
 
-    /// A new row as the table has it that it belongs to: whole, and once it has met the rules there.
-    /// Policies are asked first. `from` is where it was: rows of tables that inherit others stay there.
+    /// Routes a new row, computes its generated columns, and checks row-level security policies and then constraints. Returns the
+    /// leaf index and the row in that leaf's layout. `from` locates the old version of an updated row; with inheritance, the row
+    /// stays in that table.
     pub async fn finish(
         &self,
         row: Vec<Datum>,
@@ -189,7 +192,7 @@ impl Leaves {
         self.finish_own(at, own, policies, cx).await
     }
 
-    /// The same with one that is as its table has it.
+    /// Computes generated columns and checks policies and constraints for a row that is already in the layout of leaf `at`.
     pub(crate) async fn finish_own(
         &self,
         at: usize,
@@ -207,7 +210,7 @@ impl Leaves {
         Ok((at, own))
     }
 
-    /// The same for many: neighbours that belong to one table stay together.
+    /// Routes and validates a batch of new rows. Consecutive rows for the same leaf table are returned as one batch.
     pub(crate) async fn finish_all(
         &self,
         rows: RowBatch,

@@ -1,11 +1,12 @@
-//! Index entries of the rows that a statement inserts. Rows go into their table at once; their keys are gathered, and entered
-//! in the order of each index: neighbours go to a leaf together, in time and in log.
+//! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
+//! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
 //!
-//! What must hold:
-//! - Keys wait for as long as nobody can look for them: until the statement ends, it calls a routine, or they are many.
-//! - The first row in the statement's order that has another's key is the one that the statement fails with. An error in a later row
-//!   does not hide it.
-//! - They are kept with the transaction, so that whoever runs a routine finds them; a rollback drops them.
+//! Invariants:
+//! - Keys are buffered only while nothing can look them up. They are flushed when the statement ends, when it calls a routine, or
+//!   when the buffer is full.
+//! - The statement fails on the first row, in statement order, that has a duplicate key. An error in a later row does not hide
+//!   that violation.
+//! - The buffer is attached to the transaction, so that code which calls a routine can flush it. A rollback discards it.
 
 use std::sync::Arc;
 
@@ -18,28 +19,28 @@ use sextant_tables::turn;
 use sextant_tables::txn::{Attached, Transaction};
 use sextant_values::{SqlError, SqlResult};
 
-/// Bytes that an entry has beside its key: the row's id.
+/// The size of the row id that follows the key in an index entry, in bytes.
 const ROW: usize = 8;
 
-/// The keys of a statement's rows that are not in their indexes yet.
+/// The index keys of a statement's inserted rows that are not yet in their indexes.
 #[derive(Default)]
 pub(crate) struct Loading {
     tables: Vec<Part>,
-    /// Rows that the statement has inserted so far.
+    /// The number of rows that the statement has inserted so far.
     rows: u64,
-    /// The row that an error was about, by the number that it was given.
+    /// The ordinal of the row that caused the last error.
     failed: Option<u64>,
 }
 
-/// Those of one table.
+/// The buffered index keys of one table.
 struct Part {
     table: Arc<TableInfo>,
-    /// In the order of the table's indexes; none for those that are not kept.
+    /// One buffer for each of the table's indexes, in order. It stays empty for an index that is not being maintained.
     keys: Vec<NewKeys>,
     numbers: Numbers,
 }
 
-/// The numbers of rows: neighbours, most of which have ids and numbers that follow one another, are kept as one.
+/// Maps row ids to the ordinals that errors report. A run of consecutive ids and ordinals is stored as one entry.
 #[derive(Default)]
 struct Numbers(Vec<(RowId, u64)>);
 
@@ -100,7 +101,7 @@ impl Loading {
 }
 
 impl Part {
-    /// Adds the keys of rows; an error with the number of its row.
+    /// Buffers the index keys of `rows`. An error is returned with the ordinal of the row that caused it.
     async fn note(
         &mut self,
         rows: &RowBatch,
@@ -108,7 +109,7 @@ impl Part {
         number: impl Fn(usize) -> u64,
     ) -> Result<(), (u64, SqlError)> {
         for (n, row) in rows.rows().enumerate() {
-            // An index may be on an expression that takes long.
+            // An index expression may be slow to evaluate.
             turn::give_way_often().await;
             let id = RowId(first + n as u64);
             self.numbers.note(id, number(n));
@@ -135,7 +136,8 @@ fn check_length(len: usize, table: &TableInfo, index: &IndexInfo) -> SqlResult<(
     Err(relation::key_too_big(error.into(), table, index))
 }
 
-/// Inserts rows; their keys follow ([`finish`]). `numbers` is what errors call them by, `most` how many bytes of keys may wait.
+/// Inserts rows and buffers their index keys until [`finish`]. `numbers` are the row ordinals to report in errors, and `most` is
+/// the buffer limit in bytes.
 pub async fn insert(
     txn: &mut Transaction,
     table: &Arc<TableInfo>,
@@ -157,40 +159,40 @@ pub async fn insert(
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 
-/// Whether keys wait.
+/// Whether the transaction has buffered index keys.
 pub(crate) fn is_under_way(txn: &Transaction) -> bool {
     txn.attached::<Loading>().is_some_and(|loading| !loading.tables.is_empty())
 }
 
-/// Enters the keys that wait: for whoever may look for them.
+/// Inserts all buffered keys into their indexes. Must be called before anything can look them up.
 pub async fn settle(txn: &mut Transaction) -> SqlResult<()> {
     if is_under_way(txn) { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 
-/// Ends a statement that inserted rows, with what it came to so far.
+/// Flushes the buffered keys at the end of an inserting statement, whose outcome so far is `result`.
 pub async fn finish(txn: &mut Transaction, result: SqlResult<()>) -> SqlResult<()> {
     match result {
         Ok(()) => settle(txn).await,
-        // Rows that came before the one that is wrong count first.
+        // A unique violation in an earlier row takes precedence over this error.
         Err(error) if is_about_data(&error) => settle(txn).await.and(Err(error)),
         Err(error) => Err(error),
     }
 }
 
-/// Whether an error says that a row is wrong, not that the statement cannot go on.
+/// Whether an error is caused by a row's data, as opposed to a connection, transaction, resource or internal failure.
 fn is_about_data(error: &SqlError) -> bool {
     !["08", "40", "53", "55", "57", "58", "XX"].iter().any(|class| error.sqlstate.starts_with(class))
 }
 
-/// The number of the row that the last error was about, if it was one of those that waited.
+/// Takes the ordinal of the row whose buffered key caused the last error, if any.
 pub fn failed(txn: &mut Transaction) -> Option<u64> {
     txn.attached_mut::<Loading>()?.failed.take()
 }
 
-/// What cannot be entered in a run.
+/// An index entry that the batched insertion rejected, and that must be inserted individually.
 struct Left {
     number: u64,
-    /// Its place among the table's indexes.
+    /// The position of the index among the table's indexes.
     index: usize,
     row: RowId,
     key: Vec<u8>,
@@ -220,11 +222,12 @@ async fn enter_all(txn: &mut Transaction) -> SqlResult<()> {
     Ok(())
 }
 
-/// Enters a key that another row has, or may come to have: waits for that one, or fails.
+/// Inserts a key that conflicts, or may conflict, with another row. Waits for that row's transaction, or fails with a unique
+/// violation.
 async fn enter_one(txn: &mut Transaction, table: &TableInfo, one: &Left) -> SqlResult<()> {
     let index = &table.indexes[one.index];
     let Some(bytes) = table.store.newest_bytes(one.row).await? else {
-        return Err(SqlError::internal("a row that was just inserted is not there"));
+        return Err(SqlError::internal("could not find a row that this statement just inserted"));
     };
     let row = stored::decode(table, one.row, &bytes, |n| index.store.reads.contains(&n)).await?;
     relation::enter(txn, table, index, &one.key, false, one.row, &row).await

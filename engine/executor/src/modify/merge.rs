@@ -1,7 +1,7 @@
-//! MERGE: each row of the source is put to the first WHEN whose condition it meets.
+//! Executes MERGE. Each source row is handled by the first WHEN clause whose condition it meets.
 //!
-//! A row of the table that somebody changed meanwhile is judged again in its newest version, by the join's condition and by every
-//! WHEN; one that is gone, or does not match any more, counts as not matched, as in PostgreSQL.
+//! A concurrently updated target row is rechecked in its newest version against the join condition and every WHEN clause. As in
+//! PostgreSQL, a row that was deleted or no longer joins counts as not matched.
 
 use std::sync::Arc;
 
@@ -20,18 +20,18 @@ use super::target::{Rows, Target, Version};
 use super::triggers::FireTriggers;
 use crate::Cx;
 
-/// What is to become of a row that MERGE has matched.
+/// The verb used in error messages about a row that MERGE has matched.
 const VERB: &str = "updated or deleted";
 
 /// A planned MERGE.
 #[derive(Debug)]
 pub struct Merge {
-    /// The rows of the source, each behind the table's row that it matches, if there is one.
+    /// The source rows, each preceded by the target row that it matches, if any.
     pub rows: Rows,
     whens: Vec<(bool, Option<Expr>, Action)>,
 }
 
-/// What is done with a row.
+/// The action of a WHEN clause.
 #[derive(Debug)]
 enum Action {
     Insert(Vec<Expr>),
@@ -52,14 +52,14 @@ impl Merge {
         Merge { rows: Rows::new(table, found, None, rewrites), whens: whens.collect() }
     }
 
-    /// What its updates set.
+    /// Returns the SET clauses of the UPDATE actions.
     pub(crate) fn updates(&self) -> impl Iterator<Item = &Sets> {
         self.whens
             .iter()
             .filter_map(|(.., action)| if let Action::Update(sets) = action { Some(sets) } else { None })
     }
 
-    /// What it may do, for triggers.
+    /// Returns the trigger events that this MERGE can cause.
     pub fn events(&self) -> &'static [Events] {
         let has = |wanted: fn(&Action) -> bool| self.whens.iter().any(|(.., action)| wanted(action));
         let inserts = has(|action| matches!(action, Action::Insert(_)));
@@ -77,7 +77,7 @@ impl Merge {
         }
     }
 
-    /// What is to be done with a row, and what was found beside it.
+    /// Returns the action of the first WHEN clause that applies to a joined row.
     async fn action(&self, matched: bool, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<&Action> {
         for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == matched) {
             let applies = match condition {
@@ -116,7 +116,7 @@ impl Change {
         Ok(())
     }
 
-    /// Asks whether policies let the statement do that with a row of the table.
+    /// Checks that row-level security allows the action on a target row.
     async fn ask_target(&self, action: &Action, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
         let checks = match action {
             Action::Update(_) => &self.guards.to_update,
@@ -126,7 +126,7 @@ impl Change {
         ask_policies(&self.table, checks, (row, Asked::Target), cx).await
     }
 
-    /// False when the row is gone, or does not match any more.
+    /// Applies the WHEN MATCHED clauses to a row. Returns false if the row was deleted or no longer matches.
     async fn merge_matched(
         &self,
         merge: &Merge,
@@ -154,7 +154,7 @@ impl Change {
                 Action::Delete => (None, RowLock::Update),
                 Action::Insert(_) | Action::Nothing => return Ok(true),
             };
-            // A row that is held stays as it is.
+            // A row that is already locked in a sufficient mode cannot have changed.
             if held != Some(RowLock::Update) && held != Some(lock) {
                 let target = Target {
                     at: at.0,
@@ -183,7 +183,8 @@ impl Change {
         }
     }
 
-    /// The same where triggers see the row first: it is locked before, and judged again if it became another.
+    /// Applies a WHEN MATCHED action to a row with BEFORE ROW triggers. The row is locked first, and the action is chosen again if
+    /// the row was concurrently updated.
     async fn merge_triggered(
         &self,
         merge: &Merge,

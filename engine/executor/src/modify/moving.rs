@@ -1,4 +1,4 @@
-//! Rows that an update moves to another partition.
+//! Moves rows between partitions when an update changes their partition key.
 
 use sextant_catalog::{Events, Firing, TableInfo, relation};
 use sextant_query::bind::{Referential, Rules, Triggers};
@@ -10,8 +10,9 @@ use super::foreign_keys::Changes;
 use super::triggers::FireTriggers;
 use crate::Cx;
 
-/// Moves a row that is locked; its new place, and itself. Triggers see it deleted here and inserted there, as in PostgreSQL. `None` when
-/// one leaves it out. `stays` says whether a new row that a trigger has changed still belongs to its partition.
+/// Moves a locked row to another partition, and returns its new id and values. As in PostgreSQL, triggers see a DELETE and an
+/// INSERT. Returns `None` if a trigger skips the row. `stays` checks that a row modified by a trigger still belongs to the
+/// destination.
 pub(crate) async fn move_row(
     referential: &Referential,
     (from, id, old): (&TableInfo, RowId, &[Datum]),
@@ -44,7 +45,8 @@ pub(crate) async fn move_row(
     Ok(Some((id, new)))
 }
 
-/// The error for a new row that BEFORE triggers have taken out of its partition: 0A000 if the partition has one of these from its table.
+/// Builds the error for a new row that a BEFORE trigger has moved outside its partition: 0A000 if one of the triggers is inherited
+/// from the partitioned table, and a partition constraint violation otherwise.
 pub fn moves_away(triggers: &Triggers, table: &TableInfo, row: &[Datum]) -> SqlError {
     if triggers.firing(Firing::Before, true, Events::INSERT, None).all(|one| one.info.relation == table.oid) {
         return outside_bound(table, row);

@@ -1,4 +1,4 @@
-//! Putting policies of row-level security to single rows.
+//! Checks individual rows against row-level security policies.
 
 use sextant_catalog::TableInfo;
 use sextant_query::bind::PolicyCheck;
@@ -6,18 +6,18 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::Cx;
 
-/// Which row is asked about, for the error.
+/// The role of the row being checked, which determines the error message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Asked {
-    /// One that is to be written.
+    /// A row that is about to be written.
     New,
-    /// One that ON CONFLICT has found.
+    /// An existing row that ON CONFLICT has found.
     Conflicting,
-    /// One that MERGE has found.
+    /// A target row that MERGE has matched.
     Target,
 }
 
-/// 42501 for a row that policies do not let the statement have. `row` begins with the columns of the table.
+/// Fails with 42501 if a row violates a row-level security policy. `row` starts with the table's columns.
 pub(crate) async fn ask_policies(
     table: &TableInfo,
     checks: &[PolicyCheck],

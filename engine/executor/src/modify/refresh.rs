@@ -1,5 +1,5 @@
-//! A table's rows become those that a query gives, and those that it has already stay as they are: REFRESH MATERIALIZED VIEW
-//! CONCURRENTLY. Who reads meanwhile sees the old rows.
+//! REFRESH MATERIALIZED VIEW CONCURRENTLY. Replaces a table's rows with a query's result, leaving identical rows in place.
+//! Concurrent readers see the old rows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use super::returned::Returned;
 use crate::Cx;
 use crate::node::Node;
 
-/// Ids of rows, a bit for each: neighbours share a block.
+/// A sparse bitmap of row ids.
 #[derive(Default)]
 struct Ids(BTreeMap<u64, Box<[u64; 64]>>);
 
@@ -23,7 +23,7 @@ impl Ids {
         (id >> 12, (id >> 6 & 63) as usize, 1 << (id & 63))
     }
 
-    /// False when it was there.
+    /// Adds a row id. Returns false if it was already present.
     fn insert(&mut self, id: RowId) -> bool {
         let (block, word, bit) = Ids::place(id);
         let word = &mut self.0.entry(block).or_insert_with(|| Box::new([0; 64]))[word];
@@ -38,7 +38,7 @@ impl Ids {
     }
 }
 
-/// See the module. `key` is a unique index over columns.
+/// Deletes and inserts rows so that `table` holds exactly the result of `plan`. `key` is a unique index on plain columns.
 pub async fn become_rows(
     table: &Arc<TableInfo>,
     key: &IndexInfo,
@@ -59,7 +59,7 @@ pub async fn become_rows(
         }
         come.add(new, cx).await?;
     }
-    // What goes may have the keys of what comes.
+    // Delete first, because obsolete rows may have the same keys as new rows.
     let mut scan = TableScan::new(cx.snapshot.clone());
     let mut batch = Stored::new();
     while scan.next_batch(&table.store, &mut batch).await? {
@@ -77,7 +77,7 @@ pub async fn become_rows(
     loading::settle(cx.txn).await
 }
 
-/// The row of the table that is just like this one; none with a NULL in its key is looked for.
+/// Finds a stored row that is identical to `row`. A row with a NULL in its key never matches.
 async fn same_row(
     table: &TableInfo,
     key: &IndexInfo,

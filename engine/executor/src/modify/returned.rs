@@ -1,5 +1,5 @@
-//! The rows of RETURNING, which are given only when all of the statement is done: in memory as long as they fit `work_mem`, then
-//! on the local disk.
+//! Buffers the rows of RETURNING until the statement has finished. Rows stay in memory up to `work_mem` and then spill to local
+//! disk.
 
 use sextant_catalog::RowBatch;
 use sextant_tables::spill::Budget;
@@ -9,7 +9,7 @@ use crate::Cx;
 use crate::node::BATCH;
 use crate::spill::{Spool, StoredRows, budget, held};
 
-/// Rows being collected.
+/// A buffer that collects result rows and spills them to disk beyond `work_mem`.
 pub struct Returned {
     width: usize,
     rows: Vec<Vec<Datum>>,
@@ -42,7 +42,7 @@ impl Returned {
         Ok(())
     }
 
-    /// All rows are there.
+    /// Ends the collection and returns a reader of the rows.
     pub async fn finish(self) -> SqlResult<ReturnedRows> {
         Ok(match (self.spool, self.budget) {
             (Some(spool), Some(budget)) => {
@@ -53,19 +53,19 @@ impl Returned {
     }
 }
 
-/// Rows that were collected, in order.
+/// A reader of buffered result rows, in their original order.
 pub enum ReturnedRows {
     Memory { width: usize, rows: std::vec::IntoIter<Vec<Datum>> },
     Stored(StoredRows),
 }
 
 impl ReturnedRows {
-    /// Those of a statement without RETURNING.
+    /// Returns an empty result, for a statement without RETURNING.
     pub fn none() -> ReturnedRows {
         ReturnedRows::Memory { width: 0, rows: Vec::new().into_iter() }
     }
 
-    /// The next rows, never an empty batch; `None` at the end.
+    /// Returns the next non-empty batch, or `None` at the end.
     pub async fn next(&mut self) -> SqlResult<Option<RowBatch>> {
         match self {
             ReturnedRows::Memory { width, rows } => {

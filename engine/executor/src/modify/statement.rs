@@ -1,4 +1,5 @@
-//! A change of rows as a whole: the triggers around it, and what is asked and fired once all rows of its statement are changed.
+//! Runs a data-modifying statement as a whole: its statement-level triggers, and the checks and triggers that follow once all its
+//! rows are modified.
 
 use sextant_catalog::{Events, Firing};
 use sextant_query::bind::{Referential, Triggers};
@@ -12,21 +13,21 @@ use super::returned::ReturnedRows;
 use super::triggers::{FireTriggers, Moved};
 use crate::Cx;
 
-/// Changes in WITH whose rows are changed. Keys are asked, and triggers fire, when the whole statement has changed its rows: one part may
-/// delete the parents and another their children.
+/// Data-modifying CTEs that have run, with their queued checks and AFTER triggers. These wait until the whole statement has
+/// modified its rows, because one part may delete referenced rows and another the rows that reference them.
 #[derive(Default)]
 #[must_use]
 pub struct Unsettled<'c>(Vec<(&'c Change, Changes)>);
 
 impl<'c> Unsettled<'c> {
-    /// Makes one more; its rows of RETURNING.
+    /// Runs a data-modifying CTE, queues its checks and triggers, and returns its RETURNING rows.
     pub(crate) async fn make(&mut self, change: &'c Change, cx: &mut Cx<'_>) -> SqlResult<ReturnedRows> {
         let (changed, keys) = change.make(cx, None).await?;
         self.0.push((change, keys));
         Ok(changed.returned)
     }
 
-    /// Sees to what all of them have left.
+    /// Runs the queued checks and AFTER triggers of all the CTEs.
     pub async fn settle(self, cx: &mut Cx<'_>) -> SqlResult<()> {
         for (change, keys) in self.0 {
             Box::pin(change.settle(keys, cx)).await?;
@@ -36,7 +37,8 @@ impl<'c> Unsettled<'c> {
 }
 
 impl Change {
-    /// Does it, all of it, and what foreign keys want to be done: for the changes of its WITH, too, which have come `before`.
+    /// Modifies the rows, then runs the constraint checks and AFTER triggers, starting with those of the data-modifying CTEs in
+    /// `before`.
     pub async fn run(
         &self,
         cx: &mut Cx<'_>,
@@ -44,7 +46,7 @@ impl Change {
         before: Unsettled<'_>,
     ) -> SqlResult<Changed> {
         let (changed, keys) = self.make(cx, watch).await?;
-        // What few statements have is in boxes: the state of all others is copied less.
+        // The futures of these rare paths are boxed, so that the future of a common statement is cheap to move.
         if !before.0.is_empty() {
             Box::pin(before.settle(cx)).await?;
         }
@@ -54,7 +56,7 @@ impl Change {
         Ok(changed)
     }
 
-    /// Sees to what is left.
+    /// Runs the queued checks and AFTER ROW triggers, then the AFTER STATEMENT triggers.
     async fn settle(&self, keys: Changes, cx: &mut Cx<'_>) -> SqlResult<()> {
         let moved = keys.moved.clone().unwrap_or_default();
         end_statement(keys, &self.referential, cx).await?;
@@ -62,7 +64,7 @@ impl Change {
         self.fire_statement(triggers, Firing::After, Some(&moved), cx).await
     }
 
-    /// What it does, for triggers.
+    /// Returns the trigger events that this statement can cause.
     pub fn events(&self) -> &'static [Events] {
         match &self.kind {
             Kind::Insert(_, Some(Conflict { update: Some(_), .. })) => &[Events::INSERT, Events::UPDATE],
@@ -73,7 +75,7 @@ impl Change {
         }
     }
 
-    /// Fires the triggers of the statement as a whole.
+    /// Fires the statement-level triggers.
     pub(crate) async fn fire_statement(
         &self,
         triggers: &Triggers,
@@ -93,12 +95,12 @@ impl Change {
     }
 }
 
-/// What constraints want at the end of a statement: unique keys first, for foreign keys look them up.
+/// Runs the end-of-statement constraint checks. Unique keys are checked first, because foreign key checks look them up.
 pub async fn end_statement(keys: Changes, referential: &Referential, cx: &mut Cx<'_>) -> SqlResult<()> {
     deferred::end_statement(cx).await?;
     if !keys.is_empty() {
         keys.settle(referential, cx).await?;
-        // What actions changed has keys, too.
+        // Rows modified by referential actions may have queued more checks.
         deferred::end_statement(cx).await?;
     }
     Ok(())

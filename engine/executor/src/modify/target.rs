@@ -1,4 +1,4 @@
-//! The rows that UPDATE, DELETE and MERGE change: found, locked, and judged again where somebody changed them meanwhile.
+//! Finds and locks the target rows of UPDATE, DELETE and MERGE, and rechecks rows that were concurrently updated.
 
 use std::sync::Arc;
 
@@ -18,36 +18,37 @@ use crate::node::Node;
 use crate::scan::{DecodeRows, Scanner};
 use crate::watched::measured;
 
-/// Where the rows come from.
+/// The plan that finds the target rows of UPDATE, DELETE or MERGE.
 #[derive(Debug)]
 pub enum Rows {
-    /// The table alone.
+    /// A scan of the target table alone.
     Scan(Arc<Scan>),
-    /// Of the same only the row that a cursor is on.
+    /// WHERE CURRENT OF: the row of the target table on which the named cursor is positioned.
     Current(Arc<Scan>, String),
-    /// The table's columns, the row's id, then what is beside them; the condition on all of that.
+    /// A plan that returns the target's columns, the row id and any extra columns, and the condition over all of them.
     Joined(Plan, Option<Expr>, Beside),
 }
 
-/// What is found beside a row and its id.
+/// Describes the extra columns that follow a target row and its id.
 #[derive(Debug, Clone, Copy)]
 pub struct Beside {
-    /// The partition or heir that it is in.
+    /// Whether the OID of the row's partition or child table follows.
     table: bool,
-    /// Rows of FROM or USING.
+    /// Whether columns from FROM or USING follow.
     others: bool,
 }
 
-/// Rows being found.
+/// A running search for target rows.
 pub enum Finder {
     Scan(Box<Scanner>, Option<Arc<Seen>>),
     Joined(Node, usize, bool),
-    /// `None` once it was found.
+    /// WHERE CURRENT OF. The cursor name becomes `None` once its row has been returned.
     Current(Arc<Scan>, Option<String>),
 }
 
 impl Rows {
-    /// Plans to find them. Of large values, and of what is found beside the table's row, only what is `looked_at`; all without.
+    /// Plans the search for target rows. Out-of-line values and joined columns are fetched only if they are in `looked_at`; `None`
+    /// fetches all.
     pub fn new(
         table: &Arc<TableInfo>,
         found: Found,
@@ -65,7 +66,7 @@ impl Rows {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
                 condition.iter().for_each(|condition| condition.columns(&mut columns));
                 let own = table.columns.len();
-                // Behind the table's own what says where the row is.
+                // The target's columns are followed by the row id and, with partitions or child tables, the table OID.
                 let last = own + usize::from(divided);
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
                 let needed = (0..rel.width()).map(needed).collect();
@@ -75,7 +76,7 @@ impl Rows {
         }
     }
 
-    /// Whether a row may be found more than once.
+    /// Whether a join may return the same target row more than once.
     fn may_repeat(&self) -> bool {
         matches!(self, Rows::Joined(_, _, beside) if beside.others)
     }
@@ -93,7 +94,8 @@ impl Rows {
         }
     }
 
-    /// A row in its newest version, with the columns that were found beside it; `None` when it is no longer meant.
+    /// Rechecks the newest version of a row, and returns it with the previously joined columns. Returns `None` if it no longer
+    /// satisfies the condition.
     async fn newest(
         &self,
         leaf: &Leaf,
@@ -120,7 +122,8 @@ impl Rows {
 }
 
 impl Finder {
-    /// The next rows, and where each is; `None` for one that an outer join left out.
+    /// Returns the next batch, and fills `ids` with each row's leaf index and row id. An entry is `None` where an outer join found
+    /// no target row.
     pub async fn next(
         &mut self,
         leaves: &Leaves,
@@ -162,7 +165,7 @@ impl Finder {
     }
 }
 
-/// The row of a table that a cursor is on.
+/// Returns the id of the row of `table` on which a cursor is positioned.
 fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo) -> SqlResult<RowId> {
     const INVALID_CURSOR_NAME: &str = "34000";
     const INVALID_CURSOR_STATE: &str = "24000";
@@ -185,30 +188,30 @@ fn current_row(cx: &Cx<'_>, cursor: &str, table: &TableInfo) -> SqlResult<RowId>
     }
 }
 
-/// A row that is about to be changed.
+/// A row that is about to be updated or deleted.
 pub(crate) struct Target<'a> {
-    /// The place of the table that it is in, and that table.
+    /// The index of the leaf table that holds the row.
     pub(crate) at: usize,
     pub(crate) leaf: &'a Leaf,
     pub(crate) rows: &'a Rows,
     pub(crate) id: RowId,
-    /// As the snapshot sees it, with what was found beside it.
+    /// The row as the snapshot sees it, followed by the joined columns.
     pub(crate) seen: &'a [Datum],
-    /// What is to become of it, for errors: `updated`.
+    /// The verb for error messages, such as `updated`.
     pub(crate) verb: &'static str,
 }
 
-/// Which version of it is there to be changed.
+/// The version of a target row that is to be modified, as determined by locking it.
 pub(crate) enum Version {
     Seen,
     Newest(Vec<Datum>),
-    /// None: it is deleted, or no longer meant.
+    /// The row was deleted or no longer satisfies the condition.
     Gone,
-    /// None: this very statement has changed it.
+    /// The current statement has already modified the row.
     Changed,
 }
 
-/// Decodes a row version that may be newer than the statement, and so than the types that it knows.
+/// Decodes a row version that may be newer than the statement, using the newest type definitions.
 pub(crate) async fn decode_newest(
     table: &TableInfo,
     id: RowId,
@@ -219,7 +222,7 @@ pub(crate) async fn decode_newest(
     stored::decode(newer.as_deref().unwrap_or(table), id, bytes, |_| true).await
 }
 
-/// What a change of a row locks it with.
+/// Returns the row lock mode for an update, which is the stronger mode if a key column changes.
 pub(crate) fn lock_for(keys: &[usize], old: &[Datum], new: &[Datum]) -> RowLock {
     let moves = keys.iter().any(|column| old[*column] != new[*column]);
     if moves { RowLock::Update } else { RowLock::NoKeyUpdate }
@@ -234,7 +237,7 @@ fn triggered_change(verb: &str) -> SqlError {
 }
 
 impl Target<'_> {
-    /// Locks the row. The version to change; `None` when there is none.
+    /// Locks the row and returns the version to modify, or `None` if the row must be skipped.
     pub(crate) async fn lock(
         &self,
         lock: RowLock,
@@ -249,22 +252,22 @@ impl Target<'_> {
         })
     }
 
-    /// A row that this statement has changed is skipped if the statement may meet it twice. Otherwise a function has changed it, and
-    /// skipping it would lose a change: 27000.
+    /// Allows skipping a row that this statement has already modified, if the statement can encounter a row twice. Otherwise a
+    /// function modified the row and skipping it would lose a change, so this fails with 27000.
     pub(crate) fn may_skip_changed(&self, cx: &mut Cx<'_>) -> SqlResult<()> {
         let has_run_others = cx.txn.snapshot().command > cx.snapshot.command;
         let is_changed_by_routine = has_run_others && !cx.changes_in_with && !self.rows.may_repeat();
         if is_changed_by_routine { Err(triggered_change(self.verb)) } else { Ok(()) }
     }
 
-    /// The row's bytes by now, this statement's triggers included; `None` when it is gone.
+    /// Returns the row's current bytes, including changes by this statement's triggers, or `None` if it was deleted.
     pub(crate) async fn as_it_is(&self, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<u8>>> {
         let (mut newest, mut bytes) = (cx.txn.newest(), Vec::new());
         newest.command = u32::MAX;
         Ok(self.leaf.table.store.get(&newest, self.id, &mut bytes).await?.then_some(bytes))
     }
 
-    /// `27000` when a trigger has changed the row that it fires for.
+    /// Fails with `27000` if a trigger has modified the row for which it fired.
     pub(crate) async fn must_be(&self, before: &Option<Vec<u8>>, cx: &mut Cx<'_>) -> SqlResult<()> {
         if self.as_it_is(cx).await? == *before { Ok(()) } else { Err(triggered_change(self.verb)) }
     }

@@ -1,4 +1,4 @@
-//! Triggers being fired: before and after a row changes, and before and after a statement.
+//! Fires row-level and statement-level triggers.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use crate::Cx;
 use crate::modify::deferred::Check;
 use crate::routines::Fired;
 
-/// The columns that a statement sets, if it says them.
+/// The columns that an UPDATE assigns, if known. They select `UPDATE OF` triggers.
 pub(crate) type Set<'a> = Option<&'a [usize]>;
 
 /// Fires the triggers of one relation.
@@ -24,10 +24,10 @@ pub(crate) type Set<'a> = Option<&'a [usize]>;
     reason = "callers know the one implementing type, and so that its futures are Send"
 )]
 pub trait FireTriggers {
-    /// Whether there are any for rows before that.
+    /// Whether any BEFORE ROW trigger fires for this event.
     fn come_before(&self, event: Events, set: Set<'_>) -> bool;
 
-    /// Fires those before a row changes: what becomes of the row; `None` when nothing does.
+    /// Fires the BEFORE ROW triggers. Returns the resulting row, or `None` if a trigger skips the operation.
     async fn before_row(
         &self,
         event: Events,
@@ -37,7 +37,7 @@ pub trait FireTriggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>>;
 
-    /// Fires those in the place of a change of a view's row: the row that they gave last; `None` when one did nothing.
+    /// Fires a view's INSTEAD OF triggers. Returns the row from the last trigger, or `None` if one returned NULL.
     async fn instead_of_row(
         &self,
         event: Events,
@@ -46,7 +46,7 @@ pub trait FireTriggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>>;
 
-    /// Fires those of a whole statement.
+    /// Fires the statement-level triggers.
     async fn statement(
         &self,
         time: Firing,
@@ -56,7 +56,7 @@ pub trait FireTriggers {
         cx: &mut Cx<'_>,
     ) -> SqlResult<()>;
 
-    /// Notes a row for those of a statement.
+    /// Adds a modified row to the statement's transition tables.
     fn note_moved(&self, moved: &Moved, old: Option<&[Datum]>, new: Option<&[Datum]>);
 }
 
@@ -125,7 +125,7 @@ impl FireTriggers for Triggers {
     }
 }
 
-/// WHEN.
+/// Evaluates a trigger's WHEN condition.
 async fn is_meant(
     triggers: &Triggers,
     one: &BoundTrigger,
@@ -176,7 +176,7 @@ async fn call(
     cx.routines.fire(fired, cx).await
 }
 
-/// Asks an EXCLUDE constraint of a new row, if it is still there.
+/// Checks an EXCLUDE constraint for a new row, unless the constraint has been dropped.
 async fn exclude(
     triggers: &Triggers,
     index: u32,
@@ -187,7 +187,7 @@ async fn exclude(
     let view = cx.db.catalog.view(Some(cx.txn));
     let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
-    // Its entry may be still to come.
+    // The row's index entry may still be buffered.
     loading::settle(cx.txn).await?;
     match old.is_some_and(|old| index.same_inputs(old, new)) {
         true => Ok(()),
@@ -195,7 +195,7 @@ async fn exclude(
     }
 }
 
-/// What REFERENCING names.
+/// Returns the transition tables that the trigger's REFERENCING clause names.
 fn tables(triggers: &Triggers, one: &BoundTrigger, event: Events, moved: &Moved) -> Vec<GivenTable> {
     let rows = moved.0.lock().get(&event.0).cloned().unwrap_or_default();
     let names = [&one.info.old_table, &one.info.new_table];
@@ -205,19 +205,19 @@ fn tables(triggers: &Triggers, one: &BoundTrigger, event: Events, moved: &Moved)
     names.into_iter().zip(rows).filter_map(table).collect()
 }
 
-/// Rows that functions may go on reading.
+/// The rows of a transition table, shared with the trigger functions that read them.
 type GivenRows = Arc<Vec<Vec<Datum>>>;
 
-/// The old and the new rows of a statement by its event, for triggers that name them as tables.
+/// A statement's transition tables: the old and new rows for each event.
 #[derive(Debug, Default)]
 pub struct Moved(Mutex<BTreeMap<i16, [GivenRows; 2]>>);
 
 impl Moved {
-    /// Notes a row, as functions see it.
+    /// Adds a row in the form that trigger functions see.
     fn note(&self, event: Events, old: Option<Vec<Datum>>, new: Option<Vec<Datum>>) {
         let mut all = self.0.lock();
         let [before, after] = all.entry(event.0).or_default();
-        // Nobody has them yet: triggers that want them fire behind all rows.
+        // The rows are not shared yet, so nothing is copied: triggers read them only after all rows are modified.
         Arc::make_mut(before).extend(old);
         Arc::make_mut(after).extend(new);
     }
@@ -231,7 +231,7 @@ fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> Events {
     }
 }
 
-/// Whether a constraint trigger fires at COMMIT.
+/// Whether a constraint trigger is deferred until COMMIT.
 fn waits(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
     let timing = one.info.timing();
     match cx.txn.attached::<Deferred>() {
@@ -240,19 +240,19 @@ fn waits(one: &BoundTrigger, cx: &Cx<'_>) -> bool {
     }
 }
 
-/// A row that changed, for the triggers behind it.
+/// A modified row that is queued for its AFTER ROW triggers.
 #[derive(Debug)]
 pub struct ChangedRow {
     pub triggers: Arc<Triggers>,
     pub event: Events,
     pub old: Option<Vec<Datum>>,
     pub new: Option<Vec<Datum>>,
-    /// The columns that were set, where the statement says them.
+    /// The columns that an UPDATE assigned, if known.
     pub set: Option<Arc<[usize]>>,
 }
 
 impl ChangedRow {
-    /// What there is to fire for a row, if anything.
+    /// Creates the event for a modified row, or returns `None` if no AFTER ROW trigger applies.
     pub fn of(
         triggers: &Arc<Triggers>,
         old: Option<&[Datum]>,
@@ -270,7 +270,8 @@ impl ChangedRow {
         })
     }
 
-    /// Fires them. Those that wait for COMMIT get the row then; WHEN is asked now, as PostgreSQL does.
+    /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT. As in PostgreSQL, WHEN is evaluated now even for
+    /// those.
     pub async fn fire(self, moved: Option<&Moved>, cx: &mut Cx<'_>) -> SqlResult<()> {
         let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
         for one in self.triggers.firing(Firing::After, true, self.event, self.set.as_deref()) {
@@ -293,7 +294,7 @@ impl ChangedRow {
         Ok(())
     }
 
-    /// Fires one that has waited, if it is still there.
+    /// Fires a deferred trigger, unless it has been dropped.
     pub(crate) async fn fire_deferred(&self, place: usize, cx: &mut Cx<'_>) -> SqlResult<()> {
         let rows = (self.old.as_deref(), self.new.as_deref());
         let one = &self.triggers.all[place];

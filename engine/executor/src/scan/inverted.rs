@@ -1,7 +1,7 @@
-//! Reading rows by what is inside of their values. Each key that is looked for has its rows in the order of their ids, so those that
-//! have several keys, or one of several, are found by going through all lists side by side; nothing is held but a leaf of each.
+//! Scans an inverted (GIN) index. Each search key has a posting list in row id order, so AND and OR are evaluated by merging the
+//! lists. Only one leaf of each list is held in memory.
 //!
-//! Entries are hints: every row that is found is asked for all conditions.
+//! The index is lossy: every candidate row is rechecked against all conditions.
 
 use sextant_catalog::{RowBatch, TOO_LONG, inverted_key};
 use sextant_pages::btree::Near;
@@ -15,23 +15,23 @@ use sextant_values::row::has_large;
 use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX};
 use crate::Cx;
 
-/// So many times the rows of another key are many more.
+/// In an AND, a key is dropped if it matches more than this many times the rows of the rarest key.
 const MANY_MORE: u64 = 32;
-/// In a table of so few rows nobody counts how many are found.
+/// In a table with at most this many rows, the index is used without estimating the number of matches.
 const ALWAYS_FEW: u64 = 1000;
 
-/// Rows that are being found.
+/// A running scan of an inverted index.
 pub(crate) struct Finder {
     rows: Rows,
-    /// Those before were given.
+    /// The row id at which the scan resumes.
     from: RowId,
-    /// Where the last row was found.
+    /// The position of the last row found, which speeds up the next lookup.
     near: Near,
-    /// Rows that the next batch may have.
+    /// The maximum number of rows in the next batch.
     batch: usize,
 }
 
-/// Rows that have a key, all of several, or any of several.
+/// A tree of posting lists, combined with AND and OR.
 enum Rows {
     None,
     With(Postings),
@@ -50,7 +50,7 @@ impl Rows {
         }
     }
 
-    /// The first at or behind `from`.
+    /// Returns the first matching row id at or after `from`.
     fn seek(&mut self, from: RowId) -> Posted {
         match self {
             Rows::None => Posted::End,
@@ -88,7 +88,7 @@ impl Rows {
         }
     }
 
-    /// The lists that have to be read on.
+    /// Collects the posting lists that need their next leaf read.
     fn unread<'r>(&'r mut self, out: &mut Vec<&'r mut Postings>) {
         match self {
             Rows::None => {}
@@ -98,7 +98,7 @@ impl Rows {
         }
     }
 
-    /// About how many there are, in a table with so many ids.
+    /// Estimates the number of matching rows in a table with `ids` row ids.
     fn about(&self, ids: u64) -> u64 {
         match self {
             Rows::None => 0,
@@ -108,8 +108,8 @@ impl Rows {
         }
     }
 
-    /// Leaves out keys that most rows have, or many more than another key that they must have: to ask the few rows of that one takes
-    /// less time than to look for them among so many.
+    /// Drops keys from an AND if they match most rows, or far more rows than its rarest key. Rechecking the few rows of the rare
+    /// key is cheaper than merging with a long list.
     fn simplify(&mut self, ids: u64) {
         match self {
             Rows::None | Rows::With(_) => {}
@@ -124,7 +124,7 @@ impl Rows {
     }
 }
 
-/// The keys that rows must have.
+/// Evaluates the index conditions into a tree of search keys.
 fn search(access: &InvertedAccess, asked: &Asked, cx: &EvalCx<'_>) -> SqlResult<Search<Vec<u8>>> {
     let each = |parts: &[Asked]| -> SqlResult<Vec<Search<Vec<u8>>>> {
         parts.iter().map(|part| search(access, part, cx)).collect()
@@ -143,7 +143,7 @@ fn search(access: &InvertedAccess, asked: &Asked, cx: &EvalCx<'_>) -> SqlResult<
 }
 
 impl Finder {
-    /// Begins to find rows; `None` when the conditions leave so many that reading the whole table takes less time.
+    /// Starts the scan. Returns `None` if so many rows match that a sequential scan is faster.
     pub(crate) async fn start(
         scan: &Scan,
         access: &InvertedAccess,
@@ -173,7 +173,7 @@ impl Finder {
         Ok(Some(finder))
     }
 
-    /// Reads on what was asked for and is not there, or everything for the first time.
+    /// Reads the next leaf of each posting list that needs one. The first call reads the first leaf of every list.
     async fn read(&mut self, scan: &Scan, access: &InvertedAccess, cx: &Cx<'_>) -> SqlResult<()> {
         let mut unread = Vec::new();
         self.rows.unread(&mut unread);
@@ -183,7 +183,7 @@ impl Finder {
         Ok(())
     }
 
-    /// Finds rows that pass the filter; false when there are no more.
+    /// Appends rows that pass the filter to `out`. Returns false when the scan has ended.
     pub(crate) async fn fill(
         &mut self,
         scan: &Scan,

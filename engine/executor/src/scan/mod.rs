@@ -1,4 +1,4 @@
-//! Reading a table: all of it, or by an index, or row by row with locks.
+//! Sequential scans and index scans of a table, optionally with row locking.
 
 pub(crate) mod inverted;
 pub(crate) mod range;
@@ -23,32 +23,33 @@ use super::lock::lock_row;
 use super::{Cx, StandIn};
 use crate::vectorized::{ROWS, Sieve, selection};
 
-/// Rows of the first batch from an index, and the most of a later one: few are read in vain when few are wanted.
+/// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
+/// needed.
 pub(super) const FIRST_ROWS: usize = 16;
 pub(super) const ROWS_MAX: usize = 256;
-/// A batch ends behind so many bytes that were fetched from outside of rows.
+/// A batch ends once this many bytes of out-of-line values have been fetched.
 pub(super) const FETCH_MAX: usize = 1 << 20;
 
-/// Rows that lie apart are announced to the processor's cache so many rows before they are read, and once more.
+/// Scattered rows are prefetched into the CPU cache twice: `FAR` rows ahead and again `SOON` rows ahead.
 const FAR: usize = 6;
 const SOON: usize = 3;
 
-/// A value is looked up in an index in the time that it takes to read so many rows and to ask each.
+/// The cost of one index lookup, as the number of rows that a sequential scan reads and filters in the same time.
 pub(super) const ROWS_PER_LOOKUP: u64 = 16;
-/// So many elements of an array are looked up without asking how many rows there are.
+/// An array with at most this many elements always uses index lookups, whatever the table's size.
 const ALWAYS_FEW: usize = 16;
 
-/// A table being read.
+/// The executor node that scans a table.
 pub struct Scanner {
     scan: Arc<Scan>,
     state: State,
-    /// The ids of the rows of the last batch.
+    /// The row ids of the last batch.
     pub ids: Vec<RowId>,
-    /// Rows found that are still to be locked, the last first.
+    /// The ids of matching rows that are not locked yet, in reverse order.
     unlocked: Vec<RowId>,
-    /// See [`Scanner::want_only`].
+    /// The extra filter set by [`Scanner::want_only`].
     wanted: Option<Expr>,
-    /// Rows of the first batch from an index.
+    /// The number of rows in the first batch of an index scan.
     first_rows: usize,
     bytes: Vec<u8>,
 }
@@ -62,35 +63,35 @@ enum State {
     Done,
 }
 
-/// A table being read from its first row on.
+/// The state of a sequential scan.
 struct Reading {
     scan: TableScan,
-    /// The rows of some leaves, and how many of them were taken.
+    /// The encoded rows of one or more leaves. `taken` counts those already consumed.
     batch: table::RowBatch,
     taken: usize,
     sieve: Sieving,
-    /// What is read behind this, where that is not all of the table.
+    /// The row id ranges to scan after the current one, if only part of the table is read.
     parts: std::vec::IntoIter<(RowId, RowId)>,
 }
 
-/// What asks many rows together whether they pass the filter.
+/// The state of a sequential scan's vectorized filter.
 enum Sieving {
-    /// Not before a second batch is read: then it is worth making.
+    /// The filter is not compiled yet, because that pays off only from the second batch.
     Later,
     No,
     Yes(Box<Sieve>),
 }
 
 struct IndexState {
-    /// What [`are_few`] said.
+    /// The result of [`are_few`], which selects the index to scan.
     few: bool,
     ranges: std::vec::IntoIter<KeyRange>,
     current: Option<IndexScan>,
     entries: table::RowBatch,
-    /// The entries in the order in which they are followed, where that is not their own.
+    /// The positions of the entries in row id order. Empty if entries are visited in index order.
     by_row: Vec<u32>,
     at: usize,
-    /// Where the last row was found.
+    /// The position of the last row found, which speeds up the next lookup.
     near: Near,
     rows: usize,
 }
@@ -101,8 +102,8 @@ impl Scanner {
         Scanner { scan, state: State::Start, ids, unlocked, wanted: None, first_rows: FIRST_ROWS, bytes }
     }
 
-    /// Rows for which this is not true are of no use to whoever reads. They may come all the same: only a whole table is read so, and
-    /// not where rows are locked.
+    /// Hints that the consumer discards rows that fail `condition`. Such rows may still be returned, because only sequential scans
+    /// without row locking use the hint.
     pub(super) fn want_only(&mut self, condition: Expr) {
         if let State::Table(reading) = &mut self.state
             && self.scan.locking.is_none()
@@ -112,7 +113,7 @@ impl Scanner {
         }
     }
 
-    /// Most likely nobody reads on behind the first row.
+    /// Hints that the consumer probably needs only one row.
     pub(super) fn want_one(&mut self) {
         self.first_rows = 1;
     }
@@ -125,14 +126,14 @@ impl Scanner {
         &self.scan
     }
 
-    /// The scan, if it reads a whole table without locking rows, and has not begun.
+    /// Returns the scan's plan if it can feed a vectorized pipeline, which needs an unstarted sequential scan without row locking.
     pub(super) fn foldable(&self, cx: &Cx<'_>) -> Option<Arc<Scan>> {
         let is_whole = matches!((&self.state, &self.scan.access), (State::Start, Access::Table));
         (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.instead.is_empty())
             .then(|| self.scan.clone())
     }
 
-    /// Makes sure that there are rows which were not taken yet; false at the end.
+    /// Ensures that the buffer has unconsumed rows. Returns false at the end of the table.
     pub(super) async fn fill(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
         if matches!(self.state, State::Start) {
             self.state = start(&self.scan, self.first_rows, cx).await?;
@@ -150,7 +151,7 @@ impl Scanner {
         Ok(false)
     }
 
-    /// Reads nothing but rows between these ids, from one up to another.
+    /// Restricts the scan to these half-open ranges of row ids.
     pub(super) fn read_parts(&mut self, parts: Vec<(RowId, RowId)>, cx: &Cx<'_>) {
         let mut parts = parts.into_iter();
         self.state = match parts.next() {
@@ -162,7 +163,7 @@ impl Scanner {
         };
     }
 
-    /// Shows the rows at hand as they are stored, and how many of them were taken.
+    /// Calls `f` with the buffered encoded rows and the count of those already consumed.
     pub(super) fn with_rows<T>(&mut self, f: impl FnOnce(&table::RowBatch, &mut usize) -> T) -> Option<T> {
         match &mut self.state {
             State::Table(reading) => Some(f(&reading.batch, &mut reading.taken)),
@@ -170,7 +171,7 @@ impl Scanner {
         }
     }
 
-    /// Whether all rows that were read were taken.
+    /// Whether all buffered rows have been consumed.
     pub(super) fn is_between(&self) -> bool {
         match &self.state {
             State::Table(reading) => reading.taken == reading.batch.len(),
@@ -178,7 +179,7 @@ impl Scanner {
         }
     }
 
-    /// The next rows that pass the filter; their ids are in `ids`.
+    /// Returns the next batch of rows that pass the filter, and puts their row ids in `ids`.
     pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         match self.scan.locking {
             Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
@@ -235,7 +236,7 @@ impl Scanner {
         }
     }
 
-    /// One locked row at a time, so that LIMIT locks no more than it returns (unless a sort stands between).
+    /// Locks and returns one row at a time, so that LIMIT locks no more rows than it returns (unless a sort lies in between).
     async fn next_locked(&mut self, cx: &mut Cx<'_>, locking: RowLocking) -> SqlResult<Option<RowBatch>> {
         loop {
             while let Some(id) = self.unlocked.pop() {
@@ -286,7 +287,8 @@ async fn start(scan: &Scan, first_rows: usize, cx: &Cx<'_>) -> SqlResult<State> 
     })))
 }
 
-/// Whether a condition that looks at no row leaves none. It may guard the value that is looked up: `$1 ~ '^\d+$' AND id = $1::int`.
+/// Whether a row-independent condition is false, so that no row can match. Such a condition may guard the lookup value, as in `$1
+/// ~ '^\d+$' AND id = $1::int`.
 #[cold]
 fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
     let mut conditions = Vec::new();
@@ -294,7 +296,7 @@ fn is_ruled_out(scan: &Scan, cx: &Cx<'_>) -> bool {
     conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval()), Ok(false)))
 }
 
-/// Whether the values that may be looked up in an index are so few that this is the shorter way.
+/// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
 async fn are_few(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
     let Access::Few(access, _) = &scan.access else { return Ok(false) };
     let few = match access.fixed.last() {
@@ -316,13 +318,13 @@ async fn are_few(scan: &Scan, cx: &Cx<'_>) -> SqlResult<bool> {
 
 /// Decodes stored rows for a scan and applies its filter.
 pub(crate) trait DecodeRows {
-    /// Decodes a row to the end of `out`, if it passes the filter.
+    /// Decodes a row and appends it to `out` if it passes the filter.
     async fn decode(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
 
     fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &Cx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
 
-    /// The same for a row with values outside; of one that does not pass the filter, only those are fetched that the
-    /// filter looks at. The row's length with what was fetched, if it passes.
+    /// Decodes a row with out-of-line values and appends it to `out` if it passes the filter. Values that the filter does not read
+    /// are fetched only if the row passes. Returns the length of a passing row, including fetched values.
     async fn decode_large(
         &self,
         id: RowId,
@@ -331,7 +333,7 @@ pub(crate) trait DecodeRows {
         out: &mut RowBatch,
     ) -> SqlResult<Option<usize>>;
 
-    /// Like [`Scan::decode`], for such a version.
+    /// Like [`Scan::decode`], for a row version that may be newer than the statement's type definitions.
     async fn decode_newest(
         &self,
         id: RowId,
@@ -399,7 +401,7 @@ impl DecodeRows for Scan {
     }
 }
 
-/// The index to read, if one is to be read.
+/// Returns the index access to use, or `None` for a sequential scan.
 fn index(scan: &Scan, few: bool) -> Option<&IndexAccess> {
     match &scan.access {
         Access::Index(access) => Some(access),
@@ -427,7 +429,7 @@ fn decode_to(
     }
 }
 
-/// Decodes a row whether or not it passes the filter.
+/// Decodes a row without applying the filter.
 fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> SqlResult<bool> {
     scan.table.layout.decode_into(bytes, &scan.wanted, data)?;
     if scan.with_id {
@@ -436,10 +438,10 @@ fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> Sq
     Ok(true)
 }
 
-/// The row that stands for this table while a changed row is judged again.
+/// Returns the row that replaces this table during an EvalPlanQual recheck.
 async fn instead(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
     let stands_in = cx.instead.iter().find(|instead| instead.alias == scan.alias);
-    // Of several tables under one name another may have it.
+    // Partitions and child tables share an alias, so the row may belong to another of them.
     let Some(StandIn::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
         return Ok(None);
     };
@@ -450,7 +452,7 @@ async fn instead(scan: &Scan, cx: &Cx<'_>) -> SqlResult<Option<RowBatch>> {
     Ok(scan.decode_newest(*id, bytes, cx, &mut out).await?.then_some(out))
 }
 
-/// Decodes rows at hand that were not taken yet, as long as not too much was fetched and the turn lasts.
+/// Decodes buffered rows until they run out, the limit for out-of-line values is reached or the time slice ends.
 async fn take(scan: &Scan, reading: &mut Reading, ids: &mut Vec<RowId>, cx: &Cx<'_>) -> SqlResult<RowBatch> {
     let mut out = RowBatch::new(scan.width());
     ids.clear();
@@ -473,7 +475,8 @@ async fn take(scan: &Scan, reading: &mut Reading, ids: &mut Vec<RowId>, cx: &Cx<
     }
 }
 
-/// Decodes those of the next rows that pass the filter, if they can be asked together: false when not.
+/// Applies the vectorized filter to the next rows and decodes those that pass. Returns false if the rows must be filtered one at a
+/// time instead.
 fn take_sifted(
     scan: &Scan,
     reading: &mut Reading,
@@ -484,7 +487,7 @@ fn take_sifted(
     let Some((passing, end)) = sieve.passing(scan, &reading.batch, reading.taken) else {
         return Ok(false);
     };
-    // Values outside of rows are waited for elsewhere.
+    // Out-of-line values need asynchronous fetches, which the row-at-a-time path performs.
     if passing.iter().any(|n| has_large(reading.batch.get(*n as usize).1)) {
         return Ok(false);
     }
@@ -497,7 +500,7 @@ fn take_sifted(
     Ok(true)
 }
 
-/// The rows up to the next one that has values outside. True when the turn was over before.
+/// Decodes and filters rows up to the next one with out-of-line values. Returns true if the time slice ended first.
 fn take_whole(
     scan: &Scan,
     batch: &table::RowBatch,
@@ -545,13 +548,13 @@ impl Reading {
         Reading { scan, batch, taken: 0, sieve: Sieving::Later, parts }
     }
 
-    /// Tells the table's scan what storage may leave out.
+    /// Passes the table scan the filter and columns to push down to storage nodes.
     fn select(&mut self, scan: &Scan, cx: &Cx<'_>) {
         let is_forced = cx.ctx.paths().storage_filters == Switch::Force;
         self.scan.select_with(is_forced, || selection(scan, cx));
     }
 
-    /// The next rows: those of one leaf first, for a few may be enough.
+    /// Buffers the next rows. The first call reads only one leaf, because a few rows may be enough.
     async fn next(&mut self, scan: &Scan, wanted: Option<&Expr>, cx: &Cx<'_>) -> SqlResult<bool> {
         self.taken = 0;
         let is_worth_it = match cx.ctx.paths().vectorized {
@@ -574,7 +577,7 @@ impl Reading {
 }
 
 impl IndexState {
-    /// Follows entries to rows; false when there are no more.
+    /// Fetches the rows that the next index entries point to. Returns false when the scan has ended.
     async fn fill(
         &mut self,
         scan: &Scan,
@@ -604,7 +607,7 @@ impl IndexState {
                         fetched += len.unwrap_or(0);
                         len.is_some()
                     }
-                    // Its key is compared below.
+                    // The index conditions cover the whole filter, and the row's key is verified below.
                     false if scan.answered => out.push_with(|data| decode_any(scan, id, bytes, data))?,
                     false => scan.decode_whole(id, bytes, cx, out)?,
                 };
@@ -651,7 +654,8 @@ impl IndexState {
     }
 }
 
-/// Whether an entry is the one of this version of its row: others lead to it too while they are not cleaned up.
+/// Whether an index entry matches this version of its row. Entries of other versions also point to the row until they are
+/// vacuumed.
 fn has_key(access: &IndexAccess, row: &[Datum], entry_key: &[u8], row_key: &mut Vec<u8>) -> SqlResult<bool> {
     row_key.clear();
     let is_in = access.index.key(row, row_key)?.is_some();

@@ -1,4 +1,4 @@
-//! From an index access and the values of an execution to ranges of keys.
+//! Computes the key ranges of an index scan from its conditions and their run-time values.
 
 use std::borrow::Cow;
 use std::ops::Bound;
@@ -11,16 +11,16 @@ use sextant_values::{Datum, SqlResult, SqlType, key, oids};
 /// A range of encoded keys; bounds are prefixes ([`sextant_tables::table::IndexScan`]).
 pub(crate) type KeyRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 
-/// The byte before every value that is not NULL.
+/// The byte that precedes every non-NULL value in an encoded key.
 const VALUE: u8 = 1;
 
-/// A value as a key of a column's type.
+/// A search value converted to the type of an index column.
 enum Key {
     Exact(Datum),
-    /// Less, or greater, than every value of the column's type.
+    /// The value is less than (`Below`) or greater than (`Above`) every value of the column's type.
     Below,
     Above,
-    /// NULL: equal to nothing.
+    /// NULL, which matches nothing.
     Null,
 }
 
@@ -35,7 +35,7 @@ fn to_key(datum: &Datum, ty: SqlType) -> Key {
     match datum.as_i64() {
         Some(n) if n < low => Key::Below,
         Some(n) if n > high => Key::Above,
-        // In range, so nothing is cut off.
+        // The value is in range, so these casts do not truncate it.
         Some(n) => Key::Exact(match ty.oid {
             oids::INT2 => Datum::Int2(n as i16),
             oids::INT4 => Datum::Int4(n as i32),
@@ -45,7 +45,7 @@ fn to_key(datum: &Datum, ty: SqlType) -> Key {
     }
 }
 
-/// The ranges to read, in the order of the index or against it; none when nothing can match.
+/// Returns the key ranges to read, in scan order. The list is empty if no row can match.
 pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRange>> {
     let mut prefixes: Vec<Vec<u8>> = vec![Vec::with_capacity(16)];
     for (alternatives, part) in access.fixed.iter().zip(&access.index.columns) {
@@ -106,7 +106,7 @@ fn values<'c>(alternatives: &'c Alternatives, cx: &'c EvalCx<'_>) -> SqlResult<V
     }
 }
 
-/// The same entries in ranges that do not meet, in the order of the index: no row comes twice.
+/// Merges overlapping ranges and sorts them in index order, so that no entry is read twice.
 fn union(ranges: Vec<KeyRange>) -> Vec<KeyRange> {
     let mut spans: Vec<Span> = ranges.into_iter().filter_map(span).collect();
     spans.sort_unstable();
@@ -123,7 +123,7 @@ fn union(ranges: Vec<KeyRange>) -> Vec<KeyRange> {
     apart.into_iter().map(bounds).collect()
 }
 
-/// The first key of a range, and the first one behind it unless there is none.
+/// A half-open key range. The end is `None` if it is unbounded.
 type Span = (Vec<u8>, Option<Vec<u8>>);
 
 fn span((lower, upper): KeyRange) -> Option<Span> {
@@ -147,7 +147,7 @@ fn bounded(
     cx: &EvalCx<'_>,
 ) -> SqlResult<Option<KeyRange>> {
     let ty = part.ty;
-    // Everything that is not NULL.
+    // This prefix covers all non-NULL values.
     let mut all = prefix.to_vec();
     all.push(VALUE);
     let end = |bound: &Option<(Expr, bool)>, beyond: fn(&Key) -> bool| -> SqlResult<Option<Bound<Vec<u8>>>> {
@@ -160,7 +160,7 @@ fn bounded(
                 key::encode(&value, ty, part.order, &mut key);
                 Some(if *included { Bound::Included(key) } else { Bound::Excluded(key) })
             }
-            // Beyond the type on the near side bounds nothing, on the far side leaves nothing.
+            // An out-of-range bound either admits every value of the type or none, depending on its side.
             outside if beyond(&outside) => Some(Bound::Included(all.clone())),
             _ => None,
         })
@@ -184,9 +184,9 @@ mod tests {
             range(Included(&[5]), Included(&[6])),
             range(Included(&[1]), Included(&[2])),
             range(Included(&[2, 7]), Excluded(&[3])),
-            // Behind 6 is 7.
+            // Key 7 directly follows key 6.
             range(Included(&[7]), Excluded(&[8])),
-            // Nothing.
+            // These two ranges are empty.
             range(Excluded(&[20]), Included(&[20])),
             range(Included(&[31]), Included(&[30])),
         ]);

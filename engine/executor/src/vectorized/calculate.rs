@@ -1,4 +1,4 @@
-//! Arithmetic. Whatever is not plainly in range is [`Odd`].
+//! Vectorized arithmetic. Any result that may be out of range returns [`Odd`], so that the row executor evaluates it.
 
 use sextant_values::{SqlType, oids};
 
@@ -34,7 +34,7 @@ fn ints(operator: Operator, ty: SqlType, a: &[i64], b: &[i64], nulls: &[bool]) -
         oids::INT4 => |n: i64| n == i64::from(n as i32),
         _ => return large_ints(operator, a, b, nulls),
     };
-    // Of numbers that fit 32 bits none of these leaves 64.
+    // With 32-bit operands, none of these operations overflows 64 bits.
     let values = match operator {
         Operator::Add => zip(a, b, |a, b| a + b),
         Operator::Subtract => zip(a, b, |a, b| a - b),
@@ -60,7 +60,7 @@ fn large_ints(operator: Operator, a: &[i64], b: &[i64], nulls: &[bool]) -> Usual
 fn divided(operator: Operator, a: &[i64], b: &[i64], nulls: &[bool]) -> Usual<Vec<i64>> {
     let divide =
         |a: i64, b: i64| if operator == Operator::Divide { a.checked_div(b) } else { a.checked_rem(b) };
-    // The remainder of a division by one number for all rows is frequent, and needs no look at each.
+    // Division or modulo by a positive constant is common, and needs no per-row check.
     if let ([b], a) = (b, a)
         && *b > 0
     {
@@ -69,7 +69,7 @@ fn divided(operator: Operator, a: &[i64], b: &[i64], nulls: &[bool]) -> Usual<Ve
             _ => a.iter().map(|a| a % b).collect(),
         });
     }
-    // Where one is NULL its value is any.
+    // A NULL operand holds an arbitrary value, so a failed division is ignored for NULL rows.
     let results = zip(a, b, divide).into_iter().enumerate();
     results
         .map(|(n, result)| {
@@ -83,7 +83,7 @@ fn floats(operator: Operator, a: &[f64], b: &[f64], nulls: &[bool]) -> Usual<Vec
     let values = match operator {
         Operator::Add => zip(a, b, |a, b| a + b),
         Operator::Subtract => zip(a, b, |a, b| a - b),
-        // A product of 0 may be one that became too small.
+        // A zero product of nonzero operands is an underflow. NaN marks it for the check below.
         Operator::Multiply => {
             zip(a, b, |a, b| if a * b == 0.0 && a != 0.0 && b != 0.0 { f64::NAN } else { a * b })
         }
@@ -96,7 +96,7 @@ fn floats(operator: Operator, a: &[f64], b: &[f64], nulls: &[bool]) -> Usual<Vec
     if values.iter().enumerate().all(|(n, f)| f.is_finite() || is_null(n)) { Ok(values) } else { Err(Odd) }
 }
 
-/// An integer as a float: the nearest.
+/// Converts an integer to the nearest float.
 pub(super) fn float_of(n: i64) -> f64 {
     n as f64
 }

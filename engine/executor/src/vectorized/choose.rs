@@ -1,5 +1,5 @@
-//! CASE: all branches are evaluated for all rows, and each row takes its own. A branch that fails for a row which does not take it
-//! makes the batch [`Odd`].
+//! Vectorized CASE. Every branch is evaluated for all rows, and each row then selects its result. If a branch fails, even for a
+//! row that does not select it, the batch returns [`Odd`] and falls back to the row executor.
 
 use super::code::Code;
 use super::decimal::Decimals;
@@ -13,7 +13,7 @@ pub(super) fn choose<'a>(
     chunk: &Chunk<'a>,
 ) -> Usual<Vector<'a>> {
     let len = chunk.len();
-    // The last branch is for rows that no condition has taken.
+    // Rows that match no condition take the ELSE branch, which is last.
     let mut taken = vec![whens.len(); len];
     let mut branches = Vec::with_capacity(whens.len() + 1);
     for (n, (when, then)) in whens.iter().enumerate() {

@@ -1,11 +1,11 @@
-//! Expressions over vectors.
+//! The compiled form of expressions for vectorized evaluation.
 
 use sextant_values::{Comparison, SqlType};
 
 use super::pattern::Pattern;
 use super::vector::{Kind, Vector};
 
-/// What is done with two numbers.
+/// An arithmetic operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Operator {
     Add,
@@ -15,43 +15,43 @@ pub(super) enum Operator {
     Remainder,
 }
 
-/// An expression whose parts have the kinds that it works on.
+/// A compiled vectorized expression, whose operands have the representations that each operation expects.
 #[derive(Debug)]
 pub(super) enum Code {
-    /// A column of the table, and what it is read as.
+    /// An input column, and the representation in which it is loaded.
     Column(usize, Kind),
     Constant(Vector<'static>),
     Text(Vec<u8>),
-    /// Numbers of the same type, which the result has to fit.
+    /// Arithmetic on two operands of the given type, whose range the result must fit.
     Calculate(Operator, SqlType, Box<(Code, Code)>),
     Compare(Comparison, Box<(Code, Code)>),
-    /// Texts alone: true for `<>`.
+    /// Bytewise text equality. The flag is true for `<>`.
     IsText(bool, Box<(Code, Code)>),
-    /// True for NOT.
+    /// LIKE. The flag is true for NOT LIKE.
     Like(bool, Box<Code>, Pattern),
-    /// The same bytes as one of these; true for NOT.
+    /// IN with a list of texts, compared bytewise. The flag is true for NOT IN.
     InTexts(bool, Box<Code>, Vec<Vec<u8>>),
     InInts(bool, Box<Code>, Vec<i64>),
-    /// All must be true, or one.
+    /// AND (`All`) and OR (`Any`).
     All(Vec<Code>),
     Any(Vec<Code>),
     Not(Box<Code>),
-    /// True for NOT.
+    /// IS NULL. The flag is true for IS NOT NULL.
     IsNull(bool, Box<Code>),
-    /// Conditions with what is given for the first that is true; the last is given otherwise.
+    /// CASE: the WHEN and THEN pairs, and the ELSE expression.
     Case(Vec<(Code, Code)>, Box<Code>),
-    /// NULL, as a value of some kind.
+    /// A NULL constant in the given representation.
     Null(Kind),
     ToDecimal(Box<Code>),
     ToFloat(Box<Code>),
-    /// Dates as timestamps.
+    /// Converts dates to timestamps.
     ToTimestamp(Box<Code>),
-    /// The year, as a numeric.
+    /// Extracts the year as a numeric.
     Year(Box<Code>),
 }
 
 impl Code {
-    /// Calls `f` with each column that it reads.
+    /// Calls `f` for each column that the expression reads.
     pub(super) fn columns(&self, f: &mut dyn FnMut(usize, Kind)) {
         match self {
             Code::Column(n, kind) => f(*n, *kind),

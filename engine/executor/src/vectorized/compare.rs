@@ -1,4 +1,4 @@
-//! Comparisons, in the order of SQL: NaN is equal to itself and greater than all else.
+//! Vectorized comparisons in SQL order, in which NaN equals itself and is greater than every other value.
 
 use std::cmp::Ordering;
 
@@ -23,7 +23,7 @@ pub(super) fn compare(op: Comparison, a: &Vector<'_>, b: &Vector<'_>) -> Usual<V
     }
 }
 
-/// A loop of its own for each comparison.
+/// Compares two vectors, with a specialized loop for each operator.
 fn ordered<T: Ord + Copy>(op: Comparison, a: &[T], b: &[T]) -> Vec<bool> {
     match op {
         Comparison::Eq => zip(a, b, |a, b| a == b),
@@ -39,7 +39,7 @@ pub(super) fn order_of(a: f64, b: f64) -> Ordering {
     a.partial_cmp(&b).unwrap_or_else(|| a.is_nan().cmp(&b.is_nan()))
 }
 
-/// Whether texts have the same bytes; or have not.
+/// Compares two text vectors for bytewise equality, or for inequality if `not` is set.
 pub(super) fn is_text(not: bool, a: &Vector<'_>, b: &Vector<'_>) -> Usual<Vec<bool>> {
     match (&a.values, &b.values) {
         (Values::Texts(a), Values::Texts(b)) => Ok(zip(a, b, |a, b| (a == b) != not)),

@@ -1,4 +1,5 @@
-//! Expressions become code for vectors, where all of their parts can. What is the same for all rows is computed here, once.
+//! Compiles expressions for vectorized evaluation, if all their parts are supported. Row-independent subexpressions are evaluated
+//! once, at compile time.
 
 use sextant_query::expr::{Cast, EvalCx, Expr};
 use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
@@ -11,24 +12,24 @@ use super::pattern::Pattern;
 use super::semantics::{for_equality, for_order, has_plain_null};
 use super::vector::{Kind, Values, constant};
 
-/// Deeper expressions are left to the way by rows.
+/// The maximum expression depth. Deeper expressions run in the row executor.
 const DEPTH_MAX: usize = 50;
-/// A longer list is looked up in a set, by rows.
+/// The maximum length of an IN list. Longer lists run in the row executor, which uses a set lookup.
 const LIST_MAX: usize = 16;
 
-/// What expressions are made for.
+/// The context for compiling vectorized expressions.
 #[derive(Clone, Copy)]
 pub(super) struct Compiler<'a> {
-    /// The columns: those of the table, and behind them those of rows that were joined.
+    /// The input columns: the table's, followed by those of joined rows.
     pub(super) columns: &'a [Typed],
     pub(super) eval: &'a EvalCx<'a>,
 }
 
-/// Code and the type that it gives.
+/// A compiled expression and its result type.
 pub(super) type Compiled = (Code, SqlType);
 
 impl Compiler<'_> {
-    /// The type of a column that is looked at.
+    /// Returns the type of column `n`, or `None` if the column is not read.
     fn ty(&self, n: usize) -> Option<SqlType> {
         match self.columns.get(n)? {
             Typed::Of(ty) => Some(*ty),
@@ -36,17 +37,17 @@ impl Compiler<'_> {
         }
     }
 
-    /// Code for an expression over these columns; `None` where there is none.
+    /// Compiles an expression. Returns `None` if it cannot be vectorized.
     pub(super) fn compile(&self, expr: &Expr) -> Option<Compiled> {
         (expr.depth() <= DEPTH_MAX).then(|| self.any(expr)).flatten()
     }
 
-    /// Code for a condition.
+    /// Compiles a boolean expression.
     pub(super) fn condition(&self, expr: &Expr) -> Option<Code> {
         self.compile(expr).and_then(|(code, ty)| (ty.oid == oids::BOOL).then_some(code))
     }
 
-    /// Code that tells whether a value is NULL, and nothing else.
+    /// Compiles an expression whose result is only tested for NULL.
     pub(super) fn presence(&self, expr: &Expr) -> Option<Code> {
         match expr {
             Expr::Column(n) if self.ty(*n).is_some() => Some(Code::Column(*n, Kind::Presence)),
@@ -85,7 +86,8 @@ impl Compiler<'_> {
         }
     }
 
-    /// What is the same for all rows. What fails, or has to wait, is met by who needs it.
+    /// Evaluates a row-independent expression. Returns `None` if it fails or needs an asynchronous call, which is left to the row
+    /// executor.
     fn fixed(&self, expr: &Expr) -> Option<Datum> {
         if !expr.is_stable() || expr.has_subplan() {
             return None;
@@ -125,7 +127,7 @@ impl Compiler<'_> {
 
     fn comparison(&self, op: Comparison, ty: SqlType, pair: &(Expr, Expr)) -> Option<Compiled> {
         if is_text(ty) {
-            // Another order than that of bytes is asked elsewhere.
+            // Ordering of text may not be bytewise, so it is left to the row executor.
             let not = match op {
                 Comparison::Eq => false,
                 Comparison::Ne => true,
@@ -142,7 +144,7 @@ impl Compiler<'_> {
             .then(|| (Code::Compare(op, Box::new((a, b))), SqlType::BOOL))
     }
 
-    /// One side of an equality of values that are compared as a type.
+    /// Compiles one side of an equality that compares values as type `ty`.
     pub(super) fn key(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
         if is_text(ty) {
             return self.text(expr, ty);
@@ -151,7 +153,7 @@ impl Compiler<'_> {
         are_ints(of, ty).then_some(code)
     }
 
-    /// A text to be compared as a type.
+    /// Compiles a text operand of an equality that compares values as type `ty`.
     fn text(&self, expr: &Expr, ty: SqlType) -> Option<Code> {
         for_equality(ty)?;
         let padded = ty.oid == oids::BPCHAR;
@@ -167,7 +169,7 @@ impl Compiler<'_> {
             return None;
         }
         let items: Vec<Datum> = list.iter().map(|item| self.fixed(item)).collect::<Option<_>>()?;
-        // With NULL among them a value that is not found is neither in nor out.
+        // If the list contains NULL, a value that is not found yields NULL rather than false.
         if items.iter().any(Datum::is_null) {
             return None;
         }
@@ -198,7 +200,7 @@ impl Compiler<'_> {
                 return Kind::of(ty).map(Code::Null);
             }
             let (code, of) = self.any(expr)?;
-            // char(n) of several lengths is no longer what is stored.
+            // Branches of type char(n) may differ in length, so their padding could not be restored.
             (of.oid == ty.oid && of.oid != oids::BPCHAR).then_some(code)
         };
         let whens = whens.iter().map(|(when, then)| Some((self.condition(when)?, branch(then)?)));
@@ -208,20 +210,20 @@ impl Compiler<'_> {
 
     fn cast(&self, cast: &Cast) -> Option<Compiled> {
         let (code, from) = self.any(&cast.expr)?;
-        // A text constant does not tell its type, so the code may stand for a type with other rules than text.
+        // A text constant does not carry its type, so the compiled code may represent a type whose cast rules differ from text's.
         let is_as_bound = from.oid == cast.from.oid || (is_unpadded(from) && is_unpadded(cast.from));
         if !is_as_bound || cast.of.is_some() || cast.to.typmod >= 0 {
             return None;
         }
         let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
         let code = match (from.oid, cast.to.oid) {
-            // char(n) keeps its padding.
+            // Keep the source type, so that char(n) retains its padded length.
             (a, b) if a == b => return Some((code, from)),
             (oids::INT2, oids::INT4 | oids::INT8) | (oids::INT4, oids::INT8) => code,
             (_, oids::NUMERIC) if is_int(from) => Code::ToDecimal(code.into()),
             (_, oids::FLOAT8) if is_int(from) => Code::ToFloat(code.into()),
             (oids::DATE, oids::TIMESTAMP) => Code::ToTimestamp(code.into()),
-            // The blanks that pad char(n) go.
+            // This cast removes the padding of char(n), which vectors do not hold anyway.
             (oids::TEXT | oids::VARCHAR | oids::BPCHAR, oids::TEXT | oids::VARCHAR) => code,
             _ => return None,
         };

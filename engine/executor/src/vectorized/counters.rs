@@ -3,8 +3,8 @@
 use std::cell::Cell;
 
 thread_local! {
-    /// Batches that vectorized code has evaluated.
+    /// The number of batches that vectorized code has evaluated.
     pub static VECTORIZED: Cell<usize> = const { Cell::new(0) };
-    /// Parallel workers that were started.
+    /// The number of parallel workers started.
     pub static WORKERS: Cell<usize> = const { Cell::new(0) };
 }

@@ -1,12 +1,12 @@
-//! numeric as integers with a common scale. The scale is what the calculation needs; how many digits a number shows is kept beside it,
-//! for 1.50 is not shown as 1.5.
+//! Vectors of `numeric` values, held as integers with a common scale. The display scale of each value is stored separately,
+//! because 1.50 must not print as 1.5.
 
 use sextant_values::Numeric;
 
 use super::vector::{numeric_of, place, zip};
 use super::{Odd, Usual};
 
-/// Powers of ten that fit.
+/// All powers of ten that fit in an `i128`.
 pub(super) const POWERS: [i128; 39] = {
     let mut powers = [1; 39];
     let mut n = 1;
@@ -17,28 +17,28 @@ pub(super) const POWERS: [i128; 39] = {
     powers
 };
 
-/// Bytes in front of a stored number's digits.
+/// The size in bytes of the header that precedes a stored numeric's digits.
 const HEAD: usize = 8;
-/// What the header says of a number below zero.
+/// The header's sign word for a negative number.
 const NEGATIVE: u16 = 0x4000;
-/// Groups of four digits that are read: four more always fit.
+/// The maximum number of four-digit groups in a supported value. It leaves room for four more digits in an `i128`.
 const GROUPS_MAX: usize = 8;
-/// Numbers: `values / 10^scale`.
+/// A vector of numerics, each equal to `values[n] / 10^scale`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Decimals {
     pub(super) values: Vec<i128>,
     pub(super) scale: u32,
-    /// Digits that each shows behind the point; one for all where they are the same.
+    /// The display scale of each value, or a single entry if all are the same.
     pub(super) shown: Vec<u16>,
 }
 
-/// A stored number: unscaled, its scale, digits shown.
+/// Parses a stored numeric into its unscaled value, scale and display scale.
 #[inline]
 fn read(bytes: &[u8]) -> Usual<(i128, u32, u16)> {
     let Some((head, groups)) = bytes.split_first_chunk::<HEAD>() else { return Err(Odd) };
     let word = |at: usize| u16::from_be_bytes([head[at], head[at + 1]]);
     let (count, weight, sign, shown) = (usize::from(word(0)), word(2) as i16, word(4), word(6));
-    // Infinity and NaN have other signs.
+    // Infinity and NaN have other sign words, so they fall back to the row executor.
     if count > GROUPS_MAX || groups.len() != 2 * count || sign & !NEGATIVE != 0 {
         return Err(Odd);
     }
@@ -48,7 +48,8 @@ fn read(bytes: &[u8]) -> Usual<(i128, u32, u16)> {
     } else {
         digits.fold(0i128, |n, group| n * 10_000 + i128::from(group))
     };
-    // Digits behind the point, or zeros in front of it that are not stored.
+    // The number of stored digits after the decimal point. If negative, it counts trailing zeros before the point that are not
+    // stored.
     let behind = (count as i32 - 1 - i32::from(weight)) * 4;
     let (magnitude, scale) = match u32::try_from(behind) {
         Ok(scale) => (magnitude, scale),
@@ -58,14 +59,14 @@ fn read(bytes: &[u8]) -> Usual<(i128, u32, u16)> {
     Ok((if sign == NEGATIVE { -magnitude } else { magnitude }, scale, shown))
 }
 
-/// `n * 10^digits`, if that fits.
+/// Returns `n * 10^digits`, or [`Odd`] on overflow.
 #[inline]
 fn scaled(n: i128, digits: u32) -> Usual<i128> {
     let power = *POWERS.get(digits as usize).ok_or(Odd)?;
     product(n, power).ok_or(Odd)
 }
 
-/// Two factors of 64 bits have a product of 128: most have.
+/// Multiplies with an overflow check, which is skipped in the common case that both factors fit in 64 bits.
 #[inline]
 pub(super) fn product(a: i128, b: i128) -> Option<i128> {
     match (i64::try_from(a), i64::try_from(b)) {
@@ -75,13 +76,13 @@ pub(super) fn product(a: i128, b: i128) -> Option<i128> {
 }
 
 impl Decimals {
-    /// A single number; `None` for what is none, or has too many digits.
+    /// Creates a one-element vector. Returns `None` for NaN, infinity or a number with too many digits.
     pub(super) fn of(n: &Numeric) -> Option<Decimals> {
         let (unscaled, scale) = n.small_parts().filter(|(_, scale)| (*scale as usize) < POWERS.len())?;
         Some(Decimals { values: vec![unscaled.into()], scale, shown: vec![scale as u16] })
     }
 
-    /// Appends a stored number.
+    /// Appends a numeric in its stored encoding.
     #[inline]
     pub(super) fn push(&mut self, bytes: &[u8]) -> Usual<()> {
         let (value, scale, shown) = read(bytes)?;
@@ -91,21 +92,21 @@ impl Decimals {
         Ok(())
     }
 
-    /// Appends what stands for NULL.
+    /// Appends a placeholder value for NULL.
     pub(super) fn push_null(&mut self) {
         let shown = self.shown.last().copied().unwrap_or(0);
         self.values.push(0);
         self.show(shown);
     }
 
-    /// Notes the digits of the last value.
+    /// Records the display scale of the value just appended.
     #[inline]
     fn show(&mut self, shown: u16) {
         let before = self.values.len() - 1;
         match &self.shown[..] {
             [] => self.shown.push(shown),
             [all] if *all == shown => {}
-            // So far there was one for all.
+            // All earlier values shared one display scale, so expand it to one entry per value.
             [all] if before > 1 => {
                 let all = *all;
                 self.shown.resize(before, all);
@@ -115,7 +116,7 @@ impl Decimals {
         }
     }
 
-    /// Gives a value the scale of the others, or the others its own.
+    /// Rescales a new value to the vector's scale, or the vector to the value's scale if that is larger.
     #[cold]
     fn fit(&mut self, value: i128, scale: u32) -> Usual<i128> {
         if scale < self.scale {
@@ -126,7 +127,7 @@ impl Decimals {
         Ok(value)
     }
 
-    /// Digits that a row's number shows.
+    /// Returns the display scale of row `n`.
     #[inline]
     pub(super) fn shown(&self, n: usize) -> u16 {
         self.shown.get(place(self.shown.len(), n)).copied().unwrap_or(0)
@@ -136,7 +137,7 @@ impl Decimals {
         numeric_of(self.values[place(self.values.len(), n)], self.scale, self.shown(n).into())
     }
 
-    /// The same numbers with more digits.
+    /// Returns the unscaled values at a scale that is at least the current one.
     pub(super) fn at_scale(&self, scale: u32) -> Usual<Vec<i128>> {
         match scale - self.scale {
             0 => Ok(self.values.clone()),
@@ -144,13 +145,13 @@ impl Decimals {
         }
     }
 
-    /// Both with the same scale.
+    /// Returns the unscaled values of both vectors at their common scale, and that scale.
     pub(super) fn aligned(&self, other: &Decimals) -> Usual<(Vec<i128>, Vec<i128>, u32)> {
         let scale = self.scale.max(other.scale);
         Ok((self.at_scale(scale)?, other.at_scale(scale)?, scale))
     }
 
-    /// Sums, or differences.
+    /// Adds two vectors element by element, or subtracts them if `subtract` is set.
     pub(super) fn sum(&self, other: &Decimals, subtract: bool) -> Usual<Decimals> {
         let (a, b, scale) = self.aligned(other)?;
         let values = match subtract {
@@ -161,19 +162,20 @@ impl Decimals {
         Ok(Decimals { values, scale, shown: zip(&self.shown, &other.shown, u16::max) })
     }
 
-    /// Products.
+    /// Multiplies two vectors element by element.
     pub(super) fn times(&self, other: &Decimals) -> Usual<Decimals> {
         let values =
             zip(&self.values, &other.values, product).into_iter().collect::<Option<_>>().ok_or(Odd)?;
         let shown = zip(&self.shown, &other.shown, |a, b| a.saturating_add(b));
-        // Beyond that PostgreSQL rounds.
+        // PostgreSQL rounds products with a larger display scale.
         if shown.iter().any(|shown| *shown > 1000) {
             return Err(Odd);
         }
         Ok(Decimals { values, scale: self.scale + other.scale, shown })
     }
 
-    /// Quotients, each with as many digits as PostgreSQL gives it. Where one of both is NULL the other may be anything.
+    /// Divides two vectors element by element, with the result scale that PostgreSQL chooses. Division by zero is ignored in rows
+    /// where either operand is NULL.
     pub(super) fn over(&self, other: &Decimals, is_null: impl Fn(usize) -> bool) -> Usual<Decimals> {
         let of = |decimals: &Decimals, n| decimals.values[place(decimals.values.len(), n)];
         let len = match (self.values.len(), other.values.len()) {
@@ -208,17 +210,17 @@ impl Decimals {
     }
 }
 
-/// Significant digits of a quotient, at least.
+/// The minimum number of significant digits in a quotient.
 const SIGNIFICANT: i64 = 16;
 
-/// How many digits a quotient has behind the point: `select_div_scale` of PostgreSQL, which counts in groups of four digits.
+/// Returns the scale of a quotient, following PostgreSQL's `select_div_scale`, which counts in groups of four digits.
 fn quotient_scale(a: (i128, u32), b: (i128, u32), shown: u32) -> Usual<u32> {
     let ((weight, first), (other, divisor)) = (leading(a)?, leading(b)?);
     let weight = weight - other - i64::from(first <= divisor);
     Ok((SIGNIFICANT - 4 * weight).max(shown.into()).clamp(0, 1000) as u32)
 }
 
-/// Weight and value of a number's first group of four digits.
+/// Returns the weight and value of a number's first group of four digits.
 fn leading((n, scale): (i128, u32)) -> Usual<(i64, u128)> {
     let n = n.unsigned_abs();
     if n == 0 {
@@ -230,10 +232,10 @@ fn leading((n, scale): (i128, u32)) -> Usual<(i64, u128)> {
     Ok((weight, if behind >= 0 { n / power } else { n * power }))
 }
 
-/// The nearest integer, the one further from zero where two are.
+/// Divides and rounds to the nearest integer, with ties away from zero.
 fn divided(a: i128, b: i128) -> i128 {
     let (quotient, rest) = match (i64::try_from(a), i64::try_from(b)) {
-        // i64::MIN / -1 has no place there.
+        // `i64::MIN / -1` would overflow in 64 bits.
         (Ok(a), Ok(b)) if a != i64::MIN => (i128::from(a / b), i128::from(a % b)),
         _ => (a / b, a % b),
     };

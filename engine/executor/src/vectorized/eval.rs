@@ -1,4 +1,4 @@
-//! Running code over the rows at hand.
+//! Evaluates compiled expressions over a chunk of rows.
 
 use std::borrow::Cow;
 
@@ -14,26 +14,26 @@ use super::load::Rows;
 use super::vector::{Kind, Seen, Values, Vector, either, place};
 use super::{Odd, Usual};
 
-/// Rows of a batch that have not been sifted out, with those of their columns that somebody has asked for.
+/// The rows of a batch that have passed the filters so far, and the columns loaded for them.
 pub(super) struct Chunk<'a> {
     rows: Rows<'a>,
-    /// Their places in the batch.
+    /// The positions of these rows in the batch.
     pub(super) picked: Vec<u32>,
     columns: Vec<(usize, Kind, Vector<'a>)>,
     joined: Vec<Joined<'a>>,
 }
 
-/// Rows that were found for those of a chunk.
+/// The right rows that a join matched to the rows of a chunk.
 pub(super) struct Joined<'a> {
-    /// The number of their first column.
+    /// The pipeline's column number for the first right column.
     pub(super) first: usize,
     pub(super) held: &'a Held,
-    /// Which row each has, or [`NONE`](super::held::NONE).
+    /// For each row of the chunk, the index of its right row, or [`NONE`](super::held::NONE).
     pub(super) rows: Vec<u32>,
 }
 
 impl<'a> Chunk<'a> {
-    /// The rows of a batch from one on, at most so many.
+    /// Creates a chunk of at most `most` rows of a batch, starting at position `from`.
     pub(super) fn new(rows: Rows<'a>, from: usize, most: usize) -> Chunk<'a> {
         let end = rows.batch.len().min(from + most);
         Chunk { rows, picked: (from as u32..end as u32).collect(), columns: Vec::new(), joined: Vec::new() }
@@ -43,7 +43,7 @@ impl<'a> Chunk<'a> {
         self.picked.len()
     }
 
-    /// Reads the columns that code looks at.
+    /// Loads the columns that `code` reads, unless they are already loaded.
     pub(super) fn load(&mut self, code: &Code) -> Usual<()> {
         let mut missing = Vec::new();
         code.columns(&mut |n, kind| {
@@ -63,7 +63,8 @@ impl<'a> Chunk<'a> {
         Ok(())
     }
 
-    /// Keeps the rows for which a condition is true. Like the conditions of a scan, those that follow are not asked about others.
+    /// Keeps only the rows for which `condition` is true. As in a scan's filter, later conjuncts are evaluated only for the rows
+    /// that remain.
     pub(super) fn sift(&mut self, condition: &'a Code) -> Usual<()> {
         if let Code::All(parts) = condition {
             return parts.iter().try_for_each(|part| self.sift(part));
@@ -82,7 +83,7 @@ impl<'a> Chunk<'a> {
         Ok(())
     }
 
-    /// Keeps the rows at these places, some perhaps more than once.
+    /// Keeps only the rows at these positions, which may repeat.
     fn pick(&mut self, kept: &[u32]) {
         let pick = |from: &[u32]| kept.iter().map(|n| from[*n as usize]).collect();
         self.picked = pick(&self.picked);
@@ -90,17 +91,17 @@ impl<'a> Chunk<'a> {
         self.columns.iter_mut().for_each(|(_, _, vector)| vector.pick(kept));
     }
 
-    /// Puts rows that were found beside those at the places which they were found for.
+    /// Keeps only the rows at `places`, and attaches the right rows that they matched.
     pub(super) fn join(&mut self, places: &[u32], found: Option<Joined<'a>>) {
         self.pick(places);
         self.joined.extend(found);
     }
 }
 
-/// The places at which a condition is true.
+/// Returns the positions at which a boolean vector is true.
 pub(super) fn true_at(vector: &Vector<'_>, len: usize) -> Usual<Vec<u32>> {
     let Values::Bools(values) = &vector.values else { return Err(Odd) };
-    // No branch that nobody can foresee.
+    // This loop is branch-free, to avoid mispredictions.
     let mut places = vec![0; len];
     let mut count = 0;
     for n in 0..len {
@@ -112,7 +113,7 @@ pub(super) fn true_at(vector: &Vector<'_>, len: usize) -> Usual<Vec<u32>> {
 }
 
 impl Code {
-    /// The values for the rows of a chunk, whose columns are read.
+    /// Evaluates the expression for all rows of a chunk. The columns that it reads must be loaded.
     pub(super) fn eval<'v, 'a>(&'a self, chunk: &'v Chunk<'a>) -> Usual<Seen<'v, 'a>> {
         let bools = |values, nulls| Ok(Cow::Owned(Vector::new(Values::Bools(values), nulls)));
         match self {
@@ -189,7 +190,7 @@ impl Code {
                 let Values::Ints(days) = &of.values else { return Err(Odd) };
                 let year = |day: &i64| match date_parts(usual_day(*day)? as i32) {
                     (year @ 1.., _, _) => Ok(i128::from(year)),
-                    // Before Christ there is no year 0.
+                    // Years BC need an adjustment because there is no year 0, so they fall back to the row executor.
                     _ => Err(Odd),
                 };
                 let values = days.iter().map(year).collect::<Usual<_>>()?;
@@ -200,12 +201,12 @@ impl Code {
     }
 }
 
-/// A day that is no infinity, and whose timestamp exists.
+/// Returns `day` if it is finite and within the range of timestamps.
 fn usual_day(day: i64) -> Usual<i64> {
     if day.abs() < 10_000_000 { Ok(day) } else { Err(Odd) }
 }
 
-/// No value of a kind, for NULL.
+/// Returns a placeholder value of the given kind, for use as NULL.
 fn empty(kind: Kind) -> Values<'static> {
     match kind {
         Kind::Int => Values::Ints(vec![0]),
@@ -217,7 +218,7 @@ fn empty(kind: Kind) -> Values<'static> {
     }
 }
 
-/// AND and OR. `decides` is the value that wins over NULL.
+/// Evaluates AND or OR. `decides` is the value that overrides NULL: false for AND, true for OR.
 fn junction<'v, 'a>(parts: &'a [Code], chunk: &'v Chunk<'a>, decides: bool) -> Usual<Seen<'v, 'a>> {
     let len = chunk.len();
     let (mut decided, mut unknown) = (vec![false; len], vec![false; len]);

@@ -1,4 +1,4 @@
-//! An aggregation over a pipeline: rows go from their pages into vectors, and from there into the totals of their groups.
+//! Vectorized aggregation over a pipeline. Rows are loaded from their pages into vectors and then accumulated into their groups.
 
 use sextant_query::aggregates::Part;
 use sextant_query::expr::{EvalCx, Expr};
@@ -15,22 +15,23 @@ use super::semantics::for_equality;
 use super::totals::{Call, Grouped, Total};
 use super::{ROWS, Usual};
 
-/// So many batches may be odd before rows are taken one by one for good, and one in so many later.
+/// Vectorization is abandoned once more than `ODD_MAX` batches, and more than one in `ODD_SHARE`, have fallen back to the row
+/// executor.
 const ODD_MAX: u32 = 4;
 const ODD_SHARE: u32 = 8;
-/// Bytes of the state by rows to which a call's part of a group is handed in the end.
+/// The estimated size in bytes of the row executor's aggregate state, which finally receives each partial result.
 const STATE: usize = 128;
 
-/// What is done with rows.
+/// A compiled vectorized aggregation: its input pipeline, grouping keys and aggregate calls.
 pub(crate) struct Program {
     pub(super) pipeline: Pipeline,
     keys: Vec<(Code, SqlType)>,
     calls: Vec<Call>,
-    /// What calls keep before they have seen a row.
+    /// The initial, empty accumulators of the calls.
     totals: Vec<Total>,
 }
 
-/// What came of the rows that one worker took.
+/// The groups and accumulators of one worker.
 pub(crate) struct Folding {
     groups: Groups,
     totals: Vec<Total>,
@@ -39,22 +40,23 @@ pub(crate) struct Folding {
     odd: u32,
 }
 
-/// How a fold goes on.
+/// How aggregation continues after a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// All rows of the batch were taken.
+    /// All rows of the batch were aggregated.
     Taken,
-    /// Those that are left have to be taken one by one.
+    /// The remaining rows of this batch must go through the row executor.
     ByRows,
-    /// There is no room for more groups, or no use in this: all that comes has to be taken one by one.
+    /// All further rows must go through the row executor, because memory is full or vectorization cannot usefully continue.
     End,
 }
 
-/// The keys of a group, and what each call's state takes over.
+/// The keys of a group, and the partial result of each aggregate call.
 pub(crate) type Folded = (Vec<Datum>, Vec<Option<Part>>);
 
 impl Program {
-    /// For an aggregation of what a pipeline gives: expressions over its columns. `None` where rows have to be taken one by one.
+    /// Compiles an aggregation whose input columns are the expressions `given` over the pipeline's columns. Returns `None` if it
+    /// cannot be vectorized.
     pub(crate) fn new(
         pipeline: Pipeline,
         given: &[Expr],
@@ -66,7 +68,7 @@ impl Program {
             let mut key = key.clone();
             key.substitute(given);
             let (code, of) = compiler.compile(&key)?;
-            // The code's own type has the length to which char(n) is padded.
+            // Use the compiled expression's type, which has the length to which char(n) is padded.
             (of.oid == ty.oid && for_equality(*ty).is_some()).then_some((code, of))
         });
         let keys = keys.collect::<Option<_>>()?;
@@ -79,22 +81,20 @@ impl Program {
         Some(Program { pipeline, keys, calls, totals })
     }
 
-    /// Where its rows come from.
     pub(crate) fn pipeline(&mut self) -> &mut Pipeline {
         &mut self.pipeline
     }
 
-    /// The same, once nothing else is of use.
     pub(crate) fn into_pipeline(self) -> Pipeline {
         self.pipeline
     }
 
-    /// Whether the order in which rows come makes a difference.
+    /// Whether the result depends on the order of the input rows.
     pub(crate) fn is_ordered(&self) -> bool {
         self.totals.iter().any(Total::is_ordered)
     }
 
-    /// The groups that came of rows. There may be some of which no row counted.
+    /// Returns the keys and partial results of a worker's groups. Some groups may have aggregated no rows.
     pub(crate) fn folded(&self, folding: Folding) -> impl Iterator<Item = Folded> {
         let Folding { groups, totals, .. } = folding;
         groups.into_values().into_iter().enumerate().map(move |(n, keys)| {
@@ -104,21 +104,20 @@ impl Program {
 }
 
 impl Folding {
-    /// Nothing yet.
     pub(crate) fn new(program: &Program, budget: Budget) -> Folding {
         let groups = Groups::new(!program.keys.is_empty());
         Folding { groups, totals: program.totals.clone(), budget, batches: 0, odd: 0 }
     }
 
-    /// Takes the next rows of a batch, from `taken` on.
+    /// Aggregates the rows of a batch from position `taken` on, and advances `taken`.
     pub(crate) fn take(&mut self, program: &Program, batch: &RowBatch, taken: &mut usize) -> Next {
         while *taken < batch.len() {
             self.batches += 1;
             let end = batch.len().min(*taken + ROWS);
             if self.take_some(program, batch, *taken).is_err() {
                 self.odd += 1;
-                // Most batches would be worked on twice; or what follows would be added before these rows; or the right rows of joins,
-                // which are here, are needed there.
+                // Stop vectorizing if most batches would be processed twice, if later rows would be added before these in an
+                // order-sensitive aggregate, or if the row executor needs the join build rows that the pipeline holds.
                 let is_vain = self.odd > ODD_MAX && self.odd > self.batches / ODD_SHARE;
                 let is_whole = is_vain || program.is_ordered() || program.pipeline.has_right_rows();
                 return if is_whole { Next::End } else { Next::ByRows };
@@ -138,7 +137,7 @@ impl Folding {
         self.budget.is_full()
     }
 
-    /// Takes rows all together, or not at all.
+    /// Aggregates one chunk of rows. On fallback, none of its rows has been added.
     fn take_some(&mut self, program: &Program, batch: &RowBatch, from: usize) -> Usual<()> {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED.set(super::counters::VECTORIZED.get() + 1);

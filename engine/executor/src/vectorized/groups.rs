@@ -1,4 +1,4 @@
-//! Rows to groups by their keys.
+//! The hash table that assigns rows to groups in vectorized aggregation.
 
 use std::collections::HashMap;
 
@@ -10,27 +10,27 @@ use super::code::Code;
 use super::eval::Chunk;
 use super::vector::{Seen, Values, Vector, place};
 
-/// Bytes of a group's entry beside its key's.
+/// The memory overhead of a group's hash table entry, in bytes.
 const ENTRY: usize = 48;
-/// Behind a value in a key.
+/// The tag bytes that start each column of an encoded key.
 const VALUE: u8 = 1;
 const NULL: u8 = 0;
 
-/// The groups so far, in the order in which they came.
+/// The groups found so far, in order of first appearance.
 pub(super) struct Groups {
-    /// Groups by the only key, where that is an integer.
+    /// Maps keys to groups when there is a single integer key.
     by_int: HashMap<i64, u32, RandomState>,
     of_null: Option<u32>,
     by_bytes: HashMap<Box<[u8]>, u32, RandomState>,
-    /// The keys of each.
+    /// The key values of each group.
     values: Vec<Vec<Datum>>,
-    /// Bytes held.
+    /// The memory in use, in bytes.
     held: usize,
     scratch: Vec<u8>,
 }
 
 impl Groups {
-    /// Without keys there is one group.
+    /// Creates the table. An aggregation without keys starts with its single group.
     pub(super) fn new(has_keys: bool) -> Groups {
         let values = if has_keys { Vec::new() } else { vec![Vec::new()] };
         Groups {
@@ -51,12 +51,13 @@ impl Groups {
         self.held
     }
 
-    /// The keys of all groups.
+    /// Returns the key values of all groups.
     pub(super) fn into_values(self) -> Vec<Vec<Datum>> {
         self.values
     }
 
-    /// The group of each row; nothing where there is but one. Groups that are made stay, whatever becomes of the rows.
+    /// Returns the group index of each row, or an empty vector if there are no keys. Newly created groups remain even if the chunk
+    /// later falls back to the row executor.
     pub(super) fn find<'a>(&mut self, keys: &'a [(Code, SqlType)], chunk: &Chunk<'a>) -> Usual<Vec<u32>> {
         let vectors: Vec<Seen<'_, 'a>> =
             keys.iter().map(|(code, _)| code.eval(chunk)).collect::<Usual<_>>()?;
@@ -72,7 +73,7 @@ impl Groups {
 
     fn by_int(&mut self, vector: &Vector<'_>, values: &[i64], ty: SqlType, len: usize) -> Usual<Vec<u32>> {
         let mut groups = Vec::with_capacity(len);
-        // Neighbours often have the same key.
+        // Consecutive rows often have the same key.
         let mut last = None;
         for n in 0..len {
             let key = (!vector.is_null(n)).then(|| values[place(values.len(), n)]);
@@ -137,7 +138,7 @@ impl Groups {
     }
 }
 
-/// Appends bytes that are the same for equal values.
+/// Appends the encoding of row `n`'s value, which is identical for equal values.
 pub(super) fn put_key(vector: &Vector<'_>, n: usize, out: &mut Vec<u8>) {
     if vector.is_null(n) {
         return out.push(NULL);

@@ -1,7 +1,8 @@
-//! The right rows of a join in memory, column by column, found by their keys.
+//! The hash table of a vectorized join, which stores the right rows column by column.
 //!
-//! A key is one integer: the value itself, or the hash of the bytes of several values or of texts, which are compared then. Rows whose
-//! keys fall together are chained, in the order in which they came. So a look-up touches one word of the heads and one of the keys.
+//! Each key is reduced to one integer: the value itself, or a hash of the encoded bytes for text and multi-column keys, whose
+//! bytes are then compared as well. Rows in the same bucket are chained in insertion order. A lookup therefore usually touches one
+//! word of `heads` and one of `keys`.
 
 use std::hash::BuildHasher;
 
@@ -15,46 +16,46 @@ use super::load::bare;
 use super::vector::{Kind, Values, Vector, constant};
 use super::{Odd, Usual};
 
-/// No row.
+/// The row index that means "no row".
 pub(super) const NONE: u32 = u32::MAX;
-/// Bytes of a row beside those of its values: key, chain and its part of the heads.
+/// The memory overhead per row, in bytes: its key, its chain link and its share of the bucket heads.
 const ROW: usize = 8 + 4 + 12;
 
-/// What is known of a column before rows are seen.
+/// The type of a pipeline column, if the column is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Typed {
-    /// It is NULL in all rows: nobody looks at it.
+    /// The column is never read, and is NULL in all rows.
     Unused,
     Of(SqlType),
 }
 
-/// A column of the rows.
+/// The values of one column for all right rows.
 struct Column {
     ty: SqlType,
     kind: Kind,
     values: Values<'static>,
-    /// Empty as long as none is NULL.
+    /// The NULL flags. Empty while no value is NULL.
     nulls: Vec<bool>,
-    /// Texts one behind the other, and where each ends.
+    /// The concatenated text values. `ends` holds the end offset of each.
     texts: Vec<u8>,
     ends: Vec<u32>,
 }
 
-/// See the module.
+/// A columnar hash table of a join's right rows.
 #[derive(Default)]
 pub(crate) struct Held {
-    /// `None` for those that nobody looks at.
+    /// The stored columns, with `None` for unused ones.
     columns: Vec<Option<Column>>,
     len: usize,
     keys: Vec<i64>,
-    /// Where keys are hashes: their bytes, and where each ends.
+    /// For hashed keys, the concatenated key bytes. `key_ends` holds the end offset of each.
     key_bytes: Vec<u8>,
     key_ends: Vec<u32>,
     heads: Vec<u32>,
     next: Vec<u32>,
 }
 
-/// The key of a row.
+/// The join key of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Key<'k> {
     Int(i64),
@@ -83,7 +84,7 @@ impl Column {
         Some(Column { ty, kind, values, nulls: Vec::new(), texts: Vec::new(), ends: Vec::new() })
     }
 
-    /// Takes the value of the `n`-th row.
+    /// Appends the value of row `n`.
     fn push(&mut self, n: usize, value: &Datum) -> Usual<()> {
         let is_null = value.is_null();
         match &mut self.values {
@@ -124,7 +125,7 @@ impl Column {
         Ok(())
     }
 
-    /// Lets go of all but the first rows.
+    /// Discards all but the first `len` rows.
     fn truncate(&mut self, len: usize) {
         match &mut self.values {
             Values::Ints(values) => values.truncate(len),
@@ -153,7 +154,7 @@ impl Column {
         !self.nulls.is_empty() && self.nulls[n]
     }
 
-    /// The values of rows; NULL where there is no row.
+    /// Returns the values of the given rows as a vector, with NULL for `NONE`.
     fn gather(&self, rows: &[u32]) -> Vector<'_> {
         fn some<T: Copy + Default>(values: &[T], rows: &[u32]) -> Vec<T> {
             rows.iter().map(|row| values.get(*row as usize).copied().unwrap_or_default()).collect()
@@ -190,7 +191,7 @@ impl Column {
 }
 
 impl Held {
-    /// For rows with such columns; `None` where one has a type that is not kept so.
+    /// Creates an empty table with these columns. Returns `None` if a column's type cannot be vectorized.
     pub(super) fn new(types: &[Typed]) -> Option<Held> {
         let columns = types.iter().map(|typed| match typed {
             Typed::Unused => Some(None),
@@ -203,7 +204,7 @@ impl Held {
         self.len
     }
 
-    /// Bytes in memory.
+    /// Returns the memory in use, in bytes.
     pub(super) fn bytes(&self) -> usize {
         let of_column = |column: &Column| {
             let each = match column.kind {
@@ -218,7 +219,7 @@ impl Held {
         values + self.len * ROW + self.key_bytes.len() + size_of_val(&self.key_ends[..])
     }
 
-    /// Takes a row over, or nothing of it.
+    /// Adds a row. On failure, the table is unchanged.
     pub(super) fn push(&mut self, row: &[Datum], key: Key<'_>) -> Usual<()> {
         let columns = self.columns.iter_mut().zip(row);
         let pushed = columns.filter_map(|(column, value)| Some((column.as_mut()?, value)));
@@ -238,23 +239,23 @@ impl Held {
     }
 
     fn head(&self, key: i64) -> usize {
-        // Integers come in runs: the product spreads them.
+        // Multiplicative hashing spreads runs of consecutive integers over the buckets.
         let product = (key as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         (product >> 32) as usize & (self.heads.len() - 1)
     }
 
-    /// All rows are there: from now on they are found.
+    /// Builds the bucket chains after the last row has been added. Lookups work only after this call.
     pub(super) fn finish(&mut self) {
         self.heads = vec![NONE; (self.len * 2).next_power_of_two()];
         self.next = vec![NONE; self.len];
-        // The last first, so that chains begin with the row that came first.
+        // Insert in reverse, so that each chain is in insertion order.
         for n in (0..self.len).rev() {
             let head = self.head(self.keys[n]);
             self.next[n] = std::mem::replace(&mut self.heads[head], n as u32);
         }
     }
 
-    /// Calls `f` with each row of a key.
+    /// Calls `f` with the index of each row that has this key.
     #[inline]
     pub(super) fn each(&self, key: Key<'_>, mut f: impl FnMut(u32)) {
         let hash = key.hash();
@@ -275,12 +276,12 @@ impl Held {
         self.key_bytes[start..self.key_ends[n] as usize] == **bytes
     }
 
-    /// A column's values of rows; NULL where there is no row.
+    /// Returns one column of the given rows as a vector, with NULL for `NONE`.
     pub(super) fn gather(&self, column: usize, rows: &[u32]) -> Usual<Vector<'_>> {
         self.columns.get(column).and_then(Option::as_ref).map(|column| column.gather(rows)).ok_or(Odd)
     }
 
-    /// Rows as others take them, from one on.
+    /// Converts at most `most` rows, starting at `from`, to a batch for the row executor.
     pub(super) fn rows(&self, from: usize, most: usize) -> Usual<RowBatch> {
         let mut out = RowBatch::new(self.columns.len());
         for n in from..self.len.min(from + most) {

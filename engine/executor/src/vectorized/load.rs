@@ -1,5 +1,5 @@
-//! Columns out of stored rows. The layout is that of `sextant_values::row`; rows that are not like most (older than a column, longer
-//! than 64 KiB, with values outside) are read by it.
+//! Loads column vectors directly from rows encoded by `sextant_values::row`. Irregular rows (older than a column, longer than 64
+//! KiB, or with out-of-line values) go through that module's general decoder.
 
 use sextant_layout::row::is_null;
 use sextant_tables::table::RowBatch;
@@ -10,23 +10,23 @@ use super::decimal::Decimals;
 use super::vector::{Kind, Values, Vector, constant};
 use super::{Odd, Usual};
 
-/// Rows to be read from.
+/// A batch of encoded rows, with their layout.
 #[derive(Clone, Copy)]
 pub(crate) struct Rows<'a> {
     pub(super) batch: &'a RowBatch,
     pub(super) layout: &'a RowLayout,
 }
 
-/// What a row says of a column.
+/// The result of locating a column in an encoded row.
 enum Found<'a> {
     Null,
     Bytes(&'a [u8]),
-    /// The row is not like most.
+    /// The row is irregular and needs the general decoder.
     Other(&'a [u8]),
 }
 
 impl<'a> Rows<'a> {
-    /// A column of the rows at these places in the batch.
+    /// Loads one column of the rows at the positions `picked`.
     pub(super) fn load(&self, column: usize, kind: Kind, picked: &[u32]) -> Usual<Vector<'a>> {
         let count = picked.len();
         let mut nulls = Nulls(Vec::new());
@@ -74,7 +74,7 @@ impl<'a> Rows<'a> {
         Ok(Vector::new(values, nulls.0))
     }
 
-    /// Appends the column's value of each row.
+    /// Appends the column's value for each picked row.
     #[inline]
     fn each<T: Sample<'a>>(
         &self,
@@ -122,7 +122,7 @@ impl<'a> Rows<'a> {
                     out.push_null();
                     nulls.yes(out.values.len());
                 }
-                // Rare enough to be left to others.
+                // Irregular rows are rare enough to leave to the row executor.
                 Found::Other(_) => return Err(Odd),
             }
         }
@@ -140,7 +140,7 @@ impl<'a> Rows<'a> {
         Ok(())
     }
 
-    /// Whether the column is NULL; the row if it is not like most.
+    /// Returns whether the column is NULL, or the row's bytes as `Err` if the row is irregular.
     #[inline]
     fn find_null(&self, row: u32, column: usize) -> Result<bool, &'a [u8]> {
         let (_, bytes) = self.batch.get(row as usize);
@@ -164,7 +164,7 @@ impl<'a> Rows<'a> {
         if matches!(value, Datum::Large(_)) { Err(Odd) } else { Ok(value) }
     }
 
-    /// The same where it may lie outside of its row.
+    /// Decodes a column with the general decoder. The result may be a reference to an out-of-line value.
     fn any_datum(&self, bytes: &[u8], column: usize) -> Usual<Datum> {
         self.layout.read(bytes).and_then(|row| row.get(column)).map_err(|_| Odd)
     }
@@ -175,11 +175,11 @@ fn first<const N: usize>(bytes: &[u8]) -> Usual<[u8; N]> {
     bytes.first_chunk::<N>().copied().ok_or(Odd)
 }
 
-/// Which values are NULL: nothing is kept until one is.
+/// The NULL flags of a vector being built. They stay empty until the first NULL.
 struct Nulls(Vec<bool>);
 
 impl Nulls {
-    /// The last of so many values is none.
+    /// Records that the last of `count` values is not NULL.
     #[inline]
     fn not(&mut self, count: usize) {
         if !self.0.is_empty() {
@@ -187,14 +187,14 @@ impl Nulls {
         }
     }
 
-    /// The last of so many values is one.
+    /// Records that the last of `count` values is NULL.
     fn yes(&mut self, count: usize) {
         self.0.resize(count - 1, false);
         self.0.push(true);
     }
 }
 
-/// What a value is kept as.
+/// A vector element type that can be converted from a `Datum`.
 trait Sample<'a>: Default + Sized {
     fn of(value: &Datum) -> Option<Self>;
 }
@@ -221,13 +221,13 @@ impl Sample<'_> for bool {
 }
 
 impl<'a> Sample<'a> for &'a [u8] {
-    /// A text that is not in its row lies nowhere.
+    /// Text vectors borrow from the encoded row, so they cannot hold a decoded value.
     fn of(_: &Datum) -> Option<&'a [u8]> {
         None
     }
 }
 
-/// char(n) as it is stored.
+/// Returns a text's bytes as they are stored, which for char(n) is without trailing blanks.
 pub(super) fn bare(text: &str, padded: bool) -> &[u8] {
     if padded { trim_blanks(text).as_bytes() } else { text.as_bytes() }
 }

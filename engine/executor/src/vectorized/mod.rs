@@ -1,26 +1,26 @@
-//! The fast path of plans that read much: rows are worked on some thousand at a time, column by column, in vectors of plain numbers,
-//! instead of one after the other in [`Datum`](sextant_values::Datum)s.
+//! Vectorized execution, the fast path for plans that read many rows. It processes about a thousand rows at a time, column by
+//! column, in vectors of plain numbers instead of [`Datum`](sextant_values::Datum)s.
 //!
-//! It knows the types and operators that reports are made of. It never decides how an error looks or which one comes first: whatever
-//! it does not expect in a batch (an overflow, a division by zero, a value that lies outside its row) is [`Odd`], and the batch is
-//! worked on anew by rows, as everywhere else. So both ways have the same answers, and a batch has no effect before all of its
-//! expressions are evaluated.
+//! It supports the types and operators that are common in analytical queries. It never raises an evaluation error itself: on
+//! anything unexpected in a batch (an overflow, a division by zero, an out-of-line value) it returns [`Odd`], and the row executor
+//! processes the batch again. A batch has no effect until all its expressions are evaluated, so both paths produce the same
+//! results and errors.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `vector`, `decimal` | values of a column |
-//! | `load` | columns out of stored rows |
-//! | `code`, `compile` | expressions that work on vectors |
+//! | `vector`, `decimal` | column vectors |
+//! | `load` | loading vectors from stored rows |
+//! | `code`, `compile` | compiled expressions |
 //! | `semantics` | which types and collations vectors may compare |
-//! | `eval`, `calculate`, `compare`, `choose` | running them |
+//! | `eval`, `calculate`, `compare`, `choose` | expression evaluation |
 //! | `pattern` | LIKE |
 //! | `sieve` | the filter of a scan |
-//! | `selection` | what of it storage can ask |
-//! | `groups`, `totals`, `sums` | rows to groups, and what aggregates keep of them |
-//! | `held`, `probe` | the right rows of a join, and left rows that look for theirs |
+//! | `selection` | filter and column pushdown to storage nodes |
+//! | `groups`, `totals`, `sums` | grouping, and the accumulators of aggregates |
+//! | `held`, `probe` | the hash table of a join, and probing it |
 //! | `pipeline` | a scan with joins |
-//! | `tree` | pipelines out of trees of nodes |
-//! | `fold`, `parallel` | an aggregation over a pipeline, by one worker or several |
+//! | `tree` | converting a tree of executor nodes to a pipeline |
+//! | `fold`, `parallel` | aggregation over a pipeline, by one or several workers |
 
 mod calculate;
 mod choose;
@@ -54,10 +54,10 @@ pub(super) use pipeline::Pipeline;
 pub(super) use selection::selection;
 pub(super) use sieve::Sieve;
 
-/// Rows that are worked on at a time: their vectors fit the processor's cache.
+/// The number of rows processed at a time, chosen so that their vectors fit in the CPU cache.
 pub(super) const ROWS: usize = 1024;
 
-/// Something that is left to the way by rows.
+/// Signals that the vectorized path cannot handle a batch, so the row executor must process it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Odd;
 

@@ -1,6 +1,6 @@
-//! A fold by several workers. The table's row ids are dealt out in pieces, so that whoever is faster takes more of them. The session's own
-//! thread is one worker; the others run on threads for blocking work, as many of them in the whole process as there are processors
-//! less one: short statements keep theirs.
+//! Parallel vectorized aggregation. Workers claim ranges of row ids on demand, so faster workers process more of them. The
+//! session's own thread is one worker. The others run on blocking threads, which are limited process-wide to one fewer than the
+//! number of processors, so that short statements still get CPU time.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -21,52 +21,52 @@ use super::fold::{Folding, Next, Program};
 use super::{ROWS, selection};
 use crate::Cx;
 
-/// Rows of a piece, at most. At the start of each a worker waits for pages that are not in the cache.
+/// The maximum number of row ids in a range. At the start of each range, a worker waits for uncached pages.
 const PIECE: u64 = 256 * ROWS as u64;
-/// Pieces that each worker has, at least.
+/// The minimum number of ranges per worker.
 const PIECES: u64 = if cfg!(test) { 4 } else { 12 };
-/// Tables with fewer rows are read by one.
+/// The number of rows required for each additional worker. Smaller tables are read by one worker.
 const ROWS_MIN: u64 = if cfg!(test) { 2 * ROWS as u64 } else { 128 * ROWS as u64 };
 
-/// Workers beside the session's own under `sextant.debug_parallel = force`. They need no permits.
+/// The number of additional workers under `sextant.debug_parallel = force`. They need no permits.
 const FORCED_WORKERS: usize = 2;
 
-/// For each worker beside a session's own.
+/// The process-wide permits for additional workers.
 static WORKERS: std::sync::LazyLock<Semaphore> = std::sync::LazyLock::new(|| {
     let processors = available_parallelism().map_or(1, usize::from);
     Semaphore::new(if cfg!(test) { 2 } else { processors - 1 })
 });
 
-/// How many of them may work at a time.
+/// The maximum number of additional workers for one statement.
 static ALLOWED: AtomicUsize = AtomicUsize::new(usize::MAX);
 
-/// Lets statements use so many processors each.
+/// Sets the maximum number of processors that one statement may use.
 pub fn allow_processors(processors: usize) {
     ALLOWED.store(processors.saturating_sub(1), Ordering::Relaxed);
 }
 
-/// What all workers of a fold share.
+/// The state shared by all workers of one aggregation.
 struct Shared {
     program: Program,
     table: Table,
     snapshot: Snapshot,
     selection: Option<Arc<Selection>>,
-    /// Storage filters also a table that fits the cache.
+    /// Whether to push filters down to storage even if the table fits in the cache.
     forces_selection: bool,
-    /// The first row id that is still to be dealt out, and the first that is none.
+    /// The first row id that no worker has claimed. `end` is one past the table's last row id.
     next: AtomicU64,
     end: u64,
     piece: u64,
-    /// One of them cannot go on: the others end with their pieces.
+    /// Set when a worker cannot continue. The others then stop after their current range.
     stops: AtomicBool,
-    /// Nobody waits for them any more.
+    /// Set when the statement no longer waits for the workers, which then stop at once.
     is_over: AtomicBool,
 }
 
-/// What a worker leaves behind: what it folded, and rows that have to be taken one by one, by their ids.
+/// A worker's partial aggregation, and the row id ranges that it left to the row executor.
 type Done = (Folding, Vec<(RowId, RowId)>);
 
-/// Ends the others when the statement is dropped.
+/// A guard that stops the workers when the statement's future is dropped.
 struct Stop(Arc<Shared>);
 
 impl Drop for Stop {
@@ -75,15 +75,16 @@ impl Drop for Stop {
     }
 }
 
-/// What came of a table.
+/// The result of a parallel aggregation.
 pub(crate) struct Outcome {
     pub(crate) program: Program,
     pub(crate) foldings: Vec<Folding>,
-    /// Rows that have to be taken one by one, from one id up to another.
+    /// The half-open row id ranges that the row executor must still process.
     pub(crate) left: Vec<(RowId, RowId)>,
 }
 
-/// Folds all of a table, if it is worth more than one worker and there is another; the program comes back if not.
+/// Aggregates a whole table with several workers. Returns the program as `Err` if parallelism is not possible or not worthwhile,
+/// or if no worker is free.
 pub(crate) async fn fold(
     program: Program,
     (scan, cx): (&Scan, &Cx<'_>),
@@ -102,7 +103,7 @@ pub(crate) async fn fold(
     super::counters::WORKERS.set(super::counters::WORKERS.get() + permits.len());
     let workers = permits.len() + 1;
     let piece = PIECE.min(rows / (PIECES * workers as u64) + 1);
-    // Each worker begins with a piece of its own.
+    // Each worker starts with a preassigned range.
     let first_of = |worker: usize| 1 + worker as u64 * piece;
     let shared = Arc::new(Shared {
         program,
@@ -121,7 +122,7 @@ pub(crate) async fn fold(
     let others: Vec<_> = permits.into_iter().enumerate().map(other).collect();
     let mut done = vec![work(&shared, first_of(0), budget.part(workers)).await];
     for other in others {
-        done.push(other.await.map_err(|_| SqlError::internal("a worker of an aggregation ended"))?);
+        done.push(other.await.map_err(|_| SqlError::internal("a parallel aggregation worker exited unexpectedly"))?);
     }
     drop(stop);
     let (mut foldings, mut left) = (Vec::new(), Vec::new());
@@ -130,18 +131,18 @@ pub(crate) async fn fold(
         foldings.push(folding);
         left.extend(rows);
     }
-    // What nobody took because one had no more room.
+    // These rows were never claimed, because a worker stopped the aggregation early.
     let next = shared.next.load(Ordering::Relaxed);
     if next < shared.end {
         left.push((RowId(next), RowId(shared.end)));
     }
     left.sort_unstable();
     let shared =
-        Arc::into_inner(shared).ok_or_else(|| SqlError::internal("a worker of an aggregation goes on"))?;
+        Arc::into_inner(shared).ok_or_else(|| SqlError::internal("a parallel aggregation worker is still running"))?;
     Ok(Ok(Outcome { program: shared.program, foldings, left }))
 }
 
-/// One entry for each worker that may run beside the session's own thread.
+/// Acquires permits for additional workers, and returns one entry per worker.
 fn permits(rows: u64, switch: Switch) -> Vec<Option<SemaphorePermit<'static>>> {
     let wanted = match switch {
         Switch::Auto => usize::try_from(rows / ROWS_MIN).unwrap_or(usize::MAX),
@@ -167,7 +168,7 @@ fn begin(
     })
 }
 
-/// Takes piece after piece, beginning with the one at row id `first`.
+/// Aggregates one row id range after another, starting with the range at `first`.
 async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnError> {
     let (mut folding, mut left) = (Folding::new(&shared.program, budget), Vec::new());
     let (mut scan, mut batch) = (TableScan::new(shared.snapshot.clone()), RowBatch::new());
@@ -203,7 +204,7 @@ async fn work(shared: &Shared, first: u64, budget: Budget) -> Result<Done, TxnEr
     Ok((folding, left))
 }
 
-/// The id behind the last row's.
+/// Returns the row id that follows the batch's last row.
 fn after_last(batch: &RowBatch) -> RowId {
     batch.id(batch.len().wrapping_sub(1)).map_or(RowId(0), |last| RowId(last.0 + 1))
 }

@@ -1,19 +1,19 @@
-//! LIKE with patterns that are known before: pieces of text between `%`, looked for one after the other.
+//! LIKE with a constant pattern. The literal pieces between `%` signs are searched for in order.
 
 use sextant_values::like;
 
-/// A pattern without `_` and without an escape.
+/// A compiled LIKE pattern. Only patterns without `_` and escapes are split into pieces.
 #[derive(Debug)]
 pub(super) enum Pattern {
     Pieces {
-        /// What the text starts with.
+        /// The required prefix.
         start: Vec<u8>,
-        /// What comes behind it, in this order.
+        /// The substrings that must follow the prefix, in this order.
         between: Vec<Vec<u8>>,
-        /// What it ends with; `None` without any `%`: the start is all.
+        /// The required suffix. `None` if the pattern has no `%`, so that the text must equal `start`.
         end: Option<Vec<u8>>,
     },
-    /// Anything else.
+    /// A pattern with `_` or an escape, which uses the general matcher.
     Other(String),
 }
 
@@ -29,7 +29,7 @@ impl Pattern {
         Pattern::Pieces { start, between: pieces.filter(|piece| !piece.is_empty()).collect(), end }
     }
 
-    /// Whether a text matches; `None` where that is an error, or it is no text.
+    /// Whether `text` matches. Returns `None` if matching fails with an error or the bytes are not UTF-8.
     pub(super) fn matches(&self, text: &[u8]) -> Option<bool> {
         match self {
             Pattern::Pieces { start, end: None, .. } => Some(text == start),
@@ -51,7 +51,7 @@ fn has_pieces(text: &[u8], start: &[u8], between: &[Vec<u8>], end: &[u8]) -> boo
     true
 }
 
-/// Where a piece, which is not empty, begins.
+/// Returns the offset of the first occurrence of `piece`, which must not be empty.
 fn find(text: &[u8], piece: &[u8]) -> Option<usize> {
     let first = *piece.first()?;
     let last = text.len().checked_sub(piece.len())?;

@@ -1,4 +1,4 @@
-//! What stands below an aggregation, as far as it is worked on by columns: a scan, with joins whose right rows are held.
+//! The vectorized input of an aggregation: a scan, followed by hash joins whose right rows are in memory.
 
 use std::sync::Arc;
 
@@ -16,20 +16,20 @@ use super::probe::Joining;
 use super::sieve::columns_of;
 use super::{ROWS, Usual};
 
-/// See the module.
+/// A vectorized scan with its filter and the hash joins above it.
 pub(crate) struct Pipeline {
     scan: Arc<Scan>,
     filter: Option<Code>,
-    /// The innermost first.
+    /// The joins, innermost first.
     joins: Vec<Joining>,
-    /// So many of them have their right rows.
+    /// The number of joins whose hash tables are built.
     filled: usize,
-    /// All columns: the table's, and those of right rows.
+    /// All columns: the table's, followed by the right columns of each join.
     columns: Vec<Typed>,
 }
 
 impl Pipeline {
-    /// For what a scan gives; `None` where its filter has to be asked by rows.
+    /// Creates a pipeline for a scan. Returns `None` if the scan's filter cannot be vectorized.
     pub(crate) fn new(scan: &Arc<Scan>, eval: &EvalCx<'_>) -> Option<Pipeline> {
         let columns = columns_of(scan);
         let filter = match &scan.filter {
@@ -43,13 +43,13 @@ impl Pipeline {
         &self.columns
     }
 
-    /// Whether right rows of joins are here.
+    /// Whether the pipeline holds the right rows of any join.
     pub(super) fn has_right_rows(&self) -> bool {
         self.filled > 0
     }
 
-    /// Joins what it gives so far, `left` over its columns, with rows of such columns. What the join gives, or `None` where that is left to
-    /// rows.
+    /// Adds a join of the current output, given as the expressions `left`, with right rows that have the columns `right`. Returns
+    /// the join's output expressions, or `None` if it cannot be vectorized.
     pub(crate) fn join(
         &mut self,
         join: &Arc<Join>,
@@ -59,7 +59,7 @@ impl Pipeline {
     ) -> Option<Vec<Expr>> {
         let is_known = match join.kind {
             JoinKind::Inner => true,
-            // The rest of their conditions decides what counts as found.
+            // In these joins, a residual condition affects which rows count as matched, which is not vectorized.
             JoinKind::Left | JoinKind::Semi | JoinKind::Anti => join.filter.is_none(),
             JoinKind::Full => false,
         };
@@ -89,12 +89,12 @@ impl Pipeline {
         Some(both)
     }
 
-    /// The innermost join that lacks its right rows.
+    /// Returns the innermost join whose hash table is not built yet.
     pub(crate) fn unfilled(&mut self) -> Option<&mut Joining> {
         self.joins.get_mut(self.filled)
     }
 
-    /// That one has them all.
+    /// Finishes the hash table of the join that [`Pipeline::unfilled`] returned.
     pub(crate) fn is_filled(&mut self) {
         if let Some(joining) = self.joins.get_mut(self.filled) {
             joining.right.finish();
@@ -102,13 +102,13 @@ impl Pipeline {
         }
     }
 
-    /// How many joins it has, and the right rows of those that have them.
+    /// Returns the number of joins, and the hash tables that have been built.
     pub(crate) fn into_held(self) -> (usize, Vec<Held>) {
         let joins = self.joins.len();
         (joins, self.joins.into_iter().take(self.filled).map(|joining| joining.right).collect())
     }
 
-    /// What comes of the next rows of a batch by the joins that have their right rows.
+    /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built.
     pub(super) fn chunk<'a>(&'a self, batch: &'a RowBatch, from: usize) -> Usual<Chunk<'a>> {
         let rows = Rows { batch, layout: &self.scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
@@ -121,7 +121,7 @@ impl Pipeline {
         Ok(chunk)
     }
 
-    /// How many rows come of a batch; `None` where that is not known.
+    /// Returns the number of rows that the pipeline produces from a batch, or `None` if the batch needs the row executor.
     pub(crate) fn count(&self, batch: &RowBatch) -> Option<usize> {
         let mut count = 0;
         for from in (0..batch.len()).step_by(ROWS) {

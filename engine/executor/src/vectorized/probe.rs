@@ -1,4 +1,4 @@
-//! A join of a chunk with rows that are held.
+//! Vectorized hash join, in which a chunk of left rows probes the in-memory right rows.
 
 use std::sync::Arc;
 
@@ -15,30 +15,30 @@ use super::load::bare;
 use super::vector::{Kind, Seen, Values, Vector, constant, place};
 use super::{Odd, ROWS, Usual};
 
-/// So many rows at most come of a chunk. A join that gives more of each row is left to the way by rows.
+/// The maximum number of output rows per chunk. A join with a higher fan-out falls back to the row executor.
 const FOUND_MAX: usize = 32 * ROWS;
 
-/// A join with its right rows.
+/// A vectorized hash join and its hash table.
 pub(crate) struct Joining {
     join: Arc<Join>,
-    /// The left sides of its equalities.
+    /// The left-side expressions of the join keys.
     keys: Vec<Code>,
-    /// There is one, of integers.
+    /// Whether the join has a single integer key.
     is_int: bool,
-    /// The rest of an inner join's condition, over both sides.
+    /// The residual condition of an inner join, over the columns of both sides.
     filter: Option<Code>,
-    /// The number of the first right column.
+    /// The pipeline's column number for the first right column.
     first: usize,
     pub(super) right: Held,
     bytes: Vec<u8>,
 }
 
-/// A row that is not kept by columns.
+/// The error for a right row that the columnar hash table cannot store.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Unfit;
 
 impl Joining {
-    /// Without right rows yet; `None` where their types are not kept by columns.
+    /// Creates a join with an empty hash table. Returns `None` if a right column's type cannot be vectorized.
     pub(super) fn new(
         join: Arc<Join>,
         (keys, filter): (Vec<Code>, Option<Code>),
@@ -49,15 +49,15 @@ impl Joining {
         Some(Joining { join, keys, is_int, filter, first, right: Held::new(right)?, bytes: Vec::new() })
     }
 
-    /// Holds a right row, or says that it cannot.
+    /// Adds a right row to the hash table.
     pub(crate) fn push(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> Result<(), Unfit> {
         let mut key = None;
         self.bytes.clear();
         for (_, expr, ty) in &self.join.keys {
-            // What fails is met where rows are taken one by one.
+            // The row executor evaluates the key again and reports the error.
             let value = expr.eval(row, eval).map_err(|_| Unfit)?;
             let vector = match &*value {
-                // It equals nothing, so nobody finds the row.
+                // A NULL key matches nothing, so the row need not be stored.
                 Datum::Null => return Ok(()),
                 Datum::Text(text) => {
                     Vector::new(Values::Texts(vec![bare(text, ty.is_loose_string())]), Vec::new())
@@ -73,17 +73,17 @@ impl Joining {
         self.right.push(row, key).map_err(|Odd| Unfit)
     }
 
-    /// Bytes of right rows in memory.
+    /// Returns the size of the hash table, in bytes.
     pub(crate) fn bytes(&self) -> usize {
         self.right.bytes()
     }
 
-    /// Takes the right rows out again.
+    /// Removes and returns the hash table.
     pub(crate) fn take_held(&mut self) -> Held {
         std::mem::take(&mut self.right)
     }
 
-    /// Leaves of a chunk what the join gives.
+    /// Replaces the rows of a chunk with the join's output for them.
     pub(super) fn apply<'a>(&'a self, chunk: &mut Chunk<'a>) -> Usual<()> {
         if chunk.len() == 0 {
             return Ok(());
@@ -101,7 +101,7 @@ impl Joining {
         }
     }
 
-    /// Places of the chunk, and the right row that each has there.
+    /// Probes the hash table. For each output row, returns its position in the chunk and the index of its right row.
     fn find<'a>(&'a self, chunk: &Chunk<'a>) -> Usual<(Vec<u32>, Vec<u32>)> {
         let keys: Vec<Seen<'_, 'a>> = self.keys.iter().map(|key| key.eval(chunk)).collect::<Usual<_>>()?;
         let ints = match &keys[..] {
@@ -115,7 +115,7 @@ impl Joining {
         let mut bytes = Vec::new();
         for n in 0..chunk.len() {
             let before = found.len();
-            // NULL equals nothing.
+            // A NULL key matches nothing.
             if !keys.iter().any(|key| key.is_null(n)) {
                 let key = match ints {
                     Some(values) => Key::Int(values[place(values.len(), n)]),

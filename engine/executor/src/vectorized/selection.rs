@@ -1,5 +1,5 @@
-//! What storage may leave out of a table that a scan reads: the columns that nobody looks at, and the rows that fail such of its
-//! conditions as compare a column with constants.
+//! Builds the pushdown for a sequential scan. Storage nodes may omit unused columns, and rows that fail a comparison of a column
+//! with constants.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use super::sieve::columns_of;
 use super::vector::{Kind, Values, Vector};
 use crate::Cx;
 
-/// `None` where storage is to send whole pages: nothing can be left out, or rows are looked up again to be locked or changed.
+/// Returns the columns and filters to push down to storage. Returns `None` if storage must send whole pages, because nothing can
+/// be omitted or because rows will be locked or modified.
 pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
     let is_off = cx.ctx.paths().storage_filters == Switch::Off;
     if is_off || scan.is_target || scan.with_id || scan.locking.is_some() {
@@ -33,7 +34,7 @@ pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
     let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval() };
     for condition in conditions.iter().filter_map(|condition| compiler.condition(condition)) {
         let Some((column, tests)) = tests_of(condition) else { continue };
-        // Storage knows numbers with a sign alone.
+        // Storage compares only signed integers, and OIDs are unsigned.
         if !scan.table.columns[column].ty.is_oid() {
             tests.into_iter().for_each(|test| _ = selection.require(column, test));
         }
@@ -41,7 +42,7 @@ pub(crate) fn selection(scan: &Scan, cx: &Cx<'_>) -> Option<Arc<Selection>> {
     (!selection.is_all()).then(|| Arc::new(selection))
 }
 
-/// A column, and tests that it passes in all rows for which a condition is true.
+/// Converts a condition to a column and to storage tests that every matching row passes.
 fn tests_of(condition: Code) -> Option<(usize, Vec<Test>)> {
     let (column, tests) = match condition {
         Code::Column(_, Kind::Bool) => (condition, vec![Test::Within(vec![1..=1])]),
@@ -73,7 +74,7 @@ fn tests_of(condition: Code) -> Option<(usize, Vec<Test>)> {
     if let Code::Column(n, _) = column { Some((n, tests)) } else { None }
 }
 
-/// The numbers that compare so with a constant.
+/// Returns a test for the integer ranges that satisfy a comparison with `constant`.
 fn within(op: Comparison, constant: &Vector<'_>) -> Option<Test> {
     let Values::Ints(values) = &constant.values else { return None };
     let value = *values.first().filter(|_| !constant.is_null(0))?;

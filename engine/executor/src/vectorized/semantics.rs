@@ -1,22 +1,22 @@
-//! Which comparisons vector code may make by itself. Vectors compare, hash and group plain numbers and bytes. That agrees with
-//! [`sextant_values::compare`] and [`sextant_values::key`] only for some types and collations, and everything else is left to the row executor.
-//! Filters, join keys, group keys and storage filters all ask here.
+//! Decides which comparisons vectorized code may perform. Vectors compare, hash and group plain numbers and bytes. That agrees
+//! with [`sextant_values::compare`] and [`sextant_values::key`] only for some types and collations, and everything else is left to
+//! the row executor. Filters, join keys, group keys and storage filters all use these checks.
 
 use sextant_values::SqlType;
 
 use super::vector::Kind;
 
-/// The kind of vector in which two values are equal exactly if they are equal as `ty`.
+/// Returns the vector kind whose equality agrees with that of `ty`, if there is one.
 pub(super) fn for_equality(ty: SqlType) -> Option<Kind> {
     Kind::of(ty).filter(|kind| *kind != Kind::Text || ty.text_order().is_deterministic())
 }
 
-/// The kind of vector whose values are ordered as `ty` orders them. Vectors never order text.
+/// Returns the vector kind whose order agrees with that of `ty`, if there is one. Vectors never order text.
 pub(super) fn for_order(ty: SqlType) -> Option<Kind> {
     Kind::of(ty).filter(|kind| *kind != Kind::Text)
 }
 
-/// Whether a value's NULL flag answers IS NULL. For a composite value the fields decide.
+/// Whether a value's NULL flag alone determines IS NULL. For a composite value, the fields determine it.
 pub(super) fn has_plain_null(ty: SqlType) -> bool {
     !ty.is_row()
 }

@@ -1,4 +1,4 @@
-//! The filter of a scan over vectors: only rows that pass it are decoded.
+//! The vectorized filter of a scan. Only rows that pass it are decoded.
 
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::Scan;
@@ -11,24 +11,25 @@ use super::eval::Chunk;
 use super::held::Typed;
 use super::load::Rows;
 
-/// The columns of the table that a scan reads.
+/// Returns the column types of the scanned table.
 pub(super) fn columns_of(scan: &Scan) -> Vec<Typed> {
     scan.table.columns.iter().map(|column| Typed::Of(column.ty)).collect()
 }
 
-/// See the module.
+/// A scan filter compiled for vectorized evaluation.
 pub(crate) struct Sieve {
     condition: Code,
 }
 
 impl Sieve {
-    /// For a scan's filter, and for what else its rows are `wanted` for; `None` where there is neither, or rows have to be asked.
+    /// Compiles a scan's filter together with the optional hint `wanted`. Returns `None` if there is nothing to compile, or if the
+    /// filter cannot be vectorized.
     pub(crate) fn new(scan: &Scan, wanted: Option<&Expr>, eval: &EvalCx<'_>) -> Option<Sieve> {
         let columns = columns_of(scan);
         let code = |expr: &Expr| Compiler { columns: &columns, eval }.condition(expr);
         let filter = scan.filter.as_ref();
         let condition = match (filter.map(code), wanted.and_then(code)) {
-            // A filter that is asked row by row is asked of all rows: it may fail for any.
+            // A filter that runs row by row must see every row, because it may raise an error for any of them.
             (Some(None), _) | (None, None) => return None,
             (Some(Some(filter)), Some(wanted)) => Code::All(vec![filter, wanted]),
             (Some(Some(one)), None) | (None, Some(one)) => one,
@@ -36,8 +37,8 @@ impl Sieve {
         Some(Sieve { condition })
     }
 
-    /// The places of the rows that pass among the next ones of a batch, and the first place that was not asked. `None` when these rows
-    /// have to be asked one by one.
+    /// Filters the next chunk of a batch. Returns the positions of the passing rows and the end of the chunk, or `None` if the row
+    /// executor must filter these rows.
     pub(crate) fn passing(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<(Vec<u32>, usize)> {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED.set(super::counters::VECTORIZED.get() + 1);

@@ -1,4 +1,5 @@
-//! Sums of decimals by group: integers with a common scale. Before they could overflow, what has come together is put aside.
+//! Per-group sums of numerics, held as integers with a common scale. Before a sum could overflow, it is moved into an
+//! arbitrary-precision total.
 
 use std::cmp::Ordering;
 
@@ -8,33 +9,34 @@ use super::decimal::{Decimals, POWERS};
 use super::vector::{numeric_of, place};
 use super::{Odd, ROWS, Usual};
 
-/// No sum gets further from zero than that.
+/// The limit on the magnitude of an integer sum.
 const MOST: u128 = 1 << 126;
 
-/// See the module.
+/// The running sums of one numeric aggregate, for all groups.
 #[derive(Clone, Default)]
 pub(super) struct DecimalSums {
     scale: u32,
     groups: Vec<Group>,
-    /// No group's sum is further from zero.
+    /// An upper bound on the magnitude of every group's integer sum.
     most: u128,
-    /// What was put aside of the groups that there were then.
+    /// The arbitrary-precision totals from earlier flushes, for the groups that existed then.
     aside: Vec<Numeric>,
 }
 
 #[derive(Clone, Copy, Default)]
 struct Group {
     sum: i128,
-    /// Digits that the sum shows: the most of its values.
+    /// The display scale of the sum, which is the largest among its values.
     shown: u16,
     rows: i64,
 }
 
 impl DecimalSums {
-    /// Bytes that are kept of a group.
+    /// The memory used per group, in bytes.
     pub(super) const HELD: usize = size_of::<Group>() + size_of::<Numeric>();
 
-    /// Makes sure that values can be added for so many rows; gives these values where they need another scale.
+    /// Ensures that `rows` values can be added without overflow. Returns the rescaled values if their scale is smaller than that
+    /// of the sums.
     pub(super) fn make_room(&mut self, values: &Decimals, rows: usize) -> Usual<Option<Vec<i128>>> {
         let aligned = match values.scale.cmp(&self.scale) {
             Ordering::Less => Some(values.at_scale(self.scale)?),
@@ -46,7 +48,7 @@ impl DecimalSums {
         };
         let bits =
             aligned.as_ref().unwrap_or(&values.values).iter().fold(0, |bits, n| bits | n.unsigned_abs());
-        // All bits up to the highest one: no value is further from zero.
+        // Setting all bits up to the highest one gives an upper bound on each value's magnitude.
         let each = u128::MAX.checked_shr(bits.leading_zeros()).unwrap_or(0);
         let added = each.checked_mul(rows as u128).filter(|added| *added <= MOST).ok_or(Odd)?;
         if self.most + added > MOST {
@@ -56,7 +58,7 @@ impl DecimalSums {
         Ok(aligned)
     }
 
-    /// Gives all sums more digits.
+    /// Rescales all sums to a larger scale.
     fn scale_to(&mut self, scale: u32) -> Usual<()> {
         let power = POWERS.get((scale - self.scale) as usize);
         let fits =
@@ -72,9 +74,9 @@ impl DecimalSums {
         Ok(())
     }
 
-    /// Begins anew from zero.
+    /// Moves the integer sums into the arbitrary-precision totals and resets them to zero.
     fn put_aside(&mut self) -> Usual<()> {
-        // Of many groups this would take longer than the rows in between.
+        // With many groups, flushing would cost more than processing the rows between flushes.
         if self.groups.len() > ROWS {
             return Err(Odd);
         }
@@ -87,7 +89,7 @@ impl DecimalSums {
         Ok(())
     }
 
-    /// Adds the values of all rows to the only group.
+    /// Adds the values of all rows to the single group.
     pub(super) fn add_all(&mut self, values: &Decimals, rows: usize) {
         let Some(group) = self.groups.first_mut() else { return };
         if values.values.len() == rows && values.shown.len() == 1 {
@@ -99,17 +101,17 @@ impl DecimalSums {
         }
     }
 
-    /// Adds the values of these rows to their groups.
+    /// Adds values to groups, given pairs of row index and group index.
     pub(super) fn add(&mut self, values: &Decimals, rows: impl Iterator<Item = (usize, usize)>) {
         rows.for_each(|(n, group)| self.groups[group].add(values, n));
     }
 
-    /// Makes room for new groups.
+    /// Extends the sums to `groups` groups.
     pub(super) fn grow(&mut self, groups: usize) {
         self.groups.resize(groups, Group::default());
     }
 
-    /// A group's sum and how many rows it is of, if any.
+    /// Returns a group's sum and row count, or `None` if it has no rows.
     pub(super) fn total(&self, group: usize) -> Option<(Numeric, i64)> {
         let of = self.groups.get(group).filter(|of| of.rows > 0)?;
         let sum = numeric_of(of.sum, self.scale, of.shown.into());
@@ -133,7 +135,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// Numbers of any length, in batches with scales of their own, to two groups.
+        /// Sums numbers of any length into two groups, from batches with different scales.
         #[test]
         fn sums_are_those_of_numeric(
             batches in proptest::collection::vec(
@@ -149,7 +151,7 @@ mod tests {
                 match sums.make_room(&decimals, rows.len()) {
                     Ok(Some(aligned)) => decimals.values = aligned,
                     Ok(None) => {}
-                    // Nothing of it counts.
+                    // A rejected batch contributes nothing.
                     Err(Odd) => continue,
                 }
                 sums.add(&decimals, rows.iter().enumerate().map(|(n, (_, group))| (n, *group)));

@@ -1,5 +1,5 @@
-//! What aggregates keep of groups, in vectors with a place for each group. In the end a group's part is handed to the state that the
-//! way by rows has for it.
+//! The accumulators of vectorized aggregates, with one entry per group. At the end, each group's partial result is merged into the
+//! row executor's aggregate state.
 
 use std::cmp::Ordering;
 
@@ -16,39 +16,39 @@ use super::sums::DecimalSums;
 use super::vector::{Kind, Seen, Values, int_datum, place};
 use super::{Odd, Usual};
 
-/// Floats of up to this size are summed without looking at each step: no table has rows enough to overflow by them.
+/// Floats below this magnitude are summed without overflow checks, because no table has enough rows to overflow the sum.
 const SUMMED_MAX: f64 = 1e290;
 
-/// An aggregate that is called.
+/// A compiled aggregate call.
 pub(super) struct Call {
     filter: Option<Code>,
     arg: Option<Code>,
     ty: SqlType,
 }
 
-/// What is kept of a call, by group.
+/// The accumulators of one aggregate call, indexed by group.
 #[derive(Clone)]
 pub(super) enum Total {
-    /// Rows.
+    /// The row count.
     Count(Vec<i64>),
-    /// Sum and rows.
+    /// The integer sum and the row count.
     Ints(Vec<(i128, i64)>),
     Decimals(DecimalSums),
-    /// The sum in the order in which values come; true for an average.
+    /// The sum in input order and the row count. The flag is true for `avg`.
     Floats(bool, Vec<(f64, i64)>),
-    /// True for the greatest.
+    /// The minimum, or the maximum if the flag is true.
     BestInt(bool, Vec<Option<i64>>),
     BestFloat(bool, Vec<Option<f64>>),
 }
 
-/// A call's argument for the rows at hand, and which of them do not count.
+/// An aggregate's argument for the current chunk, and the rows that its FILTER rejects.
 pub(super) struct Given<'v, 'a> {
     arg: Option<Seen<'v, 'a>>,
     skipped: Vec<bool>,
 }
 
 impl Call {
-    /// Of an aggregate, with what is kept of it; `None` where the way by rows has to see to it.
+    /// Compiles an aggregate call and creates its accumulator. Returns `None` if the call cannot be vectorized.
     pub(super) fn new(call: &AggregateCall, compiler: &Compiler<'_>) -> Option<(Call, Total)> {
         if call.made.is_some() || call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
             return None;
@@ -79,12 +79,12 @@ impl Call {
         Some((Call { filter, arg, ty }, total))
     }
 
-    /// What it looks at.
+    /// Returns the call's FILTER and argument expressions.
     pub(super) fn codes(&self) -> impl Iterator<Item = &Code> {
         self.filter.iter().chain(&self.arg)
     }
 
-    /// Evaluates what the call takes of the rows at hand.
+    /// Evaluates the call's FILTER and argument for a chunk.
     pub(super) fn given<'v, 'a>(&'a self, chunk: &'v Chunk<'a>) -> Usual<Given<'v, 'a>> {
         let mut skipped = Vec::new();
         if let Some(filter) = &self.filter {
@@ -98,7 +98,7 @@ impl Call {
 }
 
 impl Given<'_, '_> {
-    /// Whether all rows count.
+    /// Whether every row is aggregated, because none is filtered out or NULL.
     fn has_all(&self) -> bool {
         self.skipped.is_empty() && self.arg.as_ref().is_none_or(|arg| arg.nulls.is_empty())
     }
@@ -108,23 +108,23 @@ impl Given<'_, '_> {
     }
 }
 
-/// Rows of a chunk and the groups that they belong to: the first one where none are named.
+/// The group index of each row of a chunk. If `groups` is empty, all rows belong to group 0.
 #[derive(Clone, Copy)]
 pub(super) struct Grouped<'g> {
     pub(super) groups: &'g [u32],
-    /// How many groups there are.
+    /// The total number of groups.
     pub(super) count: usize,
-    /// How many rows.
+    /// The number of rows in the chunk.
     pub(super) len: usize,
 }
 
 impl Total {
-    /// Whether the order in which rows come makes a difference.
+    /// Whether the result depends on the order of the input rows.
     pub(super) fn is_ordered(&self) -> bool {
         matches!(self, Total::Floats(..))
     }
 
-    /// Bytes that it keeps of a group.
+    /// Returns the memory used per group, in bytes.
     pub(super) fn held(&self) -> usize {
         match self {
             Total::Decimals(..) => DecimalSums::HELD,
@@ -132,7 +132,7 @@ impl Total {
         }
     }
 
-    /// Makes sure that values can be added for so many rows. Behind this nothing goes wrong.
+    /// Ensures that `rows` values can be added, so that the following `add` cannot fail.
     pub(super) fn prepare(&mut self, given: &mut Given<'_, '_>, rows: usize) -> Usual<()> {
         let Some(arg) = &mut given.arg else { return Ok(()) };
         match (self, &arg.values) {
@@ -151,7 +151,7 @@ impl Total {
         }
     }
 
-    /// Adds values to the groups of their rows.
+    /// Adds each row's value to the accumulator of its group.
     pub(super) fn add(&mut self, given: &Given<'_, '_>, to: Grouped<'_>) {
         let (is_one, has_all, len) = (to.groups.is_empty(), given.has_all(), to.len);
         let rows = || {
@@ -188,7 +188,7 @@ impl Total {
                 }
             }
             (Total::Floats(_, sums), Some(Values::Floats(values))) => {
-                // What is added to -0 stays what it is.
+                // Start from -0.0, which is the identity of floating-point addition.
                 sums.resize(to.count, (-0.0, 0));
                 for (n, group) in rows() {
                     sums[group].0 += values[place(values.len(), n)];
@@ -209,18 +209,18 @@ impl Total {
                 for (n, group) in rows() {
                     let value = values[place(values.len(), n)];
                     let of = best[group].get_or_insert(value);
-                    // Of equal ones the last counts.
+                    // Among equal values, the last one wins.
                     if order_of(value, *of) != worse {
                         *of = value;
                     }
                 }
             }
-            // Arguments have the kind that the total was made for.
+            // The argument always has the kind for which the accumulator was created.
             _ => debug_assert!(false, "an argument of another kind"),
         }
     }
 
-    /// What a group's state takes over; `None` where no row counted.
+    /// Returns a group's partial result, or `None` if it has aggregated no rows.
     pub(super) fn part(&self, call: &Call, group: usize) -> Option<Part> {
         match self {
             Total::Count(counts) => counts.get(group).map(|rows| Part::Rows(*rows)),

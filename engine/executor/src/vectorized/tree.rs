@@ -1,5 +1,5 @@
-//! Trees of nodes as pipelines: the left spine down to a scan, with the right side of each join read into memory. What cannot be read so,
-//! or does not fit, is put back, and the tree is run as any other.
+//! Converts a tree of executor nodes to a vectorized pipeline: the left spine down to a scan, with each join's right side loaded
+//! into memory. If a right side is unsupported or too large, its rows are put back and the row executor runs the tree.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,14 +17,14 @@ use crate::Cx;
 use crate::node::{BATCH, Node};
 use crate::spill::hash_budget;
 
-/// Tables with fewer rows are read as fast by rows.
+/// The minimum table size for vectorization, in rows. The row executor reads smaller tables as fast.
 const ROWS_MIN: u64 = if cfg!(test) { 1 } else { 500 };
 
-/// Right rows that were read for a pipeline and have to be read again, and what comes behind them.
+/// The executor node that replays the right rows loaded for a pipeline, followed by the unread rest of that input.
 pub struct HeldRows {
     held: Held,
     done: usize,
-    /// What was read and could not be held.
+    /// Rows that were read but could not be added to the hash table.
     first: VecDeque<RowBatch>,
     rest: Option<Box<Node>>,
 }
@@ -33,7 +33,7 @@ impl HeldRows {
     pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done < self.held.len() {
             let rows = self.held.rows(self.done, BATCH);
-            let rows = rows.map_err(|_| SqlError::internal("a row that was held is not there"))?;
+            let rows = rows.map_err(|_| SqlError::internal("could not convert a row of a vectorized join for the row executor"))?;
             self.done += rows.len();
             return Ok(Some(rows));
         }
@@ -45,7 +45,8 @@ impl HeldRows {
     }
 }
 
-/// A pipeline for a tree that has not begun, and what the tree gives over the pipeline's columns. No right row is read yet.
+/// Builds a pipeline for an unstarted node tree. Also returns the tree's output as expressions over the pipeline's columns. No
+/// right rows are read yet.
 pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
     match node {
         Node::Scan(scanner) => {
@@ -55,7 +56,7 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
         }
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
-            // A pipeline computes only the columns that are read, which would skip the effects of the others.
+            // A pipeline computes only the columns that are read, which would skip the side effects of the others.
             if exprs.iter().any(Expr::is_volatile) {
                 return None;
             }
@@ -75,7 +76,7 @@ pub(crate) fn pipeline(node: &Node, cx: &Cx<'_>) -> Option<(Pipeline, Vec<Expr>)
     }
 }
 
-/// The columns that a node gives; `None` where that is not known.
+/// Returns the output column types of a node, or `None` if they are unknown.
 fn types(node: &Node) -> Option<Vec<Typed>> {
     match node {
         Node::Scan(scanner) => Some(scan_types(scanner.scan())),
@@ -114,7 +115,7 @@ fn scan_types(scan: &Scan) -> Vec<Typed> {
     columns.chain(scan.with_id.then_some(Typed::Of(SqlType::INT8))).collect()
 }
 
-/// The table at the end of a tree's left side.
+/// Returns the table at the bottom of a tree's left spine.
 fn table_of(node: &Node) -> Option<Arc<TableInfo>> {
     match spine(node).last() {
         Some(Node::Scan(scanner)) => Some(scanner.scan().table.clone()),
@@ -122,7 +123,7 @@ fn table_of(node: &Node) -> Option<Arc<TableInfo>> {
     }
 }
 
-/// Whether a tree's table has so many rows that they are worth it.
+/// Whether the tree's leftmost table is large enough for vectorization to pay off.
 pub(crate) async fn is_large(node: &mut Node) -> SqlResult<bool> {
     match table_of(node) {
         Some(table) => Ok(table.store.rows_at_most().await? >= ROWS_MIN),
@@ -130,7 +131,7 @@ pub(crate) async fn is_large(node: &mut Node) -> SqlResult<bool> {
     }
 }
 
-/// A node and those on its left below it.
+/// Iterates over a node and its leftmost descendants.
 fn spine(node: &Node) -> impl Iterator<Item = &Node> {
     std::iter::successors(Some(node), |node| below(node))
 }
@@ -143,8 +144,8 @@ fn below(node: &Node) -> Option<&Node> {
     }
 }
 
-/// Reads the right rows of all joins. False where that is not the way to run them; then the tree is as it was, but for what
-/// was read.
+/// Builds the hash tables of all joins. Returns false if the joins should not be vectorized; the caller must then `restore` the
+/// tables already built.
 pub(crate) async fn fill(pipeline: &mut Pipeline, node: &mut Node, cx: &mut Cx<'_>) -> SqlResult<bool> {
     let count = spine(node).filter(|node| matches!(node, Node::Join(_))).count();
     for n in (0..count).rev() {
@@ -168,7 +169,7 @@ pub(crate) async fn fill(pipeline: &mut Pipeline, node: &mut Node, cx: &mut Cx<'
     Ok(true)
 }
 
-/// The right side of the join with so many above it.
+/// Returns the right input of the join that has `above` joins above it on the left spine.
 fn right_of(node: &mut Node, above: usize) -> Option<&mut Node> {
     match node {
         Node::Project(projection) => right_of(projection.input_mut(), above),
@@ -180,7 +181,8 @@ fn right_of(node: &mut Node, above: usize) -> Option<&mut Node> {
     }
 }
 
-/// Holds the rows of a right side. False when they do not fit, or are not kept so; then there may be rows that were read and not held.
+/// Loads a right input into its hash table. Returns false if the rows do not fit or are unsupported, together with any rows that
+/// were read but not stored.
 async fn read(
     pipeline: &mut Pipeline,
     input: &mut Node,
@@ -202,7 +204,7 @@ async fn read(
     Ok((true, None))
 }
 
-/// Whether a join has so many left rows that each looking up its own would take longer.
+/// Whether a join has so many left rows that a hash join beats index lookups.
 async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
     let join = spine(node)
         .filter_map(|node| if let Node::Join(join) = node { join.fresh() } else { None })
@@ -221,7 +223,7 @@ async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut C
     if table.store.rows_at_most().await? <= few as u64 {
         return Ok(false);
     }
-    // They are read once more: the few that are needed to know that they are many.
+    // Count left rows with a separate scan, which stops as soon as the threshold is exceeded.
     let (mut scan, mut batch) = (TableScan::new(cx.snapshot.clone()), table::RowBatch::new());
     let mut count = 0;
     while count <= few {
@@ -234,7 +236,7 @@ async fn has_many(pipeline: &Pipeline, node: &mut Node, above: usize, cx: &mut C
     Ok(true)
 }
 
-/// Puts the right rows of joins back where they came from, for who goes on by rows.
+/// Puts the loaded right rows back into the node tree, so that the row executor can continue.
 pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
     let (joins, held) = pipeline.into_held();
     for (n, held) in held.into_iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Values of one column for the rows at hand.
+//! Column vectors, which hold the values of one column for a chunk of rows.
 
 use std::borrow::Cow;
 
@@ -7,21 +7,21 @@ use sextant_values::{Datum, Numeric, SqlType, coerce_length, oids};
 use super::decimal::Decimals;
 use super::{Odd, Usual};
 
-/// What a column's values are kept as.
+/// The in-memory representation of a vector's values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Integers, dates, times, oids.
+    /// Integers, dates, times and OIDs.
     Int,
     Float,
     Decimal,
     Bool,
     Text,
-    /// Any type of which only NULL is asked.
+    /// A value of any type that is only tested for NULL.
     Presence,
 }
 
 impl Kind {
-    /// How values of a type are kept; `None` for those that only the way by rows knows.
+    /// Returns the representation of a type, or `None` if only the row executor supports it.
     pub(super) fn of(ty: SqlType) -> Option<Kind> {
         Some(match ty.oid {
             oids::INT2 | oids::INT4 | oids::INT8 | oids::OID => Kind::Int,
@@ -34,33 +34,34 @@ impl Kind {
         })
     }
 
-    /// The same for a column. Vectors hold `bpchar` without trailing blanks, which only a declared length can restore.
+    /// Returns the representation of a column. Vectors hold `bpchar` without trailing blanks, which only a declared length can
+    /// restore.
     pub(super) fn of_column(ty: SqlType) -> Option<Kind> {
         Kind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_padded())
     }
 }
 
-/// The values, one a row; or one alone, which all rows have.
+/// The values of a vector: one per row, or a single value shared by all rows.
 #[derive(Debug, Clone)]
 pub(crate) enum Values<'a> {
     Ints(Vec<i64>),
     Floats(Vec<f64>),
     Decimals(Decimals),
     Bools(Vec<bool>),
-    /// char(n) without the blanks that pad it.
+    /// Text values. char(n) is held without its padding.
     Texts(Vec<&'a [u8]>),
     Presence,
 }
 
-/// Values, and which of them are NULL. Where one is, the value is any.
+/// A column of values with their NULL flags. A NULL entry holds an arbitrary value.
 #[derive(Debug, Clone)]
 pub(crate) struct Vector<'a> {
     pub(super) values: Values<'a>,
-    /// Empty when none is NULL.
+    /// The NULL flags. Empty if no value is NULL.
     pub(super) nulls: Vec<bool>,
 }
 
-/// Which values of a vector are read: the one at a row's place, or the only one.
+/// Returns the index of row `n` in a vector of length `len`, which is 0 for a constant vector.
 #[inline]
 pub(super) fn place(len: usize, n: usize) -> usize {
     if len == 1 { 0 } else { n }
@@ -76,7 +77,7 @@ impl<'a> Vector<'a> {
         !self.nulls.is_empty() && self.nulls[place(self.nulls.len(), n)]
     }
 
-    /// Keeps the values at these places, some perhaps more than once; a value that all rows have stays.
+    /// Keeps only the values at these positions, which may repeat. A constant vector is unchanged.
     pub(super) fn pick(&mut self, kept: &[u32]) {
         fn some<T: Copy>(values: &mut Vec<T>, kept: &[u32]) {
             if values.len() > 1 {
@@ -97,7 +98,7 @@ impl<'a> Vector<'a> {
         some(&mut self.nulls, kept);
     }
 
-    /// The value of a row.
+    /// Converts the value of row `n` to a `Datum` of type `ty`.
     pub(super) fn datum(&self, n: usize, ty: SqlType) -> Usual<Datum> {
         if self.is_null(n) {
             return Ok(Datum::Null);
@@ -117,7 +118,7 @@ impl<'a> Vector<'a> {
     }
 }
 
-/// An integer as a value of its type.
+/// Converts an integer from a vector to a `Datum` of type `ty`.
 pub(super) fn int_datum(n: i64, ty: SqlType) -> Usual<Datum> {
     Ok(match ty.oid {
         oids::INT2 => Datum::Int2(n as i16),
@@ -133,7 +134,7 @@ pub(super) fn int_datum(n: i64, ty: SqlType) -> Usual<Datum> {
     })
 }
 
-/// A value as all rows have it; of which type it is.
+/// Converts a value to a constant vector, and returns that with its kind and type.
 pub(super) fn constant(datum: &Datum) -> Option<(Kind, SqlType, Vector<'static>)> {
     let int = |n: i64, ty| Some((Kind::Int, ty, Vector::new(Values::Ints(vec![n]), Vec::new())));
     match datum {
@@ -158,7 +159,7 @@ pub(super) fn constant(datum: &Datum) -> Option<(Kind, SqlType, Vector<'static>)
     }
 }
 
-/// Which of two vectors' values are NULL, for what is NULL when either is.
+/// Combines two sets of NULL flags for an operation that is NULL if either operand is.
 pub(super) fn either(a: &[bool], b: &[bool]) -> Vec<bool> {
     match (a, b) {
         ([] | [false], other) | (other, [] | [false]) => other.to_vec(),
@@ -167,7 +168,7 @@ pub(super) fn either(a: &[bool], b: &[bool]) -> Vec<bool> {
     }
 }
 
-/// Applies a function to values side by side.
+/// Applies `f` to two vectors element by element. A one-element vector is treated as a constant.
 pub(super) fn zip<A: Copy, B: Copy, T>(a: &[A], b: &[B], f: impl Fn(A, B) -> T) -> Vec<T> {
     match (a, b) {
         ([a], [b]) => vec![f(*a, *b)],
@@ -177,10 +178,10 @@ pub(super) fn zip<A: Copy, B: Copy, T>(a: &[A], b: &[B], f: impl Fn(A, B) -> T) 
     }
 }
 
-/// A value that may be a vector at hand.
+/// A vector that is either computed or borrowed from a chunk's loaded columns.
 pub(crate) type Seen<'v, 'a> = Cow<'v, Vector<'a>>;
 
-/// A number made of an unscaled one.
+/// Builds a numeric from an unscaled integer, its scale and its display scale.
 pub(super) fn numeric_of(unscaled: i128, scale: u32, shown: u32) -> Numeric {
     let exact = Numeric::from_parts(unscaled, scale);
     if scale == shown { exact } else { exact.round(shown as i32) }

@@ -1,7 +1,7 @@
-//! What is computed for the current row: by an aggregate over its frame, or by a window function.
+//! Computes a window function, or an aggregate over the window frame, for the current row.
 //!
-//! An aggregate goes on from the frame of the row before: it takes the rows that came in, and gives back those that fell out where
-//! it can do so exactly. Else it begins anew.
+//! An aggregate is updated incrementally from the previous row's frame: it adds the rows that entered and removes those that left.
+//! If it cannot remove rows exactly, it restarts from the beginning of the frame.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -19,15 +19,15 @@ use crate::Cx;
 use crate::aggregate::user_defined::RunAggregate;
 use crate::aggregate::{state_cx, with_args};
 
-/// How far a call has come in the partition.
+/// The state of one window call within the current partition.
 #[derive(Default)]
 pub(crate) struct Progress {
     running: Option<Running>,
-    /// ntile's argument, which counts once a partition.
+    /// The argument of `ntile`, which is evaluated once per partition.
     buckets: Option<i64>,
 }
 
-/// An aggregate over some rows, and its result.
+/// The state of an aggregate over a range of rows, and its cached result.
 struct Running {
     state: Box<dyn State>,
     rows: Range<usize>,
@@ -39,7 +39,7 @@ impl Running {
         Running { state: (call.aggregate.run.start)(), rows: start..start, result: None }
     }
 
-    /// Takes rows, or gives them back: false when that is not possible.
+    /// Adds a range of rows to the aggregate, or removes them if `is_back` is set. Returns false if they cannot be removed.
     async fn take(
         &mut self,
         call: &AggregateCall,
@@ -66,7 +66,7 @@ impl Running {
         Ok(true)
     }
 
-    /// The same for an aggregate that a user made, whose functions are waited for.
+    /// Adds or removes rows for a user-defined aggregate, whose functions run asynchronously.
     async fn take_made(
         &mut self,
         call: &AggregateCall,
@@ -98,7 +98,7 @@ impl Running {
 }
 
 impl Progress {
-    /// The first row that the call may still look at.
+    /// Returns the first row of the partition that this call may still read.
     pub(super) fn oldest_wanted(&self, call: &Windowed, frame: &Frame, edges: &Edges, at: usize) -> usize {
         match call {
             Windowed::Aggregate(_) => {
@@ -116,7 +116,7 @@ impl Progress {
                 }
                 Some(_) => 0,
             },
-            // With an offset below zero it looks back.
+            // `lead` with a negative offset reads earlier rows.
             Windowed::Function(WindowFunction::Lead, args) if args.len() > 1 => match &args[1] {
                 Expr::Const(offset) if offset.as_i64().is_some_and(|n| n >= 0) => at,
                 _ => 0,
@@ -238,7 +238,7 @@ impl Progress {
         })
     }
 
-    /// Which of so many buckets of about the same size the row is in; the first ones are larger.
+    /// Computes `ntile`: the current row's bucket among buckets of nearly equal size, of which the first are larger.
     async fn bucket(&mut self, args: &[Expr], rows: &mut Partition, cx: &mut Cx<'_>) -> SqlResult<Datum> {
         if let (None, Some(arg)) = (self.buckets, args.first()) {
             self.buckets = value(arg, rows.at, rows, cx).await?.as_i64();
@@ -260,13 +260,13 @@ fn not_positive(function: &str, code: &'static str) -> SqlError {
     SqlError::new(code, format!("argument of {function} must be greater than zero"))
 }
 
-/// An expression's value for a row of the partition.
+/// Evaluates an expression for a row of the partition.
 async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &Cx<'_>) -> SqlResult<Datum> {
     let row = rows.row(row).await?;
     expr.eval(row, &cx.eval()).map(Cow::into_owned)
 }
 
-/// The n-th row of a frame, from 1.
+/// Returns the position of the frame's `n`-th row, counting from 1.
 fn nth(edges: &Edges, n: usize) -> Option<usize> {
     let mut left = n;
     for (start, end) in edges.parts() {

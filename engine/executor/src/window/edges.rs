@@ -1,4 +1,5 @@
-//! Where a frame begins and ends. Both ends only move forward as the current row does, so each goes on from where it was.
+//! Finds the start and end of a window frame. Both only move forward with the current row, so each search resumes where it
+//! stopped.
 
 use std::borrow::Cow;
 
@@ -10,7 +11,7 @@ use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
 use super::partition::Partition;
 use crate::Cx;
 
-/// The offsets of a frame's start and end.
+/// The evaluated offsets of a frame's start and end.
 pub(super) struct Offsets([Datum; 2]);
 
 impl Offsets {
@@ -50,18 +51,18 @@ fn is_nan(value: &Datum) -> bool {
     }
 }
 
-/// Where a frame lies.
+/// The bounds of the current row's frame.
 #[derive(Default)]
 pub(super) struct Edges {
-    /// Its first row, and the one behind its last.
+    /// The first row of the frame. `end` is one past its last row.
     pub(super) start: usize,
     pub(super) end: usize,
-    /// Rows in between that do not count: EXCLUDE.
+    /// The row ranges that EXCLUDE removes from the frame.
     pub(super) excluded: [(usize, usize); 2],
     cursors: [Cursor; 2],
 }
 
-/// How far a search for an end has come: a row, and the number of the group that it begins.
+/// The position of a search for a frame bound: a row, and the number of the peer group that starts there.
 #[derive(Default, Clone, Copy)]
 struct Cursor {
     row: usize,
@@ -69,7 +70,7 @@ struct Cursor {
 }
 
 impl Edges {
-    /// The first row that a search for the frame may still look at.
+    /// Returns the first row that a search for the frame bounds may still read.
     pub(super) fn oldest_wanted(&self, frame: &Frame) -> usize {
         let ends = [&frame.start, &frame.end].into_iter().zip(&self.cursors);
         let searched =
@@ -77,7 +78,7 @@ impl Edges {
         searched.map(|(_, cursor)| cursor.row).min().unwrap_or(usize::MAX)
     }
 
-    /// The parts of the frame that count, in order.
+    /// Returns the row ranges of the frame that remain after EXCLUDE, in order.
     pub(super) fn parts(&self) -> [(usize, usize); 3] {
         let [first, second] = self.excluded;
         let within = |from: usize, to: usize| (from.max(self.start), to.min(self.end));
@@ -129,7 +130,7 @@ impl Edges {
         }
         let count = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(usize::MAX);
         let moved = |from: usize| match of.preceding {
-            // One behind the end is counted from before the start.
+            // Add one for the exclusive end before subtracting, because the subtraction saturates at the partition's start.
             true => (from + behind).saturating_sub(count),
             false => from.saturating_add(count).saturating_add(behind),
         };
@@ -149,7 +150,7 @@ impl Edges {
         Ok(cursor.row)
     }
 
-    /// The first row that is near enough, or the first behind those.
+    /// Finds a RANGE bound with an offset: the first row within the distance or, for the frame's end, the first row beyond it.
     async fn by_distance(
         &mut self,
         (of, distance): (&Offset, &Distance),
@@ -159,14 +160,14 @@ impl Edges {
         cx: &mut Cx<'_>,
     ) -> SqlResult<usize> {
         let Some((column, order)) = rows.distance_column() else { return Ok(0) };
-        // NaN is greater than all others, so it is beyond any distance from them.
+        // NaN sorts after all other values, so it is beyond any distance from them.
         let is_nan_within = is_end == order.descending;
         let value = rows.current().await?[column].clone();
         let limit = {
             let pair = [value, offset.clone()];
             let limit = match distance.limit.eval(&pair, &cx.eval()).map(Cow::into_owned) {
                 Ok(limit) => Limit::At(limit),
-                // Beyond all values of the type.
+                // The bound overflowed, so it lies beyond all values of the type.
                 Err(error)
                     if matches!(
                         error.sqlstate,
@@ -179,11 +180,11 @@ impl Edges {
             };
             match limit {
                 _ if pair[0].is_null() => Limit::Null,
-                // There is no day before or behind this one.
+                // A time of day must not wrap around midnight.
                 Limit::At(_) if leaves_day(&pair, of.preceding != order.descending) => {
                     Limit::Beyond(is_end != of.preceding)
                 }
-                // Infinities that cancel each other out.
+                // Infinity minus infinity gave NaN, so every value counts as within the bound.
                 Limit::At(limit) if is_nan(&limit) && !is_nan(&pair[0]) => Limit::Beyond(true),
                 other => other,
             }
@@ -193,7 +194,8 @@ impl Edges {
             let value = rows.row(row).await?[column].clone();
             let (is_null, current_is_null) = (value.is_null(), matches!(limit, Limit::Null));
             let is_within = match &limit {
-                // NULLs are near each other alone: the order says on which side of all others they are.
+                // A NULL is within range only of other NULLs. The sort order determines on which side of the other values they
+                // lie.
                 _ if is_null || current_is_null => match (is_end, order.nulls_first) {
                     (false, true) => !is_null || current_is_null,
                     (false, false) => is_null || !current_is_null,
@@ -205,7 +207,7 @@ impl Edges {
                 Limit::Beyond(within) => *within,
                 Limit::Null => false,
             };
-            // The start is the first row within, the end the first one that is not.
+            // The frame starts at the first row within the bound, and ends at the first row that is not.
             if is_within != is_end {
                 break;
             }
@@ -216,7 +218,7 @@ impl Edges {
     }
 }
 
-/// Whether a time of day with an interval added, or subtracted, is none any more.
+/// Whether adding an interval to a time of day, or subtracting it, crosses midnight.
 fn leaves_day([time, offset]: &[Datum; 2], subtracted: bool) -> bool {
     let time = match time {
         Datum::Time(time) => *time,
@@ -228,11 +230,11 @@ fn leaves_day([time, offset]: &[Datum; 2], subtracted: bool) -> bool {
     !(0..=USECS_PER_DAY).contains(&moved)
 }
 
-/// The farthest value that is near enough to the current one.
+/// The boundary value of a RANGE frame with an offset.
 enum Limit {
     At(Datum),
-    /// There is none: whether all values are on the near side.
+    /// The boundary is outside the type's range. The flag is true if all values are within it.
     Beyond(bool),
-    /// The current one is NULL.
+    /// The current row's value is NULL.
     Null,
 }

@@ -1,12 +1,12 @@
-//! Window functions. The input comes sorted: partition by partition, each in the windows' order. Rows are read as far as a function
-//! looks ahead and forgotten when none looks back to them, so that a running number costs no memory.
+//! Executes window functions. The input is sorted by partition and then by the window order. Rows are read only as far as a
+//! function looks ahead, and are discarded once no function can look back at them, so `row_number` needs almost no memory.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `rows` | the rows of a partition by their number |
-//! | `partition` | reading them, and which of them are equal in the order |
-//! | `edges` | where frames begin and end |
-//! | `call` | what is computed over them |
+//! | `rows` | the buffer of a partition's rows, indexed by position |
+//! | `partition` | reading a partition and finding its peer groups |
+//! | `edges` | frame bounds |
+//! | `call` | window functions and aggregates |
 
 mod call;
 mod edges;
@@ -26,20 +26,20 @@ use self::partition::Partition;
 use super::Cx;
 use super::node::{BATCH, Node};
 
-/// A batch ends behind so many bytes of strings.
+/// A batch ends early once its strings reach this many bytes.
 const BATCH_BYTES: usize = 1 << 20;
-/// Rows after which it is looked how many can be forgotten.
+/// The interval, in rows, at which rows that are no longer needed are discarded.
 const FORGET_EVERY: usize = 64;
 
-/// See the module.
+/// The executor node for window functions.
 pub struct WindowNode {
     plan: Arc<Windowing>,
     rows: Partition,
-    /// The offsets of each frame, once they are known.
+    /// The offsets of each frame, evaluated on the first call.
     offsets: Option<Vec<Offsets>>,
-    /// Where each frame lies around the current row.
+    /// The bounds of each frame for the current row.
     edges: Vec<Edges>,
-    /// How far each call has come.
+    /// The state of each window call.
     progress: Vec<Progress>,
 }
 
@@ -70,7 +70,7 @@ impl WindowNode {
         Ok(out)
     }
 
-    /// Goes on to the next row; false when there is none.
+    /// Advances to the next row, starting a new partition if necessary. Returns false at the end of the input.
     async fn step(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
         if self.rows.step(cx).await? {
             if self.rows.at.is_multiple_of(FORGET_EVERY) {
@@ -92,7 +92,7 @@ impl WindowNode {
         Ok(true)
     }
 
-    /// What the calls come to for the current row.
+    /// Computes every window call for the current row.
     async fn results(&mut self, cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         let plan = self.plan.clone();
         for (n, frame) in plan.frames.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Reading a partition: its rows, and the groups of those that are equal in the windows' order (peers).
+//! Reads the rows of a window partition and finds its peer groups, which are rows that are equal in the window order.
 
 use std::sync::Arc;
 
@@ -12,27 +12,27 @@ use crate::Cx;
 use crate::node::Node;
 use crate::spill::budget;
 
-/// The rows of the current partition, and where in it the node stands.
+/// The rows of the current window partition, and the current position in it.
 pub(super) struct Partition {
     plan: Arc<Windowing>,
     input: Node,
-    /// Rows that were read and not taken, and the first row of the next partition.
+    /// Input rows that are not consumed yet. `ahead` is the first row of the next partition.
     batch: std::vec::IntoIter<Vec<Datum>>,
     ahead: Option<Vec<Datum>>,
-    /// There is no more input.
+    /// Whether the input is exhausted.
     is_over: bool,
     rows: Option<Rows>,
-    /// All of its rows were read.
+    /// Whether all rows of the current partition have been read.
     is_whole: bool,
-    /// What all of its rows have in common.
+    /// The PARTITION BY values of the current partition.
     key: Vec<Datum>,
-    /// The current row.
+    /// The position of the current row in the partition.
     pub(super) at: usize,
-    /// Its group's first row, the number of the group, and the values that it shares.
+    /// The first row of the current peer group. `group` is the group's number, and `group_key` holds its ORDER BY values.
     pub(super) group_start: usize,
     pub(super) group: usize,
     group_key: Vec<Datum>,
-    /// Behind its last row, once that is known.
+    /// The position after the last row of the current peer group, once it is known.
     group_end: Option<usize>,
 }
 
@@ -78,7 +78,7 @@ impl Partition {
         }
     }
 
-    /// Begins the next partition; false when there is none.
+    /// Starts the next partition. Returns false if there is none.
     pub(super) async fn begin(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
         let Some(first) = self.read(cx).await? else { return Ok(false) };
         self.key = values(&first, self.plan.partition.iter().map(|(n, _)| *n));
@@ -91,12 +91,12 @@ impl Partition {
         Ok(true)
     }
 
-    /// Rows that were read so far.
+    /// Returns the number of rows of the partition read so far.
     fn len(&self) -> usize {
         self.rows.as_ref().map_or(0, Rows::len)
     }
 
-    /// Whether there is a row of this number; it is read for that if need be.
+    /// Whether the partition has a row at position `n`. Reads more input if necessary.
     pub(super) async fn reaches(&mut self, n: usize, cx: &mut Cx<'_>) -> SqlResult<bool> {
         while n >= self.len() && !self.is_whole {
             turn::give_way_often().await;
@@ -111,13 +111,13 @@ impl Partition {
         Ok(n < self.len())
     }
 
-    /// How many rows it has: all are read for that.
+    /// Reads the whole partition and returns its row count.
     pub(super) async fn count(&mut self, cx: &mut Cx<'_>) -> SqlResult<usize> {
         self.reaches(usize::MAX, cx).await?;
         Ok(self.len())
     }
 
-    /// A row that was read.
+    /// Returns the row at position `n`, which must already have been read.
     pub(super) async fn row(&mut self, n: usize) -> SqlResult<&[Datum]> {
         match &mut self.rows {
             Some(rows) => {
@@ -132,7 +132,7 @@ impl Partition {
         self.row(self.at).await
     }
 
-    /// Goes on to the next row of the partition; false when there is none.
+    /// Advances to the next row. Returns false at the end of the partition.
     pub(super) async fn step(&mut self, cx: &mut Cx<'_>) -> SqlResult<bool> {
         let next = self.at + 1;
         if self.rows.is_none() || !self.reaches(next, cx).await? {
@@ -151,7 +151,7 @@ impl Partition {
         Ok(true)
     }
 
-    /// Whether a row is equal to the current group's.
+    /// Whether row `n` belongs to the current peer group.
     async fn is_in_order_at(&mut self, n: usize) -> SqlResult<bool> {
         let plan = self.plan.clone();
         let key = std::mem::take(&mut self.group_key);
@@ -160,7 +160,7 @@ impl Partition {
         is_equal
     }
 
-    /// Behind the last of the current row's peers.
+    /// Returns the position after the current row's last peer.
     pub(super) async fn group_end(&mut self, cx: &mut Cx<'_>) -> SqlResult<usize> {
         if let Some(end) = self.group_end {
             return Ok(end);
@@ -179,7 +179,7 @@ impl Partition {
         Ok(end)
     }
 
-    /// The first row of the group behind that of a row.
+    /// Returns the first row of the peer group that follows the group of `row`.
     pub(super) async fn next_group(&mut self, row: usize, cx: &mut Cx<'_>) -> SqlResult<usize> {
         let plan = self.plan.clone();
         let key = values(self.row(row).await?, plan.order.iter().map(|(n, _)| *n));
@@ -190,12 +190,12 @@ impl Partition {
         Ok(next)
     }
 
-    /// The column that RANGE measures distances in, and its order.
+    /// Returns the ORDER BY column to which RANGE offsets apply, and its sort order.
     pub(super) fn distance_column(&self) -> Option<(usize, KeyOrder)> {
         self.plan.order.first().map(|(n, by)| (*n, by.order))
     }
 
-    /// Lets go of the rows before one, but never of the current one.
+    /// Discards the rows before position `n`, but never the current row.
     pub(super) fn forget_before(&mut self, n: usize) {
         let at = self.at;
         if let Some(rows) = &mut self.rows {

@@ -1,4 +1,5 @@
-//! The rows of a partition by their number. What does not fit `work_mem` lies on disk, and is read again a chunk at a time.
+//! Buffers the rows of a window partition for access by position. Rows beyond `work_mem` spill to disk and are read back one chunk
+//! at a time.
 
 use std::collections::VecDeque;
 
@@ -8,28 +9,28 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use crate::spill::{Stored, held, store};
 
-/// Rows of a chunk at most.
+/// The maximum number of rows in a chunk.
 const CHUNK: usize = 128;
-/// Chunks that were read again and are kept: one for each place in the partition that is looked at, as a rule.
+/// The number of spilled chunks cached in memory. This usually allows one for each position in the partition that is being read.
 const READ_MAX: usize = 6;
 
-/// See the module.
+/// The buffered rows of a window partition.
 pub(crate) struct Rows {
     width: usize,
-    /// In order, without gaps.
+    /// The chunks, in row order and without gaps.
     chunks: VecDeque<Chunk>,
     len: usize,
     budget: Budget,
     file: Option<SpillFile>,
-    /// Chunks that were read again, by their first row; that of the last call first.
+    /// The cache of spilled chunks, keyed by their first row. The most recently used chunk is first.
     read: VecDeque<(usize, RowBatch)>,
 }
 
 struct Chunk {
-    /// The number of its first row.
+    /// The position of the chunk's first row.
     start: usize,
     len: usize,
-    /// What it holds in memory.
+    /// The memory that the chunk uses, in bytes.
     bytes: usize,
     rows: Held,
 }
@@ -45,7 +46,7 @@ impl Rows {
         Rows { width, chunks, len: 0, budget, file: None, read }
     }
 
-    /// How many there are, with those that were forgotten.
+    /// Returns the number of rows added, including discarded ones.
     pub(super) fn len(&self) -> usize {
         self.len
     }
@@ -70,7 +71,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Writes all chunks but the last one.
+    /// Spills all chunks except the last to disk.
     async fn make_room(&mut self) -> SqlResult<()> {
         let file = match &self.file {
             Some(file) => file,
@@ -91,7 +92,7 @@ impl Rows {
         self.chunks.get(behind.checked_sub(1)?)
     }
 
-    /// Sees to it that [`Rows::get`] finds a row.
+    /// Loads row `n` from disk if necessary, so that [`Rows::get`] can return it.
     pub(super) async fn load(&mut self, n: usize) -> SqlResult<()> {
         if self.file.is_none() {
             return Ok(());
@@ -102,14 +103,14 @@ impl Rows {
             self.read.swap(0, at);
             return Ok(());
         }
-        // Fewer rows than a reader gives at a time.
+        // A chunk is smaller than a batch, so one read returns all of it.
         let rows = stored.read(self.width, usize::MAX).next().await?;
         self.read.push_front((start, rows.ok_or_else(lost)?));
         self.read.truncate(READ_MAX);
         Ok(())
     }
 
-    /// A row that was loaded.
+    /// Returns row `n`, which must have been loaded.
     pub(super) fn get(&self, n: usize) -> SqlResult<&[Datum]> {
         let chunk = self.chunk_of(n).filter(|chunk| n - chunk.start < chunk.len).ok_or_else(lost)?;
         match &chunk.rows {
@@ -121,7 +122,7 @@ impl Rows {
         }
     }
 
-    /// Lets go of the rows before one.
+    /// Discards the chunks that lie entirely before row `n`.
     pub(super) fn forget_before(&mut self, n: usize) {
         while let Some(chunk) = self.chunks.front().filter(|chunk| chunk.start + chunk.len <= n) {
             self.budget.give(chunk.bytes);
@@ -131,5 +132,5 @@ impl Rows {
 }
 
 fn lost() -> SqlError {
-    SqlError::internal("a row of a window is not there")
+    SqlError::internal("a row of the window partition is missing from its buffer")
 }

@@ -1,17 +1,17 @@
-//! Encryption of temporary files, for they hold rows, and a disk keeps what was deleted. The key is in memory alone and goes with its
-//! file. Each block is written once, so its place in the file is all that tells its bytes from any other's: AES-256 in counter mode.
+//! Encrypts temporary files, because they contain rows and a disk retains deleted data. Each file has its own key, which exists
+//! only in memory. The cipher is AES-256 in counter mode; each block is written once, so its file offset serves as the nonce.
 
 use std::io;
 
 use aws_lc_rs::cipher::{AES_256, AES_256_KEY_LEN, EncryptingKey, EncryptionContext, UnboundCipherKey};
 use aws_lc_rs::iv::FixedLength;
 
-/// The cipher of one file.
+/// The cipher of one temporary file.
 #[derive(Debug)]
 pub(super) struct Cipher(EncryptingKey);
 
 fn failed<E>(_: E) -> io::Error {
-    io::Error::other("encryption refuses to work")
+    io::Error::other("the encryption library reported a failure")
 }
 
 impl Cipher {
@@ -22,7 +22,7 @@ impl Cipher {
         key.map(Cipher).map_err(failed)
     }
 
-    /// Encrypts the block that lies at `at`, or decrypts it: that is the same.
+    /// Encrypts or decrypts the block at file offset `at`. In counter mode, these are the same operation.
     pub(super) fn apply(&self, at: u64, block: &mut [u8]) -> io::Result<()> {
         let mut counter = [0; 16];
         counter[..8].copy_from_slice(&at.to_be_bytes());

@@ -1,4 +1,5 @@
-//! Runs of records. All runs of an operator share one file; each knows its blocks, of whole records, in it.
+//! Temporary files that hold runs of records. All runs of an operator share one file. Each run lists its blocks, and a record
+//! never spans two blocks.
 
 use std::fs::File;
 use std::io;
@@ -13,7 +14,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use super::cipher::Cipher;
 use super::{Spill, failed};
 
-/// A file without a name. It goes with the last run in it that somebody still has.
+/// An unnamed temporary file, which is deleted when its last handle is dropped.
 #[derive(Debug, Clone)]
 pub struct SpillFile {
     inner: Arc<Inner>,
@@ -24,9 +25,9 @@ pub struct SpillFile {
 struct Inner {
     file: File,
     cipher: Cipher,
-    /// Where the next block goes.
+    /// The offset at which the next block is written.
     end: AtomicU64,
-    /// Bytes that were written.
+    /// The number of bytes written.
     len: AtomicUsize,
     spill: Arc<Spill>,
 }
@@ -43,7 +44,7 @@ struct Block {
     len: usize,
 }
 
-/// Records in order.
+/// A sequence of records in a temporary file.
 #[derive(Debug, Clone, Default)]
 pub struct Run {
     blocks: Vec<Block>,
@@ -51,21 +52,21 @@ pub struct Run {
 }
 
 impl Run {
-    /// How many records it has.
+    /// Returns the number of records in the run.
     #[must_use]
     pub fn records(&self) -> u64 {
         self.records
     }
 }
 
-/// Work on the file, away from the threads that run statements.
+/// Runs file I/O on a blocking thread, so that it does not stall the threads that run statements.
 async fn blocking<T: Send + 'static>(
     what: &'static str,
     f: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> SqlResult<T> {
     match tokio::task::spawn_blocking(f).await {
         Ok(done) => done.map_err(|error| failed(what, &error)),
-        Err(_) => Err(SqlError::internal("work on a temporary file was given up")),
+        Err(_) => Err(SqlError::internal("I/O on a temporary file was interrupted")),
     }
 }
 
@@ -79,19 +80,19 @@ impl SpillFile {
         Ok(SpillFile { inner: Arc::new(inner), block })
     }
 
-    /// A new run at the end of the file; several may be written at a time.
+    /// Starts a new run. Several runs may be written to one file at the same time.
     #[must_use]
     pub fn writer(&self) -> RunWriter {
         RunWriter { file: self.clone(), buffer: Vec::new(), run: Run::default() }
     }
 
-    /// Reads a run from its start.
+    /// Returns a reader positioned at the start of `run`.
     #[must_use]
     pub fn reader(&self, run: Run) -> RunReader {
         RunReader { file: self.clone(), run, next: 0, buffer: Vec::new(), at: 0 }
     }
 
-    /// Gives the buffer back, with whatever is in it.
+    /// Encrypts and appends a block. Returns its location, and the buffer for reuse with unspecified contents.
     async fn write(&self, mut bytes: Vec<u8>) -> SqlResult<(Block, Vec<u8>)> {
         let len = bytes.len();
         let at = self.inner.end.fetch_add(len as u64, Ordering::Relaxed);
@@ -118,11 +119,11 @@ impl SpillFile {
         .await
     }
 
-    /// A block of a run, for a caller that cannot wait. What the system holds in memory is there at once. If the disk has to be
-    /// asked, the thread's other tasks go to other threads, where there are such.
+    /// Reads block `n` of a run synchronously, for a caller that cannot await. Data in the operating system's page cache is
+    /// returned at once. Before a disk read, the thread's other tasks move to other threads, if the runtime has any.
     pub(super) fn read_now(&self, run: &Run, n: usize, into: &mut Vec<u8>) -> SqlResult<()> {
         let block =
-            run.blocks.get(n).ok_or_else(|| SqlError::internal("a block that a run does not have"))?;
+            run.blocks.get(n).ok_or_else(|| SqlError::internal("block number out of range in a temporary file"))?;
         into.resize(block.len, 0);
         self.fill_now(into, block.at)?;
         self.inner.cipher.apply(block.at, into).map_err(|error| failed("read", &error))
@@ -143,18 +144,19 @@ impl SpillFile {
     }
 }
 
-/// Reads what the system has in memory; false when that is not all of it.
+/// Reads from the operating system's page cache without blocking. Returns false unless all the data was cached.
 fn read_cached(file: &File, into: &mut [u8], at: u64) -> bool {
     let Ok(at) = libc::off_t::try_from(at) else { return false };
     let part = libc::iovec { iov_base: into.as_mut_ptr().cast(), iov_len: into.len() };
-    // SAFETY: the descriptor is open, and the one part is memory that is ours alone while the call lasts.
+    // SAFETY: the descriptor is open, and the single iovec points to a buffer that is borrowed exclusively for the duration of the
+    // call.
     let read = unsafe { libc::preadv2(file.as_raw_fd(), &part, 1, at, libc::RWF_NOWAIT) };
     usize::try_from(read).is_ok_and(|read| read == into.len())
 }
 
-/// The record at a place of a block, and the place behind it.
+/// Returns the record at offset `at` of a block, and advances `at` past it.
 pub(super) fn take_record<'b>(block: &'b [u8], at: &mut usize) -> SqlResult<&'b [u8]> {
-    let damaged = || SqlError::corrupt("a temporary file is not as it was written");
+    let damaged = || SqlError::corrupt("a temporary file is corrupt");
     let rest = block.get(*at..).ok_or_else(damaged)?;
     let (head, rest) = rest.split_first_chunk().ok_or_else(damaged)?;
     let len = u32::from_le_bytes(*head) as usize;
@@ -163,7 +165,7 @@ pub(super) fn take_record<'b>(block: &'b [u8], at: &mut usize) -> SqlResult<&'b 
     Ok(record)
 }
 
-/// A run being written.
+/// A writer that appends records to a run.
 pub struct RunWriter {
     file: SpillFile,
     buffer: Vec<u8>,
@@ -171,7 +173,7 @@ pub struct RunWriter {
 }
 
 impl RunWriter {
-    /// Appends a record, which `f` appends to what it gets. True when [`RunWriter::flush`] should be called.
+    /// Appends a record, which `f` writes to the end of the buffer. Returns true when [`RunWriter::flush`] should be called.
     pub fn push(&mut self, f: impl FnOnce(&mut Vec<u8>)) -> bool {
         let start = self.buffer.len();
         self.buffer.extend_from_slice(&[0; 4]);
@@ -182,7 +184,7 @@ impl RunWriter {
         self.buffer.len() >= self.file.block
     }
 
-    /// Writes what was appended.
+    /// Writes the buffered records to the file as one block.
     pub async fn flush(&mut self) -> SqlResult<()> {
         if self.buffer.is_empty() {
             return Ok(());
@@ -190,20 +192,20 @@ impl RunWriter {
         let (block, mut buffer) = self.file.write(std::mem::take(&mut self.buffer)).await?;
         self.run.blocks.push(block);
         buffer.clear();
-        // A record may have been much larger than a block.
+        // Shrink the buffer, in case a record was much larger than a block.
         buffer.shrink_to(2 * self.file.block);
         self.buffer = buffer;
         Ok(())
     }
 
-    /// Ends the run.
+    /// Flushes the remaining records and returns the finished run.
     pub async fn finish(mut self) -> SqlResult<Run> {
         self.flush().await?;
         Ok(self.run)
     }
 }
 
-/// A run being read.
+/// A sequential reader of a run's records.
 pub struct RunReader {
     file: SpillFile,
     run: Run,
@@ -213,7 +215,7 @@ pub struct RunReader {
 }
 
 impl RunReader {
-    /// The next record.
+    /// Returns the next record, or `None` at the end of the run.
     pub async fn next(&mut self) -> SqlResult<Option<&[u8]>> {
         if self.at == self.buffer.len() {
             let Some(block) = self.run.blocks.get(self.next).copied() else {

@@ -1,15 +1,15 @@
-//! Room on the local disk for what a sort or a hash cannot hold in memory. Nothing here outlives its operator: a file has no
-//! name from its first moment on, so that neither an error nor a crash leaves anything behind.
+//! Temporary storage on local disk for sorts and hashes that exceed their memory. Nothing here outlives its operator: files are
+//! unnamed from their creation, so neither an error nor a crash leaves any behind.
 //!
-//! | file | idea |
+//! | file | purpose |
 //! | --- | --- |
-//! | `cipher` | what keeps them from being read |
-//! | `file` | runs of records in one file: written once, read once or more, in order |
-//! | `sorter` | sorting by runs that are merged |
-//! | `set` | a set that is asked on disk |
+//! | `cipher` | encryption of temporary files |
+//! | `file` | runs of records in one file, written once and read sequentially |
+//! | `sorter` | external merge sort |
+//! | `set` | a set of keys that can spill to disk |
 //!
-//! What must hold: an operator holds no more than its [`Budget`] and the blocks of the runs that it reads or writes, which
-//! are sized so that they take about as much again.
+//! Invariant: an operator's memory use is limited to its [`Budget`] plus the blocks of the runs that it reads or writes. The
+//! blocks are sized to take about as much again.
 
 mod cipher;
 mod file;
@@ -50,28 +50,28 @@ static BYTES_NOW: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!("sextant_sql_temp_file_bytes", help).expect("registered once")
 });
 
-/// Where files are made.
+/// A directory for temporary files, with usage counters.
 #[derive(Debug)]
 pub struct Spill {
     dir: PathBuf,
-    /// What it is a part of, which counts all of it, too.
+    /// The parent, whose counters include this one's usage.
     whole: Option<Arc<Spill>>,
-    /// Most bytes that one operator has held so far.
+    /// The most memory that any one operator has used so far, in bytes.
     peak: AtomicUsize,
     bytes: AtomicUsize,
-    /// Files that there are, and their bytes.
+    /// The number of temporary files that currently exist. `bytes_now` is their total size.
     files_now: AtomicUsize,
     bytes_now: AtomicUsize,
-    /// In tests a disk that is full after so many bytes.
+    /// For tests: the file size in bytes beyond which writes fail as if the disk were full.
     #[cfg(any(test, feature = "testing"))]
     pub room: AtomicUsize,
 }
 
 impl Spill {
-    /// In a directory that exists.
+    /// Creates temporary storage in `dir`, which must exist.
     #[must_use]
     pub fn new(dir: PathBuf) -> Arc<Spill> {
-        // Metrics that were never touched would not be shown.
+        // Register the metrics now, so that they are exported before their first use.
         LazyLock::force(&BYTES);
         LazyLock::force(&FILES);
         LazyLock::force(&FILES_NOW);
@@ -79,7 +79,7 @@ impl Spill {
         Arc::new(Spill::counting(dir, None))
     }
 
-    /// With counts of its own, for one operator.
+    /// Creates a child with its own counters, to measure one operator.
     #[must_use]
     pub fn part(self: &Arc<Spill>) -> Arc<Spill> {
         Arc::new(Spill::counting(self.dir.clone(), Some(self.clone())))
@@ -98,19 +98,19 @@ impl Spill {
         }
     }
 
-    /// Most bytes that one sort or hash that has ended held in memory.
+    /// Returns the peak memory use of any finished sort or hash, in bytes.
     #[must_use]
     pub fn peak(&self) -> usize {
         self.peak.load(Ordering::Relaxed)
     }
 
-    /// Bytes written so far.
+    /// Returns the total number of bytes written so far.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.bytes.load(Ordering::Relaxed)
     }
 
-    /// Files that there are now, and their bytes.
+    /// Returns the current number of temporary files and their total size in bytes.
     #[must_use]
     pub fn now(&self) -> (usize, usize) {
         (self.files_now.load(Ordering::Relaxed), self.bytes_now.load(Ordering::Relaxed))
@@ -152,7 +152,7 @@ impl Spill {
         }
     }
 
-    /// Whether the disk of a test has room up to a place in a file.
+    /// Simulates a full disk in tests by failing if `end` exceeds the configured file size.
     #[cfg(any(test, feature = "testing"))]
     fn has_room(&self, end: u64) -> io::Result<()> {
         match end > self.room.load(Ordering::Relaxed) as u64 {
@@ -162,34 +162,34 @@ impl Spill {
     }
 }
 
-/// What one operator may hold in memory, and holds.
+/// The memory limit and current memory use of one operator.
 #[derive(Debug)]
 pub struct Budget {
     spill: Arc<Spill>,
     limit: usize,
     held: usize,
-    /// Most that it has held; told to everybody in the end, for that takes a turn on a line of memory which all share.
+    /// The peak memory use. It is published only on drop, to avoid contention on a shared cache line.
     peak: usize,
-    /// For an [eager](Budget::eager) budget, the bytes that it has taken in all.
+    /// For an [eager](Budget::eager) budget, the total number of bytes ever charged.
     eager: Option<usize>,
 }
 
 impl Budget {
-    /// A limit in bytes, with nothing held yet.
+    /// Creates an empty budget of `limit` bytes.
     #[must_use]
     pub fn new(spill: &Arc<Spill>, limit: usize) -> Budget {
         Budget { spill: spill.clone(), limit, held: 0, peak: 0, eager: None }
     }
 
-    /// Makes the budget full from its first byte, so that tests reach temporary files with a few rows. It then holds up to a quarter of
-    /// all that it has taken, so the number of runs grows with the logarithm of the input.
+    /// Makes the budget full from its first byte, so that tests reach temporary files with a few rows. It then allows up to a
+    /// quarter of all bytes charged so far, so the number of runs grows with the logarithm of the input.
     #[must_use]
     pub fn eager(mut self) -> Budget {
         self.eager = Some(0);
         self
     }
 
-    /// The same limit, with nothing held yet.
+    /// Creates an empty budget with the same limit.
     #[must_use]
     pub fn another(&self) -> Budget {
         Budget {
@@ -201,54 +201,54 @@ impl Budget {
         }
     }
 
-    /// A part of the limit.
+    /// Creates an empty budget whose limit is this one's divided by `of`.
     #[must_use]
     pub fn part(&self, of: usize) -> Budget {
         Budget::new(&self.spill, self.limit / of)
     }
 
-    /// So many bytes more are held.
+    /// Charges `bytes` of memory to the budget.
     pub fn take(&mut self, bytes: usize) {
         self.held += bytes;
         self.eager = self.eager.map(|taken| taken + bytes);
         self.peak = self.peak.max(self.held);
     }
 
-    /// So many bytes less are held.
+    /// Releases `bytes` of memory from the budget.
     pub fn give(&mut self, bytes: usize) {
         self.held = self.held.saturating_sub(bytes);
     }
 
-    /// True when nothing more fits.
+    /// Whether the memory limit has been reached.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.held >= self.limit || self.eager.is_some_and(|taken| self.held > taken / 4)
     }
 
-    /// Bytes of a run that are written or read at a time.
+    /// Returns the block size for reading and writing runs, in bytes.
     #[must_use]
     pub fn block(&self) -> usize {
         (self.limit / 16).clamp(4 << 10, 64 << 10)
     }
 
-    /// Runs that are read at a time.
+    /// Returns the maximum number of runs to merge at once.
     #[must_use]
     pub fn fan_in(&self) -> usize {
         (self.limit / self.block()).clamp(2, 64)
     }
 
-    /// The limit.
+    /// Returns the memory limit, in bytes.
     #[must_use]
     pub fn limit(&self) -> usize {
         self.limit
     }
 
-    /// A file for runs of these blocks.
+    /// Creates a temporary file with this budget's block size.
     pub fn file(&self) -> Result<SpillFile, SqlError> {
         self.file_of(self.block())
     }
 
-    /// A file with blocks of another size.
+    /// Creates a temporary file with the given block size.
     pub fn file_of(&self, block: usize) -> Result<SpillFile, SqlError> {
         SpillFile::new(&self.spill, block)
     }
@@ -260,14 +260,14 @@ impl Drop for Budget {
     }
 }
 
-/// What the disk's answer means for a statement.
+/// Converts an I/O error on a temporary file to a SQL error.
 fn failed(what: &str, error: &io::Error) -> SqlError {
     let full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
     let code = if full { sqlstate::DISK_FULL } else { sqlstate::IO_ERROR };
     let said = SqlError::new(code, format!("could not {what} a temporary file: {error}"));
     match full {
         true => said.hint(
-            "The statement needs more local disk than there is: free some, set temp_dir to a larger one, or raise work_mem.",
+            "The local disk is full. Free some space, set temp_dir to a larger disk, or raise work_mem.",
         ),
         false => said,
     }

@@ -1,5 +1,6 @@
-//! A set of byte strings that is filled once and then asked: in memory as long as that suffices, else in a file, in the order of
-//! their hashes. There an answer costs one block, for where each block begins is known; blocks that were read lately are kept.
+//! A set of byte strings that is built once and then queried. It stays in memory if it fits, and otherwise goes to a file sorted
+//! by hash. A lookup in the file reads one block, because each block's first hash is held in memory. Recently read blocks are
+//! cached.
 
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -10,33 +11,33 @@ use sextant_values::SqlResult;
 use super::file::take_record;
 use super::{Budget, Payload, Run, Sorter, SpillFile};
 
-/// Bytes of an entry of the set in memory beside its own.
+/// The memory overhead of an in-memory entry, in bytes.
 const OVERHEAD: usize = 48;
-/// Bytes that it takes to know where a block begins.
+/// The memory needed to locate one block of the file, in bytes.
 const PLACE: usize = size_of::<u64>() + 16;
 
-/// A set being filled.
+/// A builder for a [`KeySet`].
 pub struct SetBuilder {
     keys: HashSet<Vec<u8>>,
     budget: Budget,
-    /// All of them, once there was no more room.
+    /// Holds all keys once they no longer fit in memory.
     sorter: Option<Sorter<()>>,
-    /// Bytes of those.
+    /// The total size of the keys in `sorter`, in bytes.
     bytes: usize,
 }
 
-/// What is known of a key that was inserted.
+/// Whether an inserted key was already in the set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Inserted {
-    /// It was not there.
+    /// The key was not in the set.
     New,
-    /// It was there.
+    /// The key was already in the set.
     Known,
-    /// Nothing: not all of the set is in memory.
+    /// The set has spilled to disk, so duplicates are not detected yet.
     Unknown,
 }
 
-/// A set that is complete.
+/// A read-only set of byte strings, in memory or in a temporary file.
 #[derive(Debug)]
 pub struct KeySet(pub(super) Keys);
 
@@ -46,7 +47,7 @@ pub(super) enum Keys {
     File(StoredSet),
 }
 
-/// Keys in a file.
+/// A set of keys in a temporary file, sorted by hash.
 #[derive(Debug)]
 pub(super) struct StoredSet {
     file: SpillFile,
@@ -57,7 +58,7 @@ pub(super) struct StoredSet {
     _budget: Budget,
 }
 
-/// Blocks that were read, each in the place that its number leads to, with its number.
+/// A direct-mapped cache of file blocks. Each slot holds a block number and that block's bytes.
 #[derive(Debug)]
 struct Cache {
     slots: Vec<(usize, Vec<u8>)>,
@@ -82,7 +83,7 @@ fn hash(key: &[u8]) -> u64 {
     hasher.finish()
 }
 
-/// What is sorted: the hash, then the key.
+/// Returns the sort key for a key: its hash followed by the key itself.
 fn hashed(key: &[u8]) -> Vec<u8> {
     let mut entry = Vec::with_capacity(8 + key.len());
     entry.extend_from_slice(&hash(key).to_be_bytes());
@@ -91,13 +92,12 @@ fn hashed(key: &[u8]) -> Vec<u8> {
 }
 
 impl SetBuilder {
-    /// An empty one.
     #[must_use]
     pub fn new(budget: Budget) -> SetBuilder {
         SetBuilder { keys: HashSet::new(), budget, sorter: None, bytes: 0 }
     }
 
-    /// Adds a key.
+    /// Adds a key, and reports whether it was already present.
     pub async fn insert(&mut self, key: Vec<u8>) -> SqlResult<Inserted> {
         if self.sorter.is_some() {
             self.sort(&key).await?;
@@ -128,13 +128,13 @@ impl SetBuilder {
         Ok(())
     }
 
-    /// All keys are there.
+    /// Finishes the set. If it has spilled, sorts the keys and writes them to a file.
     pub async fn finish(mut self) -> SqlResult<KeySet> {
         let Some(sorter) = self.sorter.take() else {
             return Ok(KeySet(Keys::Memory { keys: self.keys, _budget: self.budget }));
         };
         let mut budget = self.budget.another();
-        // Small blocks are read sooner, but there are more of them to know of.
+        // Small blocks are faster to read, but need a larger in-memory index.
         let block = (4 * PLACE * self.bytes / budget.limit().max(1)).clamp(4 << 10, 64 << 10);
         let file = budget.file_of(block)?;
         let mut sorted = sorter.finish().await?;
@@ -164,17 +164,15 @@ impl SetBuilder {
 }
 
 impl KeySet {
-    /// True without keys.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         match &self.0 {
             Keys::Memory { keys, .. } => keys.is_empty(),
-            // It did not fit.
+            // A set that spilled cannot be empty.
             Keys::File(_) => false,
         }
     }
 
-    /// Whether a key is in it.
     pub fn contains(&self, key: &[u8]) -> SqlResult<bool> {
         match &self.0 {
             Keys::Memory { keys, .. } => Ok(keys.contains(key)),
@@ -186,7 +184,7 @@ impl KeySet {
 impl StoredSet {
     fn contains(&self, key: &[u8]) -> SqlResult<bool> {
         let hash = hash(key);
-        // Keys with this hash may begin in the block before the first that begins with it.
+        // Keys with this hash may start in the block before the first block that begins with it.
         let from = self.firsts.partition_point(|first| *first < hash).saturating_sub(1);
         let mut cache = self.cache.lock();
         for n in from..self.firsts.len() {
@@ -216,11 +214,11 @@ impl Cache {
         let place = n % self.slots.len();
         let (which, bytes) = &mut self.slots[place];
         if *which != n {
-            // Until it is read.
+            // Mark the slot as empty, in case the read fails.
             *which = usize::MAX;
             of.file.read_now(&of.run, n, bytes)?;
             *which = n;
-            // The block before may have been that of a key much larger than a block.
+            // Shrink the buffer, in case its previous block held a very large key.
             bytes.shrink_to(2 * self.block);
         }
         Ok(bytes)

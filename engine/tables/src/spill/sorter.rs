@@ -1,5 +1,4 @@
-//! Sorting by byte keys: in memory as long as that suffices, else in runs that are merged. Stable: what has equal keys comes
-//! out in the order in which it went in.
+//! A stable sort by byte keys. It sorts in memory if the input fits, and otherwise writes sorted runs to disk and merges them.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -8,55 +7,55 @@ use sextant_values::{SqlError, SqlResult};
 
 use super::{Budget, Run, RunReader, SpillFile};
 
-/// What goes along with a key.
+/// The data that accompanies a sort key.
 pub trait Payload: Sized + Send + 'static {
-    /// Bytes that it takes in memory, about.
+    /// Returns the approximate size in memory, in bytes.
     fn held(&self) -> usize;
-    /// Appends its bytes.
+    /// Appends the serialized payload to `out`.
     fn encode(&self, out: &mut Vec<u8>);
-    /// Makes it of these.
+    /// Deserializes a payload that `encode` wrote.
     fn decode(bytes: &[u8]) -> SqlResult<Self>;
 }
 
 type Entry<P> = (Vec<u8>, P);
 
-/// Bytes of an entry beside key and payload.
+/// The memory overhead of an entry, in bytes.
 const OVERHEAD: usize = 64;
 
-/// More entries than this are sorted on a thread of their own: it takes longer than a [turn](crate::turn), and cannot be
-/// interrupted.
+/// More entries than this are sorted on a blocking thread, because the sort cannot yield and would exceed a [time
+/// slice](crate::turn).
 const SORTED_HERE: usize = 4096;
 
 fn held<P: Payload>((key, payload): &Entry<P>) -> usize {
     key.len() + payload.held() + OVERHEAD
 }
 
-/// Takes entries in any order.
+/// An external merge sorter for pairs of byte key and payload.
 pub struct Sorter<P> {
     entries: Vec<Entry<P>>,
     budget: Budget,
-    /// How many of the first are wanted.
+    /// The number of leading entries that the caller needs.
     keep: usize,
-    /// So many there are up to this key: what comes later and is not before it is not wanted.
+    /// The top-N cutoff. `keep` entries sort at or before this key, so later entries with an equal or greater key are discarded.
     last: Option<Vec<u8>>,
     file: Option<SpillFile>,
     runs: Vec<Run>,
 }
 
 impl<P: Payload> Sorter<P> {
-    /// Holds what the budget allows; only the first `keep` entries are wanted.
+    /// Creates a sorter that stays within `budget` and needs to return only the first `keep` entries.
     #[must_use]
     pub fn new(budget: Budget, keep: usize) -> Sorter<P> {
         Sorter { entries: Vec::new(), budget, keep, last: None, file: None, runs: Vec::new() }
     }
 
-    /// True when nothing was pushed.
+    /// Whether the sorter holds no entries.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty() && self.runs.is_empty()
     }
 
-    /// Takes an entry. True when [`Sorter::make_room`] has to be called before the next.
+    /// Adds an entry. Returns true if [`Sorter::make_room`] must be called before the next one.
     pub fn push(&mut self, key: Vec<u8>, payload: P) -> bool {
         if self.last.as_ref().is_some_and(|last| key >= *last) {
             return false;
@@ -64,18 +63,18 @@ impl<P: Payload> Sorter<P> {
         let entry = (key, payload);
         self.budget.take(held(&entry));
         self.entries.push(entry);
-        // Now and then what cannot be among the first is dropped.
+        // In a top-N sort, periodically discard the entries that cannot be among the first `keep`.
         self.budget.is_full() || self.entries.len() / 2 > self.keep.saturating_add(256)
     }
 
-    /// The last entry that is wanted so far, while all are in memory and there are enough.
+    /// Returns the payload of the greatest retained entry, if exactly `keep` sorted entries are in memory.
     #[must_use]
     pub fn last_kept(&self) -> Option<&P> {
         let is_known = self.last.is_some() && self.entries.len() == self.keep;
         self.entries.last().filter(|_| is_known).map(|(_, payload)| payload)
     }
 
-    /// Lets go of what is held, as far as that is needed.
+    /// Frees memory by discarding entries beyond `keep` and, if that is not enough, by writing a sorted run to disk.
     pub async fn make_room(&mut self) -> SqlResult<()> {
         self.sort().await?;
         if self.budget.is_full() {
@@ -93,7 +92,7 @@ impl<P: Payload> Sorter<P> {
         };
         self.entries = if is_long {
             let sorted = tokio::task::spawn_blocking(sort).await;
-            sorted.map_err(|_| SqlError::internal("a sort was given up"))?
+            sorted.map_err(|_| SqlError::internal("a sort was interrupted"))?
         } else {
             sort()
         };
@@ -101,7 +100,7 @@ impl<P: Payload> Sorter<P> {
             self.budget.give(self.entries[self.keep..].iter().map(held).sum());
             self.entries.truncate(self.keep);
         }
-        // Equal keys come out in the order in which they went in.
+        // The sort is stable, so a later entry that equals the cutoff key is not needed either.
         if self.entries.len() == self.keep
             && let Some((last, _)) = self.entries.last()
             && self.last.as_ref().is_none_or(|before| last < before)
@@ -127,7 +126,7 @@ impl<P: Payload> Sorter<P> {
         Ok(())
     }
 
-    /// Everything is there: now it can be had in order.
+    /// Ends the input and returns the entries in sorted order.
     pub async fn finish(mut self) -> SqlResult<Sorted<P>> {
         self.sort().await?;
         if self.runs.is_empty() {
@@ -141,7 +140,7 @@ impl<P: Payload> Sorter<P> {
         let mut runs = self.runs;
         while runs.len() > fan_in {
             let mut merged = Vec::with_capacity(runs.len().div_ceil(fan_in));
-            // Neighbours, so that what is equal stays in order.
+            // Merge adjacent runs, which keeps the sort stable.
             for group in runs.chunks(fan_in) {
                 let mut merge = Merge::<P>::new(&file, group, &self.budget).await?;
                 let (mut writer, mut left) = (file.writer(), self.keep);
@@ -168,13 +167,13 @@ fn put<P: Payload>(key: &[u8], payload: &P, out: &mut Vec<u8>) {
 }
 
 fn take<P: Payload>(record: &[u8]) -> SqlResult<Entry<P>> {
-    let damaged = || SqlError::corrupt("a temporary file is not as it was written");
+    let damaged = || SqlError::corrupt("a temporary file is corrupt");
     let (len, rest) = record.split_first_chunk().ok_or_else(damaged)?;
     let (key, payload) = rest.split_at_checked(u32::from_le_bytes(*len) as usize).ok_or_else(damaged)?;
     Ok((key.to_vec(), P::decode(payload)?))
 }
 
-/// Entries in order.
+/// A reader of sorted entries.
 pub struct Sorted<P>(Source<P>);
 
 enum Source<P> {
@@ -183,7 +182,7 @@ enum Source<P> {
 }
 
 impl<P: Payload> Sorted<P> {
-    /// The next entry.
+    /// Returns the next entry in key order, or `None` at the end.
     pub async fn next(&mut self) -> SqlResult<Option<(Vec<u8>, P)>> {
         match &mut self.0 {
             Source::Memory(entries) => Ok(entries.next()),
@@ -192,11 +191,11 @@ impl<P: Payload> Sorted<P> {
     }
 }
 
-/// Runs being merged.
+/// A multi-way merge of sorted runs.
 struct Merge<P> {
     readers: Vec<RunReader>,
     payloads: Vec<Option<P>>,
-    /// The least key first, of equal ones that of the earliest run.
+    /// A min-heap of each run's next key. Ties go to the earliest run.
     heads: BinaryHeap<Reverse<(Vec<u8>, usize)>>,
     _budget: Budget,
 }

@@ -1,4 +1,4 @@
-//! Sorting at any size against sorting in memory, and a disk that is full.
+//! Tests that compare external sorts of any size with an in-memory sort, and tests of spilled sets and a full disk.
 
 use proptest::prelude::*;
 use sextant_values::{SqlResult, sqlstate};
@@ -93,7 +93,7 @@ proptest! {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_large_set_is_asked_on_disk() {
     let spill = Spill::new(std::env::temp_dir());
-    // Some are larger than a block, and all come twice.
+    // Some keys are larger than a block, and every key is inserted twice.
     let key = |n: u32| {
         let mut key = n.wrapping_mul(2_654_435_761).to_be_bytes().to_vec();
         key.resize(if n.is_multiple_of(1000) { 10_000 } else { 20 }, 1);

@@ -1,5 +1,5 @@
-//! Reading ahead: a scan that finds leaves missing asks for those behind them before it needs them, more at a time the longer that
-//! goes on. It asks again long before it is through, so that storage works while the scan does.
+//! Prefetching for scans. A scan that misses the cache requests the following leaves before it needs them, in growing numbers. It
+//! issues the next request well before the previous one is consumed, so that storage reads overlap with the scan.
 
 use std::collections::VecDeque;
 use std::ops::Bound;
@@ -10,32 +10,32 @@ use sextant_pages::buffer::{BufferPool, Spot, Step};
 use super::Table;
 use crate::txn::{TransactionSystem, TxnError};
 
-/// Leaves that are on their way, once a scan has shown that it reads on: at first, and at most.
+/// The initial (`FIRST`) and maximum (`MOST`) prefetch distance, in leaves.
 const FIRST: usize = 4;
 const MOST: usize = 256;
-/// Leaves of one request. They can be read when it is answered, whatever becomes of the others.
+/// The number of leaves in one request. They become readable when that request completes, independently of other requests.
 pub(super) const REQUEST: usize = 64;
-/// Leaves that a scan lies behind its reading before the cache may give up what it kept for the scan alone: whoever changes the rows that it
-/// has found comes back to them.
+/// The number of already scanned bulk-read leaves that stay cached, because an UPDATE or DELETE returns to the rows that its scan
+/// found.
 const BEHIND: usize = 32;
 
-/// How far a scan reads ahead.
+/// The prefetch state of a scan.
 #[derive(Debug, Default)]
 pub(super) struct ReadAhead {
-    /// How many leaves are asked for next; none until one was missing.
+    /// The number of leaves to prefetch next. Zero until the first cache miss.
     leaves: usize,
-    /// How many were asked for last, and how many of these are still to be read.
+    /// The number of leaves in the last prefetch. `unread` counts those that the scan has not reached.
     asked: usize,
     unread: usize,
-    /// Leaves that the cache keeps for this scan alone.
+    /// The bulk-read leaves, which are cached only for this scan.
     guests: VecDeque<Spot>,
-    /// The scan has shown that it reads on, in a table that is too large for the cache.
+    /// Whether the scan has proved to be long, and its table is too large for the cache.
     pub(super) passes_by: bool,
-    /// The first key that is not the scan's. What lies there is another scan's, which may be through with it.
+    /// The first key beyond this scan's range. Later leaves belong to another worker, which may have finished with them.
     pub(super) end: Option<[u8; 8]>,
 }
 
-/// The leaves of a tree from a bound on, at most so many.
+/// Returns at most `most` leaves of a tree, starting at a key bound.
 fn leaves_from(
     system: &TransactionSystem,
     tree: &Tree,
@@ -46,13 +46,13 @@ fn leaves_from(
         Bound::Included(key) | Bound::Excluded(key) => key,
         Bound::Unbounded => &[],
     };
-    // A node above them that is missing, or damaged, is met by who reads.
+    // If an inner node is uncached or damaged, prefetch nothing; the actual read handles it.
     tree.leaves_from(system.pool(), (key, end), most).unwrap_or_default()
 }
 
 impl ReadAhead {
-    /// Reads the leaf at a bound by a step that has met a page which is not there. The first time nothing is asked for beside it: the
-    /// scan may be one that needs a row.
+    /// Reruns a leaf read that missed the cache, and prefetches the following leaves. The first miss prefetches nothing, because
+    /// the scan may need only one row.
     pub(super) async fn read<T>(
         &mut self,
         table: &Table,
@@ -67,7 +67,7 @@ impl ReadAhead {
         Ok(table.system.pool().run(step).await?)
     }
 
-    /// To be called before each leaf.
+    /// Prefetches more leaves if needed. Call this before reading each leaf.
     pub(super) fn next(&mut self, table: &Table, from: &Bound<Vec<u8>>) {
         if self.unread == 0 {
             return;
@@ -78,7 +78,7 @@ impl ReadAhead {
         }
     }
 
-    /// To be called behind each leaf.
+    /// Releases old bulk-read leaves from the cache. Call this after reading each leaf.
     pub(super) fn passed(&mut self, pool: &BufferPool, guest: Option<Spot>) {
         self.guests.extend(guest);
         if self.guests.len() > BEHIND
@@ -88,12 +88,12 @@ impl ReadAhead {
         }
     }
 
-    /// To be called at the end.
+    /// Releases the remaining bulk-read leaves. Call this when the scan ends.
     pub(super) fn end(&mut self, pool: &BufferPool) {
         self.guests.drain(..).for_each(|guest| pool.let_go(guest));
     }
 
-    /// Asks for the leaves behind those that were asked for.
+    /// Requests the leaves that follow those already requested.
     fn ask(&mut self, table: &Table, from: &Bound<Vec<u8>>) {
         let keys = (from, self.end.as_ref().map(|end| &end[..]));
         let Leaves { pages, in_all, .. } = leaves_from(&table.system, &table.tree, keys, self.leaves);
@@ -106,18 +106,18 @@ impl ReadAhead {
     }
 }
 
-/// The same for who goes through a whole tree.
+/// The prefetch state of a pass over a whole tree.
 #[derive(Debug, Default)]
 pub(super) struct Passing {
-    /// Leaves that were asked for and are still to be read.
+    /// The number of requested leaves that have not been read yet.
     asked: usize,
 }
 
 impl Passing {
-    /// To be called before each leaf.
+    /// Prefetches more leaves if needed. Call this before reading each leaf.
     pub(super) fn next(&mut self, system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>) {
         if self.asked <= REQUEST / 2 {
-            // Not as a guest of the cache: rows are looked up again while their leaf is there.
+            // These are not bulk reads, because the caller looks the rows up again and needs their leaf to stay cached.
             system.shared_pool().read_ahead(&leaves_from(system, tree, (from, None), REQUEST).pages, 0);
             self.asked = REQUEST;
         }

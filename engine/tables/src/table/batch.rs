@@ -1,4 +1,4 @@
-//! A batch of rows (or index entries) in one arena: no allocation per row.
+//! A batch of rows or index entries in one arena, which avoids an allocation per row.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ pub(super) struct Entry {
     end: usize,
 }
 
-/// Row ids, each with its row's bytes (or its index key), in the order of the scan.
+/// A batch of row ids in scan order, each with its row's bytes or its index key.
 #[derive(Debug, Default)]
 pub struct RowBatch {
     entries: Vec<Entry>,
@@ -19,33 +19,30 @@ pub struct RowBatch {
 }
 
 impl RowBatch {
-    /// An empty one.
     #[must_use]
     pub fn new() -> RowBatch {
         RowBatch::default()
     }
 
-    /// Empties it and keeps the memory.
+    /// Removes all rows but keeps the allocated memory.
     pub fn clear(&mut self) {
         self.entries.clear();
         self.bytes.clear();
     }
 
-    /// Rows in it.
     #[inline]
     #[must_use]
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// True without rows.
     #[inline]
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// The `n`-th row. Panics when `n >= len()`, as a slice does.
+    /// Returns the id and bytes of the `n`-th row. Panics if `n >= len()`.
     #[inline]
     #[must_use]
     pub fn get(&self, n: usize) -> (RowId, &[u8]) {
@@ -53,35 +50,35 @@ impl RowBatch {
         (entry.row, &self.bytes[entry.start..entry.end])
     }
 
-    /// The id of the `n`-th row, if there are so many.
+    /// Returns the id of the `n`-th row, or `None` if `n` is out of range.
     #[must_use]
     #[inline]
     pub fn id(&self, n: usize) -> Option<RowId> {
         self.entries.get(n).map(|entry| entry.row)
     }
 
-    /// All rows.
+    /// Iterates over the id and bytes of each row.
     #[inline]
     pub fn iter(&self) -> impl Iterator<Item = (RowId, &[u8])> {
         (0..self.len()).map(|n| self.get(n))
     }
 
-    /// Bytes in the arena.
+    /// Returns the number of bytes in the arena.
     pub(super) fn room(&self) -> usize {
         self.bytes.len()
     }
 
-    /// The arena, to append what rows lie in.
+    /// Returns the arena, so that the caller can append data that contains rows.
     pub(super) fn arena(&mut self) -> &mut Vec<u8> {
         &mut self.bytes
     }
 
-    /// The rows, to be entered, beside the arena.
+    /// Splits the batch into its mutable entry list and its arena, to register rows that are already in the arena.
     pub(super) fn parts(&mut self) -> (Entries<'_>, &[u8]) {
         (Entries(&mut self.entries), &self.bytes)
     }
 
-    /// The same for rows that are still to be put there.
+    /// Splits the batch into its entry list and its arena, both mutable.
     pub(super) fn parts_mut(&mut self) -> (Entries<'_>, &mut Vec<u8>) {
         (Entries(&mut self.entries), &mut self.bytes)
     }
@@ -102,7 +99,7 @@ impl RowBatch {
         self.entries[n] = Entry { row, start, end };
     }
 
-    /// Drops the rows whose positions are in `gone`, which is sorted.
+    /// Removes the rows at the positions in `gone`, which must be sorted.
     pub(super) fn remove(&mut self, gone: &[usize]) {
         let mut n = 0;
         self.entries.retain(|_| {
@@ -112,7 +109,7 @@ impl RowBatch {
     }
 }
 
-/// The rows of a batch whose bytes are in its arena already.
+/// The entry list of a batch, for registering rows whose bytes are already in its arena.
 pub(super) struct Entries<'a>(&'a mut Vec<Entry>);
 
 impl Entries<'_> {

@@ -1,4 +1,4 @@
-//! Building an index over rows that are there already.
+//! Builds an index over the existing rows of a table.
 
 use std::ops::{Bound, ControlFlow};
 
@@ -19,17 +19,17 @@ use crate::turn;
 use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxId, TxnError};
 
-/// An entry to be.
+/// An index entry that is waiting to be written.
 struct Entry {
     key: Vec<u8>,
-    /// The newest version of its row has this key, and it must be the only one.
+    /// Whether the key takes part in the uniqueness check: it belongs to the row's newest version and must be distinct.
     claims: bool,
 }
 
-/// Entries written at a time.
+/// The number of entries written at a time.
 const AT_ONCE: usize = 4096;
 
-/// What an entry carries through the sort.
+/// The sort payload of an index entry: whether its key takes part in the uniqueness check.
 pub(super) struct Claims(bool);
 
 impl Payload for Claims {
@@ -46,12 +46,12 @@ impl Payload for Claims {
     }
 }
 
-/// Why an index was not built.
+/// An error from building an index.
 #[derive(Debug)]
 pub enum BuildError {
-    /// What any work on rows can fail with.
+    /// A transaction or storage error.
     Txn(TxnError),
-    /// The local disk failed, or is full.
+    /// The local disk failed or is full.
     Spill(SqlError),
 }
 
@@ -68,8 +68,8 @@ impl From<SqlError> for BuildError {
 }
 
 impl Index {
-    /// Fills a new index with every version of every row that somebody may still see. Returns how many entries it has.
-    /// The caller keeps writers out: [`crate::txn::TableLock::Share`] at least. Keys are sorted within `memory` bytes.
+    /// Fills a new index with entries for every row version that may still be visible to a snapshot. Returns the number of
+    /// entries. The caller must block writers with at least [`crate::txn::TableLock::Share`]. Sorting uses at most `memory` bytes.
     pub async fn build(
         &self,
         txn: &mut Transaction,
@@ -95,8 +95,8 @@ impl Index {
         }
     }
 
-    /// The entries of every version of every row that somebody may still see, in order, some more than once. Whoever asks
-    /// holds a snapshot.
+    /// Returns the sorted entries, possibly with duplicates, of every row version that may still be visible. The caller must hold
+    /// a snapshot.
     pub(super) async fn sorted(&self, table: &Table, memory: usize) -> Result<Sorted<Claims>, BuildError> {
         let mut sorter = Sorter::new(Budget::new(&table.system.spill, memory), usize::MAX);
         let mut entries = Vec::new();
@@ -119,7 +119,8 @@ impl Index {
         Ok(sorter.finish().await?)
     }
 
-    /// Enters every version of every row that somebody may still see, one by one, beside writers who keep the index.
+    /// Inserts an entry for every row version that may still be visible, one at a time, while concurrent writers maintain the
+    /// index.
     pub async fn enter_all(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
         let (mut from, mut ahead) = (Some(Bound::Unbounded), Passing::default());
@@ -140,7 +141,7 @@ impl Index {
         Ok(())
     }
 
-    /// Asks of every row whether another has its key, in a unique index that has an entry for each.
+    /// Checks every row for a duplicate key in a unique index that already has entries for all rows.
     pub async fn ask_all(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         let mut scan = TableScan::new(txn.newest());
         let mut batch = RowBatch::new();
@@ -163,13 +164,13 @@ impl Index {
         Ok(())
     }
 
-    /// The same without the local disk. `None` where that takes more memory, or the row has several keys. What was entered by then may
-    /// stay: it is entered once more.
+    /// Builds the index without temporary files. Returns `None` if that needs more memory, or if rows can have several keys.
+    /// Entries already written may stay, because the fallback writes them again.
     async fn build_in_memory(&self, table: &Table, memory: usize) -> Result<Option<u64>, BuildError> {
         let KeyOf::One(key_of) = &self.key_of else { return Ok(None) };
         let (mut leaf, mut from) = (LeafRows::default(), Some(Bound::Unbounded));
         let (mut keys, mut ordered, mut found) = (NewKeys::default(), Ordered::default(), Vec::new());
-        // Whose rows are there: that of the one before, most of the time.
+        // The transaction that wrote the previous row, which usually wrote the next one too.
         let mut writer = None;
         while let Some(start) = from {
             from = leaf.read(table, start).await?;
@@ -194,7 +195,7 @@ impl Index {
                 }
             }
             if keys.held() >= memory.min(NewKeys::BYTES_MAX) {
-                // Rows that were loaded by the order of this key need no sorting, however many they are.
+                // Rows that were loaded in key order need no sorting, however many there are.
                 if !keys.ascend() || !ordered.precedes(&keys) {
                     return Ok(None);
                 }
@@ -209,7 +210,7 @@ impl Index {
         Ok(Some(ordered.count))
     }
 
-    /// Writes keys that are in order, and behind all that were written before.
+    /// Writes sorted keys, which must not precede any key written so far.
     async fn put_ordered(
         &self,
         table: &Table,
@@ -236,8 +237,8 @@ impl Index {
         Ok(())
     }
 
-    /// Adds the keys of a row's versions; who wrote the newest of them. An index may be on an expression that takes long, so others
-    /// have their turn between rows.
+    /// Appends the keys of a row's versions to `out`, and returns the transaction that wrote the newest version. Yields first,
+    /// because an index expression may be slow.
     async fn keys_of(
         &self,
         table: &Table,
@@ -278,7 +279,7 @@ fn check_length(len: usize) -> Result<(), TxnError> {
     if len > limit { Err(StorageError::KeyTooLarge { len, limit }.into()) } else { Ok(()) }
 }
 
-/// Entries that are written in order, so far.
+/// The progress of writing index entries in key order.
 #[derive(Default)]
 struct Ordered {
     count: u64,
@@ -287,7 +288,7 @@ struct Ordered {
 }
 
 impl Ordered {
-    /// Whether the least of some keys is not before what was written.
+    /// Whether the entries written so far sort at or before the first of `keys`.
     fn precedes(&self, keys: &NewKeys) -> bool {
         keys.entries().next().is_none_or(|(first, _)| self.last.as_slice() <= first)
     }
@@ -301,16 +302,16 @@ impl Ordered {
     }
 }
 
-/// The rows of a leaf, copied into memory that the next one uses again.
+/// The rows of one leaf, copied into a buffer that is reused for the next leaf.
 #[derive(Default)]
 struct LeafRows {
     bytes: Vec<u8>,
-    /// Each with where it ends.
+    /// The id of each row and its end offset in `bytes`.
     ends: Vec<(RowId, usize)>,
 }
 
 impl LeafRows {
-    /// Reads the leaf from a key on; where the next one begins, if it has rows.
+    /// Reads the rows of one leaf, starting at `from`. Returns the start of the next leaf, or `None` after the last row.
     async fn read(
         &mut self,
         table: &Table,
@@ -328,7 +329,7 @@ impl LeafRows {
                     self.ends.push((row, self.bytes.len()));
                     ControlFlow::Continue(())
                 }
-                // What was too large for the rows lies behind them.
+                // Out-of-line values are stored after all rows.
                 _ => ControlFlow::Break(()),
             })
         };
@@ -345,8 +346,8 @@ impl LeafRows {
     }
 }
 
-/// The next entries in order, each once; false when there are no more. `last` is the last entry so far, `claimed` the last
-/// that a row claims for itself.
+/// Appends the next sorted entries to `out`, without duplicates. Returns false at the end. `last` is the previous entry, and
+/// `claimed` is the last entry checked for uniqueness.
 async fn fill(
     index: &Index,
     sorted: &mut Sorted<Claims>,
@@ -370,7 +371,8 @@ async fn fill(
     Ok(false)
 }
 
-/// A row claims a key for itself. Versions of one row may have the same.
+/// Fails with a unique violation if `entry` has the same key as `claimed` but a different row. Versions of one row may share a
+/// key.
 fn claim(index: &Index, entry: &[u8], claimed: &mut Option<Vec<u8>>) -> Result<(), TxnError> {
     let Some((key, row)) = split_entry(entry) else {
         return Ok(());

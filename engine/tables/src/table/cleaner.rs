@@ -1,6 +1,6 @@
-//! The cleaner: removes, soon after, what writers made garbage. It works from the list that they leave
-//! (`garbage`), so its cost is that of the changes, not that of the table; a whole vacuum only follows when
-//! the list overflowed.
+//! The cleaner, a background task that removes dead rows, index entries and large values soon after they die. It works from the
+//! queue that writers fill (`garbage`), so its cost depends on the number of changes and not on the table's size. It runs a
+//! full-table vacuum only if that queue overflowed.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -13,24 +13,22 @@ use super::{Index, Table, VacuumReport};
 use crate::txn::{Isolation, LockWait, Outcome, TableLock, TransactionSystem, TxnError};
 
 const INTERVAL: Duration = Duration::from_millis(200);
-/// Candidates of one table in one pass.
+/// The maximum number of candidates processed per table in one pass.
 const AT_ONCE: usize = 10_000;
-/// So many candidates that did not fit start a whole vacuum, when they are also a fifth of the table.
+/// A full-table vacuum starts once this many candidates have overflowed the queue, if they also amount to a fifth of the table.
 const LOST_MIN: u64 = 1000;
 
-/// A table and its indexes, all of them.
+/// A table and all of its indexes, as input to the cleaner.
 #[derive(Debug, Clone)]
 pub struct Cleanable {
-    /// The table.
     pub table: Table,
-    /// Its indexes.
     pub indexes: Vec<Index>,
 }
 
-/// Says which tables there are now, by the newest committed catalog.
+/// A callback that lists the current tables according to the newest committed catalog.
 pub type Tables = Box<dyn Fn() -> Vec<Cleanable> + Send + Sync>;
 
-/// Starts the cleaner; it ends with the system.
+/// Starts the cleaner, which runs until the transaction system is dropped.
 pub(crate) fn spawn(system: &Arc<TransactionSystem>, tables: Tables) {
     let system = Arc::downgrade(system);
     tokio::spawn(passes(system, tables));
@@ -44,20 +42,20 @@ async fn passes(system: Weak<TransactionSystem>, tables: Tables) {
         };
         match system.clean(&tables).await {
             Ok(_) => {}
-            // The engine stops, and says why.
+            // The error is fatal, so the engine is stopping and reports it elsewhere.
             Err(TxnError::Storage(StorageError::Volume(error))) if !error.is_retryable() => return,
-            Err(error) => tracing::warn!(%error, "the cleaner was interrupted; it tries again"),
+            Err(error) => tracing::warn!(%error, "background cleanup of dead rows failed; will retry"),
         }
     }
 }
 
 impl TransactionSystem {
-    /// From now on, garbage of these tables is removed in the background. Called once, with the way to the catalog.
+    /// Starts background cleanup of the tables that `tables` lists. Call this only once.
     pub fn clean_in_background(self: &Arc<Self>, tables: Tables) {
         spawn(self, tables);
     }
 
-    /// One pass over all tables.
+    /// Runs one cleanup pass over all tables.
     pub(crate) async fn clean(self: &Arc<Self>, tables: &Tables) -> Result<VacuumReport, TxnError> {
         let mut total = VacuumReport::default();
         for Cleanable { table, .. } in tables() {
@@ -72,8 +70,8 @@ impl TransactionSystem {
             if lock.await.is_err() {
                 continue;
             }
-            // Whoever changed the table has published that before he let go of his lock, and what is dropped from now
-            // on is not freed while this snapshot is in use.
+            // DDL publishes its change before it releases its lock, so the catalog read below is current. A tree that is dropped
+            // from now on is not freed while this snapshot is in use.
             txn.begin_statement();
             let now = tables().into_iter().find(|c| c.table.oid == table.oid && c.table.tree == table.tree);
             let Some(Cleanable { table, indexes }) = now else {
@@ -116,7 +114,7 @@ impl Sweep<'_> {
         Ok(report)
     }
 
-    /// False when it is to be looked at later.
+    /// Processes one candidate. Returns false if it must be retried later.
     async fn candidate(
         &self,
         candidate: &Candidate,
@@ -140,7 +138,7 @@ impl Sweep<'_> {
                 Some(index) => self.entries(index, keys, row).await?,
                 None => Swept::Kept,
             },
-            // An insert that was rolled back leaves its row behind, too.
+            // A rolled-back insert also leaves a dead row.
             What::Values if by_rollback => match self.row(row, indexes).await? {
                 Swept::Kept => self.values(row).await?,
                 swept => swept,

@@ -17,12 +17,13 @@ use crate::turn;
 use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxnError};
 
-/// The versions of a row that a snapshot may still see, the oldest first.
+/// The versions of a row that a snapshot may still see, oldest first.
 type History = Vec<(Header, Vec<u8>)>;
 
 impl Table {
-    /// A handle whose inserted rows are visible to every snapshot, for a tree that the caller's transaction has created. The rows name
-    /// a writer of `witness`, a table with old rows; if it has none they are inserted as usual.
+    /// Returns a handle whose inserted rows are visible to every snapshot, for a tree that the caller's transaction has created.
+    /// The rows borrow the id of an old committed transaction from the table `witness`. If it has no such row, rows are inserted
+    /// normally.
     pub async fn frozen(&self, witness: &Table) -> Result<Table, TxnError> {
         let (pool, horizon) = (self.system.pool(), self.system.horizon());
         let (rows, _) = copy_rows(pool, &witness.tree, Bound::Unbounded).await?;
@@ -35,7 +36,7 @@ impl Table {
         Ok(self.clone())
     }
 
-    /// Appends rows of `source` in the given order, with their history. The caller keeps writers out of `source`.
+    /// Appends the given rows of `source` in order, with their older versions. The caller must block writers of `source`.
     pub async fn copy_from(
         &self,
         txn: &mut Transaction,
@@ -71,7 +72,7 @@ impl Table {
         Ok(())
     }
 
-    /// The history of a stored row; empty if no snapshot sees any version of it.
+    /// Returns the versions of a stored row that a snapshot may still see, which may be none.
     async fn history(&self, row: RowId, value: &[u8]) -> Result<History, TxnError> {
         turn::give_way_often().await;
         let horizon = self.system.horizon();

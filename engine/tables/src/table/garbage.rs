@@ -1,7 +1,7 @@
-//! What a table's writers leave for the cleaner: rows that they deleted, index entries and large values that they made
-//! obsolete, large values that their rollback would leave behind.
+//! The queue of cleanup candidates that a table's writers leave for the cleaner: deleted rows, obsolete index entries, and large
+//! values that are obsolete or would be orphaned by a rollback.
 //!
-//! In memory and bounded. What does not fit, and what was noted before a crash, is found by a whole vacuum.
+//! The queue is in memory and bounded. A full-table vacuum finds whatever overflowed it or was lost in a crash.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,34 +11,35 @@ use parking_lot::Mutex;
 use super::{RowId, RowIds};
 use crate::txn::{METRICS, TxId};
 
-/// Most candidates of one table.
+/// The maximum total weight of one table's queued candidates.
 const LIMIT: usize = 100_000;
 
-/// Something that is garbage once its writer is committed and everybody sees that; a value also if he rolls back.
+/// An item that becomes garbage once its transaction has committed and is visible to all snapshots. A large value can also become
+/// garbage through a rollback.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Candidate {
-    /// Who made it garbage.
+    /// The transaction that made the item obsolete.
     pub(super) by: TxId,
-    /// The row that it is about.
+    /// The row to which the item belongs.
     pub(super) row: RowId,
     pub(super) what: What,
 }
 
-/// What may be garbage.
+/// The kind of a cleanup candidate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum What {
-    /// The row: it was deleted.
+    /// A deleted row.
     Row,
-    /// The entry in an index, by its oid, of a key that the row had.
+    /// The index entry of a key that the row used to have, given as the index's OID and the key.
     Entry(u32, Vec<u8>),
-    /// The same for several keys at once.
+    /// Several such entries of one index.
     Entries(u32, Vec<Vec<u8>>),
-    /// Large values of the row: one was written, which a rollback leaves behind, or is no longer referred to.
+    /// The row's large values: one was replaced, or one was written and a rollback would orphan it.
     Values,
 }
 
 impl What {
-    /// How many candidates it counts for.
+    /// Returns how much this candidate counts toward the queue's limit.
     fn weight(&self) -> usize {
         match self {
             What::Entries(_, keys) => 1 + keys.len(),
@@ -47,22 +48,22 @@ impl What {
     }
 }
 
-/// Candidates in the order in which they came, and what they weigh.
+/// Cleanup candidates in arrival order, and their total weight.
 #[derive(Debug, Default)]
 struct Queue {
     candidates: VecDeque<Candidate>,
     weight: usize,
 }
 
-/// See the module.
+/// A table's bounded queue of cleanup candidates.
 #[derive(Debug, Default)]
 pub(crate) struct Garbage {
     queue: Mutex<Queue>,
-    /// Candidates that did not fit.
+    /// The number of candidates dropped because the queue was full.
     lost: AtomicU64,
 }
 
-/// What all handles of a table share.
+/// The state shared by all handles of one table.
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
@@ -88,17 +89,16 @@ impl Garbage {
         Some(candidate)
     }
 
-    /// How many there are.
     pub(super) fn len(&self) -> usize {
         self.queue.lock().candidates.len()
     }
 
-    /// How many did not fit.
+    /// Returns the number of candidates dropped because the queue was full.
     pub(super) fn lost(&self) -> u64 {
         self.lost.load(Ordering::Relaxed)
     }
 
-    /// A whole vacuum saw to them.
+    /// Records that a full-table vacuum has covered `lost` dropped candidates.
     pub(super) fn found(&self, lost: u64) {
         self.lost.fetch_sub(lost, Ordering::Relaxed);
     }

@@ -1,4 +1,4 @@
-//! Indexes, and entering rows into them.
+//! Indexes, and the insertion of index entries with unique checks.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,43 +16,42 @@ use crate::txn::version::Header;
 use crate::txn::visibility::split;
 use crate::txn::{KeyRange, LockWait, Transaction, TxnError};
 
-/// An index's key of one row.
+/// The key of one row in an index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IndexKey {
-    /// The encoded columns, in memcmp order and free of prefixes: no full key begins with another.
+    /// The encoded columns. They sort with memcmp, and no complete key is a prefix of another.
     pub bytes: Vec<u8>,
-    /// True when it must differ from other rows' in a unique index; false when a column is NULL, which differs from all.
+    /// Whether a unique index must check this key for duplicates. False if a column is NULL, because NULLs are distinct.
     pub distinct: bool,
 }
 
-/// Makes the key of a row's bytes; `None` when the row is not in the index (partial indexes).
+/// Computes the key from a row's bytes. Returns `None` if a partial index excludes the row.
 type OneKey = Arc<dyn Fn(&[u8]) -> Option<IndexKey> + Send + Sync>;
 
-/// Makes any number of keys, ascending and each once. `None` stands for a row of which a value is longer than
-/// [`super::MAX_KEY_SOURCE`].
+/// Computes any number of keys from a row's bytes, sorted and without duplicates. The argument is `None` for a row with a value
+/// longer than [`super::MAX_KEY_SOURCE`].
 type SeveralKeys = Arc<dyn Fn(Option<&[u8]>) -> Vec<Vec<u8>> + Send + Sync>;
 
-/// What makes keys of a row's bytes.
+/// The function that computes index keys from a row's bytes.
 #[derive(Clone)]
 pub enum KeyOf {
-    /// A row has one key at most.
+    /// Each row has at most one key.
     One(OneKey),
-    /// It may have several; such an index is not unique.
+    /// A row may have several keys, as in an inverted index. Such an index is never unique.
     Several(SeveralKeys),
 }
 
-/// An index of a table.
+/// A handle to an index of a table.
 #[derive(Clone)]
 pub struct Index {
-    /// Its oid.
     pub oid: u32,
-    /// Its entries.
+    /// The B+tree that holds the index entries.
     pub tree: Tree,
-    /// Whether no two live rows may have the same key.
+    /// Whether the index forbids two live rows with the same key.
     pub unique: bool,
-    /// What its keys are made from.
+    /// The function that computes a row's keys.
     pub key_of: KeyOf,
-    /// The columns that this reads.
+    /// The table columns that `key_of` reads.
     pub reads: Arc<[usize]>,
 }
 
@@ -66,7 +65,7 @@ impl fmt::Debug for Index {
     }
 }
 
-/// An entry's key in the index's tree.
+/// Builds an index entry's B+tree key: the index key followed by the row id.
 pub(super) fn entry_key(key: &[u8], row: RowId) -> Vec<u8> {
     let mut entry = Vec::with_capacity(key.len() + 8);
     entry.extend_from_slice(key);
@@ -74,14 +73,14 @@ pub(super) fn entry_key(key: &[u8], row: RowId) -> Vec<u8> {
     entry
 }
 
-/// Splits an entry into key and row.
+/// Splits an index entry into its key and row id.
 pub(super) fn split_entry(entry: &[u8]) -> Option<(&[u8], RowId)> {
     let (key, row) = entry.split_last_chunk()?;
     Some((key, RowId(u64::from_be_bytes(*row))))
 }
 
 impl Index {
-    /// The key of a version of a row, in an index that has one for each.
+    /// Returns the key of a row version, for an index with at most one key per row.
     pub(super) fn key(
         &self,
         table: &Table,
@@ -96,7 +95,7 @@ impl Index {
         Ok(key_of(&table.with_key_values(row, bytes, &self.reads)?))
     }
 
-    /// All keys of a version of a row.
+    /// Returns all keys of a row version.
     pub(super) fn keys(
         &self,
         table: &Table,
@@ -113,11 +112,10 @@ impl Index {
         }
     }
 
-    /// Enters a row that was just inserted, or updated to this key. Without effect when the entry is there already.
+    /// Inserts the entry for a row that was just inserted, or updated to this key. Does nothing if the entry exists.
     ///
-    /// With `unique_check`, in a unique index: waits for the end of a transaction that is about to make, delete or
-    /// change a row with this key, and fails with [`TxnError::UniqueViolation`] when there is a live one. Leave it out
-    /// for keys with NULLs.
+    /// With `unique_check` on a unique index, waits for any in-progress transaction that is inserting, deleting or updating a row
+    /// with this key, and fails with [`TxnError::UniqueViolation`] if a live row has it. Pass false for keys with NULLs.
     pub async fn insert(
         &self,
         txn: &mut Transaction,
@@ -143,8 +141,8 @@ impl Index {
         txn.wrote(self.oid, || KeyRange::key(&entry))
     }
 
-    /// As [`Index::insert`] with a key that is asked later ([`Index::ask`]): whether it has
-    /// to be, because another row has it, or may come to have it. Who enters the key second always hears so.
+    /// Like [`Index::insert`], but defers the unique check. Returns true if another row has the key or may get it, in which case
+    /// the caller must later call [`Index::ask`]. Of two transactions that insert the same key, the second always gets true.
     pub async fn insert_unasked(
         &self,
         txn: &mut Transaction,
@@ -167,8 +165,8 @@ impl Index {
         Ok(conflict.is_some())
     }
 
-    /// The row that has a key, after waiting for who may come to have it; `None` when the key is free. Not for keys with NULLs,
-    /// which are always free.
+    /// Returns the live row with this key, or `None` if the key is free. Waits for in-progress transactions that affect the
+    /// answer. Do not use it for keys with NULLs, which never conflict.
     pub async fn row_with(
         &self,
         txn: &mut Transaction,
@@ -176,7 +174,7 @@ impl Index {
         key: &[u8],
     ) -> Result<Option<RowId>, TxnError> {
         loop {
-            // No row has this number.
+            // No row has this id, so no row is excluded from the check.
             match self.unique_conflict(txn, table, key, RowId(u64::MAX)).await? {
                 None => return Ok(None),
                 Some(Conflict::Live(row)) => return Ok(Some(row)),
@@ -185,8 +183,8 @@ impl Index {
         }
     }
 
-    /// As [`Index::insert`], but it waits for no transaction: false when another row has the key or may come to have it. The caller
-    /// then deletes the row, which may have been entered.
+    /// Like [`Index::insert`], but never waits for another transaction. Returns false if another row has the key or may get it.
+    /// The caller must then delete its row, whose entry may already have been inserted.
     pub async fn insert_if_free(
         &self,
         txn: &mut Transaction,
@@ -210,7 +208,8 @@ impl Index {
         Ok(true)
     }
 
-    /// Makes sure that no other row has the key of a row that was entered before, waiting for who may come to have it.
+    /// Runs the unique check for a row whose entry is already in the index. Waits for in-progress transactions that affect the
+    /// answer.
     pub async fn ask(
         &self,
         txn: &mut Transaction,
@@ -221,7 +220,8 @@ impl Index {
         self.free_key(txn, table, key, row).await.map(drop)
     }
 
-    /// The gate of a key that no other row has, after waiting for who may come to have it; and when that was so.
+    /// Waits until no other row has the key or may get it, or fails with a unique violation. Returns the key's mutex guard, and a
+    /// marker for detecting bulk insertions that ran since the check.
     async fn free_key<'t>(
         &self,
         txn: &mut Transaction,
@@ -235,7 +235,8 @@ impl Index {
             match self.unique_conflict(txn, table, key, row).await? {
                 None => return Ok((gate, before)),
                 Some(Conflict::Live(other)) => {
-                    // A serializable transaction that has checked for the key fails with 40001, so that its client retries.
+                    // A serializable transaction that has already read this key fails with 40001 instead, so that its client
+                    // retries.
                     txn.wrote(self.oid, || KeyRange::key(&entry_key(key, row)))?;
                     return Err(TxnError::UniqueViolation { index: self.oid, row: other.0 });
                 }
@@ -247,13 +248,13 @@ impl Index {
         }
     }
 
-    /// An update took the row out of a partial index: the entry of the key that it had is garbage some day.
+    /// Records that an update removed the row from a partial index, so that its old entry is cleaned up later.
     pub async fn leave(&self, txn: &mut Transaction, table: &Table, row: RowId) -> Result<(), TxnError> {
-        // No key is empty.
+        // No real key is empty, so the old key always counts as changed.
         self.note_obsolete(txn, table, &[], row).await
     }
 
-    /// An update gave the row this key: the entry of the key that it had is garbage some day.
+    /// Queues the entry of the row's previous key for cleanup, after an update changed it to `key`.
     async fn note_obsolete(
         &self,
         txn: &mut Transaction,

@@ -1,4 +1,4 @@
-//! Reading a range of an index.
+//! Range scans of an index.
 
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
@@ -12,27 +12,27 @@ use super::{Index, RowBatch, Table};
 use crate::turn;
 use crate::txn::{KeyRange, Snapshot, Tracked, TxnError};
 
-/// Entries of an index whose keys lie in a range, in the order of the index or against it. They are hints: fetch each
-/// row with a snapshot taken *before* the scan began, and check its key again.
+/// A forward or backward scan of the index entries in a key range. Entries may be stale: the caller must fetch each row with a
+/// snapshot taken *before* the scan began, and recheck its key.
 pub struct IndexScan {
     oid: u32,
     tree: Tree,
     direction: Direction,
     from: Option<Bound<Vec<u8>>>,
-    /// Where it ends: an entry on the far side is not taken.
+    /// The bound at which the scan ends.
     until: Bound<Vec<u8>>,
-    /// Whose reads these are, when that matters.
+    /// The serializable transaction whose reads are tracked, if any.
     tracked: Option<Arc<Tracked>>,
 }
 
-/// The bound above everything that begins with `prefix`; unbounded when nothing is.
+/// Returns the bound just above all keys that start with `prefix`, or `Unbounded` if no key is greater.
 fn behind(prefix: &[u8], bound: fn(Vec<u8>) -> Bound<Vec<u8>>) -> Bound<Vec<u8>> {
     after_prefix(prefix).map_or(Bound::Unbounded, bound)
 }
 
 impl IndexScan {
-    /// Bounds are *prefixes* of keys: an upper `Included(p)` takes everything that begins with `p`, a lower
-    /// `Excluded(p)` nothing that does; so a range over the first columns of a longer key is said with these alone.
+    /// Starts a scan. The bounds are key *prefixes*: an upper `Included(p)` includes every key that starts with `p`, and a lower
+    /// `Excluded(p)` excludes them all. A range over an index's leading columns therefore needs only those columns.
     #[must_use]
     pub fn new(
         snapshot: &Snapshot,
@@ -68,8 +68,8 @@ impl IndexScan {
         }
     }
 
-    /// The next entries into `out`, those of one leaf: rows of `table`, each with its key. False at the end; a batch may be empty
-    /// before it.
+    /// Reads the entries of the next leaf into `out`, as row ids with their keys. Returns false at the end; earlier batches may be
+    /// empty.
     pub async fn next_batch(&mut self, table: &Table, out: &mut RowBatch) -> Result<bool, TxnError> {
         let Some(from) = self.from.take() else {
             out.clear();
@@ -77,7 +77,8 @@ impl IndexScan {
         };
         let mut resume = self.read_leaf(table.system.pool(), &from, out).await?;
         if let Some(tracked) = &self.tracked {
-            // Which part of the range is read shows only when it has been: it is entered, and read once more.
+            // The range that a leaf covers is known only after reading it. Register that range as read, then reread until it is
+            // stable.
             loop {
                 tracked.reads(self.oid, &self.covered(&from, &resume))?;
                 let before = resume;
@@ -94,7 +95,7 @@ impl IndexScan {
         Ok(true)
     }
 
-    /// Whether all of the range was read.
+    /// Whether the whole range has been read.
     pub(super) fn is_done(&self) -> bool {
         self.from.is_none()
     }
@@ -131,13 +132,13 @@ impl IndexScan {
         Ok(resume)
     }
 
-    /// The entries that a leaf was read for, whether they are there or not.
+    /// Returns the key range that a leaf read covered, including its gaps.
     fn covered(&self, from: &Bound<Vec<u8>>, resume: &Resume) -> KeyRange {
         fn slice(bound: &Bound<Vec<u8>>) -> Bound<&[u8]> {
             bound.as_ref().map(Vec::as_slice)
         }
         let (from, until) = (slice(from), slice(&self.until));
-        // Where the next leaf begins this one ends; what lies behind the range's end is entered by nobody.
+        // This leaf ends where the next one begins. Keys beyond the scan's end are not registered as read.
         let to = match resume {
             Resume::Continue(next) => match slice(next) {
                 Bound::Included(next) if self.direction == Direction::Forward => Bound::Excluded(next),

@@ -1,4 +1,4 @@
-//! FOR KEY SHARE: keeps a row's keys as they are, and is not kept from it by who changes the rest.
+//! FOR KEY SHARE, which prevents changes to a row's keys but does not conflict with updates of its other columns.
 
 use sextant_pages::buffer::Step;
 
@@ -7,9 +7,9 @@ use crate::txn::version::Header;
 use crate::txn::{LockWait, RowLock, Transaction, TransactionSystem, TxnError};
 
 impl Table {
-    /// As [`Table::lock_row`] with [`RowLock::KeyShare`]. While every version that is newer than the snapshot
-    /// has the snapshot's keys in `keys`, the snapshot's version is what is locked and handed out, at any level, as in
-    /// PostgreSQL: what a foreign key looks at has not changed.
+    /// Like [`Table::lock_row`] with [`RowLock::KeyShare`]. If no version newer than the snapshot has changed the keys of the
+    /// indexes `keys`, the snapshot's version is locked and returned. As in PostgreSQL, this holds at every isolation level,
+    /// because nothing that a foreign key reads has changed.
     pub async fn lock_keys(
         &self,
         txn: &mut Transaction,
@@ -26,7 +26,8 @@ impl Table {
         self.judge(txn, row, (RowLock::KeyShare, wait), mark, out).await
     }
 
-    /// Whether all versions from the newest down to the snapshot's have the same keys; the snapshot's is in `out` then.
+    /// Whether all versions from the newest back to the snapshot's have the same keys. If so, puts the snapshot's version in
+    /// `out`.
     async fn keys_stand(
         &self,
         txn: &mut Transaction,
@@ -58,7 +59,7 @@ impl Table {
                         let has_them = newer.as_ref().is_none_or(|newer| *newer == keys);
                         if !is_seen {
                             newer.get_or_insert(keys);
-                            // One's own later change is for the caller to hear of.
+                            // A later change by this same transaction must be reported to the caller.
                             return Ok(has_them && !snapshot.own.contains(header.txid));
                         }
                         stand = has_them;

@@ -1,4 +1,4 @@
-//! Entries of a tree, copied leaf by leaf.
+//! Copies the entries of a B+tree one leaf at a time.
 
 use std::ops::{Bound, ControlFlow};
 
@@ -8,10 +8,10 @@ use sextant_pages::buffer::BufferPool;
 use super::values::is_value;
 use crate::txn::TxnError;
 
-/// Stored entries of one leaf, copied, and where to go on.
+/// The copied keys and values of one leaf, and the bound at which the next leaf starts.
 pub(super) type Copied = (Vec<(Vec<u8>, Vec<u8>)>, Option<Bound<Vec<u8>>>);
 
-/// The rows of one leaf of a table's tree; large values lie behind the last of them.
+/// Copies the rows of one leaf of a table's tree. Stops at the large values, which follow the last row.
 pub(super) async fn copy_rows(
     pool: &BufferPool,
     tree: &Tree,
@@ -26,7 +26,7 @@ pub(super) async fn copy_rows(
     Ok((rows, next))
 }
 
-/// The entries of one leaf of a tree.
+/// Copies all entries of one leaf, starting at `from`.
 pub(super) async fn copy_leaf(
     pool: &BufferPool,
     tree: &Tree,

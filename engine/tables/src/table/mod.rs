@@ -1,16 +1,15 @@
-//! Tables and indexes: versioned rows in B+trees.
+//! Tables and indexes, stored as versioned rows in B+trees.
 //!
-//! A table is a tree: row id (u64 BE) -> version header and row bytes, opaque to this layer, but for the list of the values
-//! that were too large for the row; these lie behind the rows (`values`). An index, the one of the
-//! primary key included, is a tree: memcmp-encoded columns ++ row id (u64 BE) -> nothing. Row ids are never used twice
-//! while anybody remembers them. An index may have several entries for a row (`several`).
+//! A table is a tree that maps a row id (u64 BE) to a version header and the row's bytes. The bytes are opaque to this layer,
+//! except for the list of out-of-line large values, which are stored after all rows (`values`). Every index, including the primary
+//! key, is a tree whose keys are the memcmp-encoded columns followed by the row id (u64 BE), with empty values. A row id is not
+//! reused while anything still refers to it. An index may have several entries for one row (`several`).
 //!
-//! What must hold:
-//! - The row is written first, its index entries behind it: vacuum takes an entry whose row has no version with that
-//!   key for garbage.
-//! - An index entry is a hint. It stays while any version of the row that somebody may see has its key, so who follows
-//!   one fetches the row, and checks visibility and key.
-//! - Changing a row needs its row lock ([`crate::txn::RowLock`]) from before the change to the end of the transaction.
+//! Invariants:
+//! - A row is written before its index entries, because vacuum removes any entry whose row has no version with that key.
+//! - An index entry may be stale. It stays while any possibly visible version of the row has its key, so a reader must fetch the
+//!   row and check both its visibility and its key.
+//! - A transaction that changes a row holds the row lock ([`crate::txn::RowLock`]) from before the change until it ends.
 
 mod ahead;
 mod batch;
@@ -62,16 +61,15 @@ pub use values::MAX_KEY_SOURCE;
 use crate::txn::version::HEADER;
 use crate::txn::{TransactionSystem, TxId};
 
-/// Longest row, in bytes: two fit a page. What is longer has to give its largest values away
+/// The maximum row size in bytes, chosen so that two rows fit in a page. A longer row must store its largest values out of line
 /// ([`Table::put_value`]).
 pub const MAX_ROW: usize = max_value(8) - HEADER;
 
-/// A row to write.
+/// An encoded row to be written.
 #[derive(Clone, Copy, Debug)]
 pub struct RowBytes<'a> {
-    /// Its bytes.
     pub bytes: &'a [u8],
-    /// It ends with a list of values that lie elsewhere ([`sextant_values::large`]).
+    /// Whether the row ends with a list of out-of-line values ([`sextant_values::large`]).
     pub large: bool,
 }
 
@@ -81,17 +79,17 @@ impl<'a, B: AsRef<[u8]> + ?Sized> From<&'a B> for RowBytes<'a> {
     }
 }
 
-/// A table: what is done with its rows is done through it. Made by [`TransactionSystem::table`].
+/// A handle through which a table's rows are read and written. [`TransactionSystem::table`] creates it.
 #[derive(Clone)]
 pub struct Table {
-    /// Its oid: what row and table locks go by.
+    /// The table's OID, which identifies it in row and table locks.
     pub oid: u32,
-    /// Its rows.
+    /// The B+tree that holds the rows.
     pub tree: Tree,
-    /// The transactions that work on it.
+    /// The transaction system of the table's database.
     pub(crate) system: Arc<TransactionSystem>,
     pub(crate) shared: Arc<Shared>,
-    /// The writer that rows inserted through this handle name, see [`Table::frozen`].
+    /// If set, the transaction id stored in rows inserted through this handle. See [`Table::frozen`].
     pub(crate) frozen_as: Option<TxId>,
 }
 

@@ -14,21 +14,21 @@ use crate::txn::undo::{Newer, Slot, append, encode};
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, LockWait, Outcome, Own, RowLock, Transaction, TxId, TxnError};
 
-/// What [`Table::lock_row`] found.
+/// The state in which [`Table::lock_row`] found a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LockOutcome {
-    /// The row is as the snapshot sees it.
+    /// The row is unchanged since the snapshot.
     Locked,
-    /// Somebody changed it since and committed: the newest version is handed out; its conditions must be checked
-    /// again (READ COMMITTED only).
+    /// Another transaction updated the row and committed after the snapshot. The newest version is returned, and the caller must
+    /// recheck its conditions (READ COMMITTED only).
     Updated,
-    /// It is deleted, or never came to be.
+    /// The row was deleted, or its insertion was rolled back.
     Gone,
-    /// This very command changed or deleted it before.
+    /// The current command has already updated or deleted the row.
     SelfModified,
 }
 
-/// What a step found at a row's head.
+/// The state of a row's newest version.
 enum Head {
     None,
     Busy(TxId),
@@ -36,7 +36,7 @@ enum Head {
     Committed { by: TxId, lsn: Lsn, deleted: bool },
 }
 
-/// What became of a change.
+/// The result of one attempt to write a new row version.
 enum Changed {
     Done { was_large: bool },
     PageFull,
@@ -44,10 +44,10 @@ enum Changed {
     Gone,
 }
 
-/// A new version of a row.
+/// A new row version to be written.
 pub(super) struct Change<'a> {
     pub(super) row: RowId,
-    /// `None` deletes.
+    /// The new contents, or `None` to delete the row.
     pub(super) new: Option<RowBytes<'a>>,
     pub(super) by: TxId,
     pub(super) own: Own,
@@ -55,8 +55,8 @@ pub(super) struct Change<'a> {
 }
 
 impl Table {
-    /// Locks a row until the end of the transaction, and hands out its newest version in `out`. A row that is gone is not
-    /// locked; one that was moved to another partition is [`TxnError::RowMoved`].
+    /// Locks a row until the end of the transaction, and puts its newest version in `out`. A deleted row is not left locked. A row
+    /// that moved to another partition fails with [`TxnError::RowMoved`].
     pub async fn lock_row(
         &self,
         txn: &mut Transaction,
@@ -70,7 +70,8 @@ impl Table {
         self.judge(txn, row, (lock, wait), mark, out).await
     }
 
-    /// Whoever keeps a snapshot waits for nobody once the row is another than it sees: it fails whatever the other one does.
+    /// Acquires the row lock. At REPEATABLE READ or above, it does not wait for a row that has changed since the snapshot, because
+    /// the transaction must fail whatever the lock holder does.
     async fn take_row_lock(
         &self,
         txn: &mut Transaction,
@@ -84,7 +85,7 @@ impl Table {
         Box::pin(self.take_unchanged(txn, row, lock, wait)).await
     }
 
-    /// The same for who keeps a snapshot.
+    /// Acquires the row lock at REPEATABLE READ or above. Fails instead of waiting if the row has changed since the snapshot.
     async fn take_unchanged(
         &self,
         txn: &mut Transaction,
@@ -105,7 +106,7 @@ impl Table {
         }
     }
 
-    /// Whether somebody has changed the row and committed since the snapshot of the transaction was taken.
+    /// Whether another transaction changed the row and committed after this transaction's snapshot was taken.
     async fn changed_since(&self, txn: &mut Transaction, row: RowId) -> Result<bool, TxnError> {
         let seen = txn.seen();
         let changed = self.newest_version(row, |_, outcome, _| match outcome {
@@ -115,7 +116,8 @@ impl Table {
         Ok(changed.await?.unwrap_or_default())
     }
 
-    /// What a row is whose lock was just taken. `mark` is how many locks there were before.
+    /// Determines the [`LockOutcome`] of a row that was just locked. `mark` is the number of locks that the transaction held
+    /// before.
     pub(super) async fn judge(
         &self,
         txn: &mut Transaction,
@@ -154,7 +156,7 @@ impl Table {
             };
         };
         if outcome == LockOutcome::Gone {
-            // Nobody needs to wait for the end of who found nothing.
+            // Release the lock on a deleted row, so that no other transaction waits for it.
             txn.unlock_to(mark);
         }
         Ok(outcome)
@@ -168,7 +170,7 @@ impl Table {
         out: &mut Vec<u8>,
     ) -> Result<Head, TxnError> {
         let own = txn.own();
-        // Whoever has a change in progress beside this lock leaves the keys alone: only what is committed counts.
+        // An uncommitted change that coexists with FOR KEY SHARE cannot have changed the keys, so only committed versions matter.
         let passes_over = |txid| lock == RowLock::KeyShare && !own.contains(txid);
         let head = self.newest_version(row, |header, outcome, bytes| {
             if outcome == Outcome::InProgress && passes_over(header.txid) {
@@ -181,8 +183,8 @@ impl Table {
         Ok(head.await?.unwrap_or(Head::None))
     }
 
-    /// Waits for another transaction that has changed or deleted a row and has not ended; true if there was one. Before it waits, the
-    /// transaction gives back the locks that it has gained since it had `mark` locks.
+    /// Waits for another in-progress transaction that has updated or deleted the row, and returns true if there was one. Before
+    /// waiting, releases all but the transaction's first `mark` locks.
     pub async fn wait_for_writer(
         &self,
         txn: &mut Transaction,
@@ -198,8 +200,8 @@ impl Table {
         Ok(true)
     }
 
-    /// Asks `f` about the versions of a row, newest first, until it breaks with an answer. It is asked from the start again
-    /// when a page had to be fetched.
+    /// Calls `f` on the versions of a row, newest first, until it breaks with a result. If a page must be fetched, the calls
+    /// restart from the newest version.
     pub(super) async fn newest_version<T: Send>(
         &self,
         row: RowId,
@@ -225,7 +227,7 @@ impl Table {
         self.system.pool().run(step).await
     }
 
-    /// Replaces a row that this transaction has locked, in place. What it was goes to an undo page.
+    /// Updates a row in place, and saves the old version in an undo page. The transaction must hold the row's lock.
     pub async fn update<'r>(
         &self,
         txn: &mut Transaction,
@@ -293,7 +295,7 @@ impl Table {
         }
     }
 
-    /// Leaf, then undo page: the order in which everybody latches these two.
+    /// Writes the undo record and the new version. Latch order: the leaf, then the undo page, as everywhere else.
     fn change_step(
         &self,
         mtr: &mut MiniTxn<'_>,

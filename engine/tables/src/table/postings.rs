@@ -1,4 +1,4 @@
-//! The rows that have one key of an index, in the order of their ids.
+//! Posting lists: the ids of the rows that have one index key, in ascending order.
 
 use std::ops::Bound;
 
@@ -7,40 +7,40 @@ use sextant_pages::btree::Direction;
 use super::{Index, IndexScan, RowBatch, RowId, Table};
 use crate::txn::{Snapshot, TxnError};
 
-/// What the entries of one key say, leaf by leaf. They are hints, as in [`IndexScan`].
+/// A cursor over the posting list of one key, which reads one leaf at a time. As in [`IndexScan`], entries may be stale.
 pub struct Postings {
     key: Vec<u8>,
     rows: RowBatch,
-    /// How many of `rows` were passed.
+    /// The number of entries of `rows` already skipped.
     at: usize,
-    /// What lies from here on was not read; `None` when all was.
+    /// The first row id that has not been read, or `None` if the whole list has been read.
     unread: Option<RowId>,
-    /// Somebody asked for what was not read.
+    /// Whether a seek has reached the unread part of the list.
     is_wanted: bool,
 }
 
-/// What is known of the rows from one on.
+/// The result of [`Postings::seek`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Posted {
-    /// The first of them.
+    /// The first row at or after the requested id.
     Row(RowId),
-    /// There are none.
+    /// The list has no further rows.
     End,
-    /// [`Postings::read`] has to be called first.
+    /// [`Postings::read`] must be called before the answer is known.
     Unread,
 }
 
 impl Postings {
-    /// The rows that have `key`.
+    /// Creates a cursor over the rows that have `key`.
     #[must_use]
     pub fn new(key: Vec<u8>) -> Postings {
         Postings { key, rows: RowBatch::new(), at: 0, unread: Some(RowId(0)), is_wanted: true }
     }
 
-    /// The first row at or behind `from`. It never goes back: what lies before a row that it gave is passed.
+    /// Returns the first row at or after `from`. The cursor never moves backward.
     pub fn seek(&mut self, from: RowId) -> Posted {
         let is_before = |n: usize| self.rows.id(n).is_some_and(|row| row < from);
-        // Mostly it is one of the next.
+        // The target is usually among the next few entries, so try those before a binary search.
         let mut low = self.at;
         while low < self.at + 8 && is_before(low) {
             low += 1;
@@ -64,7 +64,7 @@ impl Postings {
         }
     }
 
-    /// Reads on, as far as the next leaf that has some.
+    /// Reads the next leaf that has entries for the key.
     pub async fn read(&mut self, snapshot: &Snapshot, index: &Index, table: &Table) -> Result<(), TxnError> {
         self.is_wanted = false;
         let Some(unread) = self.unread.take() else { return Ok(()) };
@@ -82,14 +82,14 @@ impl Postings {
         Ok(())
     }
 
-    /// Whether [`Postings::read`] has to be called before more is known.
+    /// Whether [`Postings::read`] must be called before the cursor can advance.
     #[must_use]
     pub fn is_wanted(&self) -> bool {
         self.is_wanted
     }
 
-    /// About how many rows have the key, in a table with so many ids. To be asked behind the first [`Postings::read`], which
-    /// tells how close together they lie.
+    /// Estimates the number of rows with the key, in a table with `ids` row ids. Call this after the first [`Postings::read`],
+    /// which shows how dense the entries are.
     #[must_use]
     pub fn about(&self, ids: u64) -> u64 {
         let read = self.rows.len() as u64;

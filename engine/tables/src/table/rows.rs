@@ -1,4 +1,4 @@
-//! Inserting rows and reading one.
+//! Inserts rows, and fetches single rows by id.
 
 use std::ops::ControlFlow::{Break, Continue};
 
@@ -13,33 +13,33 @@ use crate::txn::visibility::Sight;
 use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
 
 impl Table {
-    /// Inserts a row. Its index entries come after it ([`super::Index::insert`]).
+    /// Inserts a row. The caller must insert its index entries afterward ([`super::Index::insert`]).
     pub async fn insert(&self, txn: &mut Transaction, row: &[u8]) -> Result<RowId, TxnError> {
         let id = self.row_ids(1).await?;
         self.insert_as(txn, id, row.into()).await?;
         Ok(id)
     }
 
-    /// Ids for rows that will be inserted: the first of so many in a row. For rows with large values, which are written
-    /// before.
+    /// Allocates `count` consecutive row ids and returns the first. A row with large values needs its id in advance, because those
+    /// values are written first.
     pub async fn row_ids(&self, count: u64) -> Result<RowId, TxnError> {
         Ok(RowId(self.shared.row_ids.next(self.system.pool(), &self.tree, count).await?))
     }
 
-    /// How many rows a table has at most, as its last row says.
+    /// Returns an upper bound on the table's row count, based on its highest row id.
     pub async fn rows_at_most(&self) -> Result<u64, TxnError> {
         let ids = &self.shared.row_ids;
         ids.seed(self.system.pool(), &self.tree).await?;
         Ok(ids.so_far())
     }
 
-    /// How many rows were ever inserted, without reading anything; 0 while that is not known.
+    /// Returns the number of row ids ever allocated, without reading any page. Returns 0 if the counter is not seeded yet.
     #[must_use]
     pub fn rows_known(&self) -> u64 {
         self.shared.row_ids.so_far().saturating_sub(1)
     }
 
-    /// Inserts a row under an id of [`Table::row_ids`].
+    /// Inserts a row with an id from [`Table::row_ids`].
     pub async fn insert_as(
         &self,
         txn: &mut Transaction,
@@ -58,7 +58,7 @@ impl Table {
         Ok(Header { deleted: false, large: row.large, command: txn.command(), txid, undo: None })
     }
 
-    /// Inserts rows in order under ids of [`Table::row_ids`]: cheaper than one by one, in time and in log.
+    /// Inserts rows with consecutive ids from [`Table::row_ids`]. This takes less time and log than inserting them individually.
     pub async fn insert_many(
         &self,
         txn: &mut Transaction,
@@ -69,7 +69,7 @@ impl Table {
         let keys: Vec<[u8; 8]> = (first..first + count).map(row_key).collect();
         let Some(one) = rows.first() else { return Ok(()) };
         let header = self.first_version(txn, *one).await?;
-        // All values in one piece of memory.
+        // Build all stored values in one buffer.
         let mut values = Vec::with_capacity(rows.iter().map(|row| HEADER + row.bytes.len()).sum());
         for row in rows {
             Header { large: row.large, ..header }.put(&mut values);
@@ -101,12 +101,12 @@ impl Table {
         Ok(())
     }
 
-    /// The version of a row that the snapshot sees, into `out`; false when it sees none.
+    /// Puts the version of a row that the snapshot sees in `out`. Returns false if no version is visible.
     pub async fn get(&self, snapshot: &Snapshot, row: RowId, out: &mut Vec<u8>) -> Result<bool, TxnError> {
         self.get_near(snapshot, row, &mut Near::default(), out).await
     }
 
-    /// The same for one of several rows that may lie close together.
+    /// Like [`Table::get`], but uses the position hint `near` to speed up lookups of nearby rows.
     pub async fn get_near(
         &self,
         snapshot: &Snapshot,
@@ -125,7 +125,7 @@ impl Table {
             .pool()
             .run(|| {
                 value.clear();
-                // Most rows are decided under the latch, and copied once.
+                // Visibility can usually be decided under the latch, so that the row is copied only once.
                 let at_once = self.tree.lookup_near(self.system.pool(), &key, near, |found| {
                     let found = found?;
                     let known = Header::split(found)
@@ -155,8 +155,8 @@ impl Table {
         Ok(sight.seen.is_some())
     }
 
-    /// Who wrote the version of a row that a statement has before it, and in which of its commands: its own last one, the newest
-    /// where it has the row locked, else the one that its snapshot sees.
+    /// Returns the transaction and command that wrote the row version that a statement is working with. That is the transaction's
+    /// own latest version, or the newest version if it has locked the row, or else the version that the snapshot sees.
     pub async fn writer(
         &self,
         txn: &Transaction,
@@ -174,7 +174,7 @@ impl Table {
         Ok(writer.await?)
     }
 
-    /// The bytes of a row's newest version that is not rolled back: for whoever has it locked.
+    /// Returns the bytes of a row's newest version that is not rolled back. The caller must hold the row's lock.
     pub async fn newest_bytes(&self, row: RowId) -> Result<Option<Vec<u8>>, TxnError> {
         let Some(value) = self.stored(row).await? else {
             return Ok(None);
@@ -184,8 +184,8 @@ impl Table {
         Ok(self.system.pool().run(step).await?)
     }
 
-    /// Prepares for [`Table::get_near`] of rows that lie apart: of `far` some rows later, of `soon`, which was `far`
-    /// before, within few. It costs little, and saves most where the table is large.
+    /// Prefetches scattered rows into the CPU cache for [`Table::get_near`]. `far` will be read several rows from now; `soon`,
+    /// which was passed as `far` earlier, within a few. This is cheap, and helps most on large tables.
     pub fn prefetch(&self, far: Option<RowId>, soon: Option<RowId>) {
         let [far, soon] = [far, soon].map(|row| row.map(|row| row_key(row.0)));
         self.tree.prefetch(
@@ -195,7 +195,7 @@ impl Table {
         );
     }
 
-    /// A copy of a row's stored value, header and all.
+    /// Returns a copy of a row's stored value, including its version header.
     pub(super) async fn stored(&self, row: RowId) -> Result<Option<Vec<u8>>, TxnError> {
         let key = row_key(row.0);
         let copy = || self.tree.lookup(self.system.pool(), &key, |found| found.map(<[u8]>::to_vec));

@@ -1,4 +1,4 @@
-//! Entries of a tree that are inserted in order, many at a time; keys of new rows that wait for it.
+//! Bulk insertion of sorted entries into a B+tree, and the buffer of index keys that await it.
 
 use std::cmp::Ordering;
 
@@ -13,16 +13,16 @@ use super::{Index, RowId, Table};
 use crate::turn;
 use crate::txn::{KeyRange, Transaction, TxnError};
 
-/// A run that logs more than this takes several new pages, perhaps.
+/// A run that logs more than this many bytes may need several new pages.
 const FEW_PAGES: u64 = 2 * PAGE_SIZE as u64;
-/// Entries whose places in memory are listed at a time.
+/// The number of entries passed to the tree at a time.
 const AT_ONCE: usize = 4096;
-/// Keys that are sorted in one go.
+/// The maximum number of keys sorted without yielding.
 const SORTED_AT_ONCE: usize = 8192;
-/// Bytes at the end of an entry that name its row.
+/// The size of the row id at the end of an index entry, in bytes.
 const ROW: usize = 8;
 
-/// Inserts new entries in ascending order: what belongs to one leaf together.
+/// Inserts new entries, given in ascending order. Entries for the same leaf are inserted together.
 pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<(), TxnError> {
     let mut rest = run;
     while !rest.is_empty() {
@@ -38,8 +38,8 @@ pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]
     Ok(())
 }
 
-/// The same for entries of a unique index. Returns the places of those that were left out, because another row has the key, or
-/// may have it.
+/// Inserts sorted entries into a unique index. Returns the positions of the entries that were skipped because another row has, or
+/// may have, the same key.
 async fn put_alone(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<Vec<usize>, TxnError> {
     let (mut at, mut refused) = (0, Vec::new());
     while at < run.len() {
@@ -57,10 +57,10 @@ async fn put_alone(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Resu
     Ok(refused)
 }
 
-/// Where an entry lies.
+/// The location of an entry in the key buffer.
 #[derive(Debug, Clone, Copy)]
 struct Place {
-    /// Its first bytes: most entries are told apart by them.
+    /// The entry's first eight bytes, which decide most comparisons.
     head: u64,
     at: u32,
     len: u16,
@@ -78,20 +78,20 @@ impl Place {
     }
 }
 
-/// Keys of new rows that wait to be entered into an index.
+/// A buffer of new rows' keys, to be inserted into an index in bulk.
 #[derive(Debug, Default)]
 pub struct NewKeys {
-    /// Entries, one behind the other.
+    /// The concatenated entries.
     bytes: Vec<u8>,
     places: Vec<Place>,
 }
 
 impl NewKeys {
-    /// Most bytes of keys that are kept.
+    /// The maximum size of the buffer, in bytes.
     pub const BYTES_MAX: usize = 1 << 30;
 
-    /// Adds the key that `write` appends to what it is given, for a row: whether it must differ from others' in a unique index.
-    /// Nothing is added where it answers `None`, or fails.
+    /// Adds a key for a row. `write` appends the key to the buffer and returns whether a unique index must check it for
+    /// duplicates. Nothing is added if `write` returns `None` or fails.
     pub fn push<E>(
         &mut self,
         RowId(row): RowId,
@@ -108,7 +108,7 @@ impl NewKeys {
         Ok(())
     }
 
-    /// Adds the key of a row.
+    /// Adds a row's key.
     pub(super) fn add(&mut self, RowId(row): RowId, key: &[u8], distinct: bool) {
         let at = self.bytes.len();
         self.bytes.extend_from_slice(key);
@@ -116,7 +116,7 @@ impl NewKeys {
         self.end(at, distinct);
     }
 
-    /// Adds an entry: a key with its row.
+    /// Adds a complete entry, which is a key followed by its row id.
     pub(super) fn add_entry(&mut self, entry: &[u8], distinct: bool) {
         let at = self.bytes.len();
         self.bytes.extend_from_slice(entry);
@@ -128,18 +128,17 @@ impl NewKeys {
         let mut head = [0; 8];
         let len = entry.len().min(8);
         head[..len].copy_from_slice(&entry[..len]);
-        // What is longer than this is longer than any index takes, and refused.
+        // An entry whose length overflows 16 bits exceeds the index key limit, and is rejected anyway.
         let len = u16::try_from(entry.len()).unwrap_or(u16::MAX);
         self.places.push(Place { head: u64::from_be_bytes(head), at: at as u32, len, distinct });
     }
 
-    /// Bytes of memory in use.
+    /// Returns the memory in use, in bytes.
     #[must_use]
     pub fn held(&self) -> usize {
         self.bytes.len() + self.places.len() * size_of::<Place>()
     }
 
-    /// Whether there are none.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.places.is_empty()
@@ -149,17 +148,17 @@ impl NewKeys {
         place.entry(&self.bytes)
     }
 
-    /// The entries, and whether each must differ from others', as they are: in order once they are sorted.
+    /// Iterates over the entries in their current order, each with whether it needs a unique check.
     pub(super) fn entries(&self) -> impl Iterator<Item = (&[u8], bool)> {
         self.places.iter().map(|place| (self.entry(place), place.distinct))
     }
 
-    /// Whether they are in order.
+    /// Whether the entries are already sorted.
     pub(super) fn ascend(&self) -> bool {
         self.places.is_sorted_by(|a, b| a.order(b, &self.bytes).is_le())
     }
 
-    /// Sorts them part by part, for others may want the thread.
+    /// Sorts the entries in pieces, yielding between them.
     pub(super) async fn sort(&mut self) {
         if self.ascend() {
             return;
@@ -180,8 +179,8 @@ impl NewKeys {
 }
 
 impl Index {
-    /// Enters keys of rows that were just inserted, in the index's order. Returns what is left to be inserted one by one
-    /// ([`Index::insert`]), in the order of rows: keys of a unique index that other rows have, or may come to have.
+    /// Inserts the keys of newly inserted rows in index order. Returns, in row order, the keys of a unique index that conflict or
+    /// may conflict with other rows. The caller must insert those individually ([`Index::insert`]).
     pub async fn insert_all(
         &self,
         txn: &mut Transaction,

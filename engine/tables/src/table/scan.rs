@@ -1,5 +1,5 @@
-//! Reading a whole table, some leaves at a time. A leaf is copied whole and looked at without its latch; rows stay where they lie in
-//! the copy.
+//! Sequential scans of a table, a few leaves at a time. Each leaf is copied whole and examined without its latch, and the returned
+//! rows point into that copy.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -17,35 +17,35 @@ use crate::turn;
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Snapshot, TransactionSystem, TxId, TxnError};
 
-/// A scan in the order of row ids. It sees what its snapshot sees, whatever happens meanwhile.
+/// A sequential scan in row id order. It returns exactly the rows visible to its snapshot, regardless of concurrent changes.
 pub struct TableScan {
     snapshot: Snapshot,
     from: Option<Bound<Vec<u8>>>,
-    /// Rows from this one on are not its.
+    /// The first row id beyond the scan's range.
     end: u64,
-    /// Positions in the batch whose version is still to be found.
+    /// The positions in the batch of rows whose visible version is not determined yet.
     unsettled: Vec<usize>,
     last: Last,
     ahead: ReadAhead,
-    /// What reads ahead instead, while storage selects.
+    /// The pushdown state, which replaces normal prefetching while storage nodes filter the leaves.
     selecting: Option<Box<Selecting>>,
-    /// It was told what is wanted of its rows.
+    /// Whether the caller has already been asked for its pushdown selection.
     is_told: bool,
 }
 
-/// What the snapshot makes of the transaction that it met last: most rows were written beside others of the same one.
+/// The cached visibility of the last committed transaction seen. Adjacent rows were usually written by the same one.
 #[derive(Clone, Copy)]
 struct Last {
     id: TxId,
     seen: bool,
 }
 
-/// A row id from a table's key.
+/// Decodes a row id from a key of a table's tree.
 pub(super) fn row_of(key: &[u8]) -> Option<RowId> {
     key.try_into().ok().map(|raw| RowId(u64::from_be_bytes(raw)))
 }
 
-/// The least row id from a bound on.
+/// Returns the smallest row id that satisfies a lower bound.
 fn first_id(from: &Bound<Vec<u8>>) -> u64 {
     match from {
         Bound::Included(key) => row_from(key),
@@ -55,7 +55,7 @@ fn first_id(from: &Bound<Vec<u8>>) -> u64 {
 }
 
 impl TableScan {
-    /// From the first row on.
+    /// Starts a scan of the whole table.
     #[must_use]
     pub fn new(snapshot: Snapshot) -> TableScan {
         TableScan {
@@ -63,7 +63,7 @@ impl TableScan {
             from: Some(Bound::Unbounded),
             end: u64::MAX,
             unsettled: Vec::new(),
-            // No row has this one's id.
+            // No row has transaction id 0.
             last: Last { id: TxId(0), seen: false },
             ahead: ReadAhead::default(),
             selecting: None,
@@ -71,7 +71,8 @@ impl TableScan {
         }
     }
 
-    /// Of the rows from one id up to another, for one of several scans that share a table. Serializable snapshots do not do that.
+    /// Starts a scan of the row ids in `from..end`, for one of several workers that share a table. The snapshot must not be
+    /// serializable.
     #[must_use]
     pub fn part(snapshot: Snapshot, from: RowId, end: RowId) -> TableScan {
         let mut scan = TableScan::new(snapshot);
@@ -79,7 +80,7 @@ impl TableScan {
         scan
     }
 
-    /// Goes on with another part. If leaves were missing in the last one, it reads as far ahead from the start.
+    /// Moves the scan to another row id range. The prefetch distance carries over from the previous range.
     pub fn go_to(&mut self, from: RowId, end: RowId) {
         (self.from, self.end) = (Some(Bound::Included(row_key(from.0).to_vec())), end.0);
         self.ahead.end = Some(row_key(end.0));
@@ -88,14 +89,14 @@ impl TableScan {
         }
     }
 
-    /// To be called before each batch by who does not need all of all rows. Once the table has proved too large for the cache, `wanted` is
-    /// asked. From then on rows that fail the selection's tests may be missing, and columns that it does not want may be NULL.
+    /// Offers filter and column pushdown; call this before each batch. `wanted` is called once the table has proved too large for
+    /// the cache. From then on, rows that fail the selection's tests may be omitted, and unselected columns may be NULL.
     pub fn select(&mut self, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
         self.select_with(false, wanted);
     }
 
-    /// As [`TableScan::select`]. With `is_forced`, which is for tests, `wanted` is asked at once, and storage also filters leaves that
-    /// are in the cache.
+    /// Like [`TableScan::select`]. With `is_forced`, which is for tests, `wanted` is called at once, and storage also filters
+    /// leaves that are in the cache.
     pub fn select_with(&mut self, is_forced: bool, wanted: impl FnOnce() -> Option<Arc<Selection>>) {
         if let (true, false, Some(from)) = (self.ahead.passes_by || is_forced, self.is_told, &self.from) {
             self.is_told = true;
@@ -104,12 +105,12 @@ impl TableScan {
         }
     }
 
-    /// The table's next rows into `out`, those of one leaf. False at the end; a batch may be empty before it.
+    /// Reads the visible rows of the next leaf into `out`. Returns false at the end; earlier batches may be empty.
     pub async fn next_batch(&mut self, table: &Table, out: &mut RowBatch) -> Result<bool, TxnError> {
         self.next_rows(table, out, 1).await
     }
 
-    /// The same of as many leaves as it takes for so many rows, as long as the turn lasts.
+    /// Reads leaves into `out` until it has `enough` rows or the time slice ends. Returns false at the end of the scan.
     pub async fn next_rows(
         &mut self,
         table: &Table,
@@ -137,12 +138,13 @@ impl TableScan {
         if !self.unsettled.is_empty() {
             Box::pin(self.settle(table, out)).await?;
         }
-        // A scan of resident pages never waits: let others have the thread now and then.
+        // A scan of cached pages never waits, so it must yield explicitly.
         turn::give_way().await;
         Ok(true)
     }
 
-    /// Appends the rows of one leaf from its excerpt, and says where the next one begins. False if there is none.
+    /// Appends the rows of the next leaf from a page filtered by storage, and advances the scan. Returns false if no usable
+    /// filtered page exists.
     async fn read_excerpt(&mut self, table: &Table, from: u64, out: &mut RowBatch) -> Result<bool, TxnError> {
         self.selecting.take_if(|selecting| selecting.is_vain());
         let Some(selecting) = &mut self.selecting else { return Ok(false) };
@@ -163,7 +165,7 @@ impl TableScan {
         Ok(true)
     }
 
-    /// The same from the cache.
+    /// Appends the rows of the next leaf from the page cache, and advances the scan.
     async fn read_leaf(
         &mut self,
         table: &Table,
@@ -182,7 +184,7 @@ impl TableScan {
         let Copied { first, next, guest } = match copy(out) {
             Ok(copied) => copied,
             Err(_) if self.selecting.is_some() => Box::pin(system.pool().run(|| copy(out))).await?,
-            // It has to be read: those behind it, too.
+            // On a cache miss, read the leaf and prefetch the following ones.
             Err(_) => Box::pin(self.ahead.read(table, &from, || copy(out))).await?,
         };
         self.take_rows(system, first, start, out);
@@ -199,7 +201,7 @@ impl TableScan {
         row_of(key).is_some_and(|row| row.0 >= self.end)
     }
 
-    /// Enters the rows of a leaf whose copy lies from `start` on, from its `first` entry on.
+    /// Adds the rows of the leaf copied at arena offset `start` to the batch, beginning with entry `first`.
     fn take_rows(&mut self, system: &TransactionSystem, first: usize, start: usize, out: &mut RowBatch) {
         let is_tracked = self.snapshot.tracked.is_some();
         let (mut entries, arena) = out.parts();
@@ -233,21 +235,22 @@ impl TableScan {
         }
     }
 
-    /// Whether the snapshot sees this version, if that can be said without touching a page.
+    /// Whether the snapshot sees this version, or `None` if that cannot be determined without reading a page.
     fn sees(&mut self, system: &TransactionSystem, header: &Header) -> Option<bool> {
         if header.txid == self.last.id {
             return Some(self.last.seen);
         }
         let outcome = system.outcome_at_once(header.txid)?;
         let seen = TransactionSystem::decide(&self.snapshot, header, outcome);
-        // What is decided stays so. What is not may be seen by the command.
+        // Cache only committed transactions. The visibility of an in-progress one can depend on the command.
         if matches!(outcome, Outcome::Committed(_)) {
             self.last = Last { id: header.txid, seen };
         }
         Some(seen)
     }
 
-    /// Finds the visible versions of rows whose head is not, or not known to be: latches are no longer held.
+    /// Finds the visible versions of rows whose newest version is invisible or of unknown visibility. No latches are held at this
+    /// point.
     async fn settle(&mut self, table: &Table, out: &mut RowBatch) -> Result<(), TxnError> {
         let mut gone = Vec::new();
         let mut version = Vec::new();

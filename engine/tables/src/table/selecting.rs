@@ -1,6 +1,7 @@
-//! A scan over a table that is too large for the cache, in which storage leaves out the columns and rows that nobody wants
-//! ([`sextant_redo::excerpt`]). It orders excerpts of the leaves ahead of it that the cache lacks. One whose writers its snapshot does not
-//! all see as committed is of no use: that leaf is read whole, and its older versions are found as always.
+//! Pushdown for scans of tables that are too large for the cache: storage nodes remove unneeded columns and rows
+//! ([`sextant_redo::excerpt`]). The scan requests filtered pages for the uncached leaves ahead of it. A filtered page is usable
+//! only if the snapshot sees all its writers as committed. Otherwise the leaf is read whole, and older versions are found in the
+//! usual way.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -15,35 +16,35 @@ use super::ahead::REQUEST;
 use super::{Table, row_key};
 use crate::txn::{Outcome, Snapshot, TxId, TxnError};
 
-/// Requests that are on their way: as many as keep the six nodes of a protection group at work.
+/// The number of requests in flight, chosen to keep the six nodes of a protection group busy.
 const REQUESTS: usize = 8;
-/// A leaf whose excerpt spares half of it earns a point, any other costs two. With so many a scan begins, and it has no more than eight
-/// times that; without any it goes back to whole pages.
+/// A scan's initial pushdown credit. A leaf that filtering shrinks by at least half earns one point, and any other costs two.
+/// Credit is capped at eight times this value; at zero, the scan returns to whole pages.
 const CREDIT: usize = 2 * REQUEST;
 
-/// Leaves that follow each other.
+/// A request for the filtered pages of consecutive leaves.
 struct Stretch {
     ids: Range<u64>,
-    /// About how many the table has.
+    /// The estimated number of leaves in the table.
     in_all: usize,
     excerpts: Ordered,
 }
 
-/// See the module.
+/// The state of a scan that reads pages filtered by storage.
 pub(super) struct Selecting {
     pub(super) selection: Arc<Selection>,
-    /// The rows for whose leaves nobody has asked.
+    /// The row ids whose leaves have not been requested yet.
     unasked: Range<u64>,
     coming: VecDeque<Stretch>,
-    /// Those that the snapshot can use, in order.
+    /// The received filtered pages that the snapshot can use, in row id order.
     here: VecDeque<Excerpt>,
     credit: usize,
-    /// Storage is asked for every leaf, whether or not that saves anything.
+    /// Whether to request every leaf from storage, even if that saves nothing.
     pub(super) is_forced: bool,
 }
 
 impl Selecting {
-    /// For the rows with these ids.
+    /// Starts pushdown for a range of row ids.
     pub(super) fn new(selection: Arc<Selection>, ids: Range<u64>, is_forced: bool) -> Selecting {
         let unasked = ids.start..ids.end.min(ROWS_END);
         Selecting {
@@ -56,12 +57,13 @@ impl Selecting {
         }
     }
 
-    /// Whether most leaves of late were read whole after all, or nearly so.
+    /// Whether pushdown should stop, because it saved little or nothing on most recent leaves.
     pub(super) fn is_vain(&self) -> bool {
         self.credit == 0 && !self.is_forced
     }
 
-    /// The excerpt of the leaf that a row id belongs to; `None` where that is to be read from the cache. Ids ascend from call to call.
+    /// Returns the filtered page of the leaf that contains row `id`, or `None` if the leaf must be read through the cache.
+    /// Successive calls must pass ascending ids.
     pub(super) async fn excerpt_at(
         &mut self,
         table: &Table,
@@ -105,7 +107,7 @@ impl Selecting {
     ) -> Result<(), TxnError> {
         let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
         for (page, excerpt) in stretch.excerpts.arrive(pool).await {
-            // A leaf may have left the tree since its parent named it, and its page be another's.
+            // The leaf may have been removed since its parent was read, and its page reused.
             let is_ours =
                 |excerpt: &Excerpt| excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end;
             match excerpt.filter(is_ours) {
@@ -129,7 +131,7 @@ impl Selecting {
     }
 }
 
-/// Whether all who wrote the newest versions of a leaf had committed when the snapshot was taken.
+/// Whether every transaction that wrote a newest row version in the leaf had committed when the snapshot was taken.
 async fn sees_writers(table: &Table, snapshot: &Snapshot, excerpt: &Excerpt) -> Result<bool, TxnError> {
     let system = &table.system;
     for writer in excerpt.writers().map(TxId) {

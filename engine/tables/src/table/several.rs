@@ -1,6 +1,6 @@
-//! Indexes that have several entries for a row: one for each thing that is inside of its values.
+//! Multi-key (inverted) indexes, which have one entry for each element inside a row's values.
 //!
-//! All rules of other indexes hold. But a row may have thousands of keys, so nothing here asks the row again for each of them.
+//! All invariants of ordinary indexes apply. A row may have thousands of keys, so this code avoids rereading the row for each key.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -21,11 +21,11 @@ use crate::spill::Sorted;
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Transaction, TxnError};
 
-/// Memory in which vacuum sorts the entries that an index ought to have.
+/// The memory, in bytes, in which vacuum sorts the entries that an index should have.
 const MEMORY: usize = 16 << 20;
 
 impl Index {
-    /// A version of a row with what keys are made from; `None` when that is too long.
+    /// Returns a row version with the out-of-line values that the index reads filled in, or `None` if one is too long.
     pub(super) fn whole<'b>(
         &self,
         table: &Table,
@@ -42,7 +42,7 @@ impl Index {
         }
     }
 
-    /// Enters keys of rows that were just inserted, or updated to have them too. Those that are there already stay.
+    /// Inserts the keys of rows that were just inserted or updated. Existing entries are left unchanged.
     pub async fn insert_several(
         &self,
         txn: &mut Transaction,
@@ -56,7 +56,7 @@ impl Index {
         entries.iter().try_for_each(|entry| txn.wrote(self.oid, || KeyRange::key(entry)))
     }
 
-    /// An update took these keys from a row: their entries are garbage some day.
+    /// Records that an update removed these keys from a row, so that their entries are cleaned up later.
     pub async fn leave_several(
         &self,
         txn: &mut Transaction,
@@ -71,7 +71,7 @@ impl Index {
 }
 
 impl Sweep<'_> {
-    /// Removes those of some entries of a row whose key no version has that somebody may see.
+    /// Removes the row's entries for those `keys` that no possibly visible version has.
     pub(super) async fn entries(
         &self,
         index: &Index,
@@ -93,7 +93,7 @@ impl Sweep<'_> {
         Ok(if report.entries_removed > 0 { Swept::Removed(report) } else { Swept::Kept })
     }
 
-    /// The keys of the versions that somebody may see.
+    /// Returns the keys of all row versions that a snapshot may still see.
     async fn needed_keys(
         &self,
         index: &Index,
@@ -114,8 +114,8 @@ impl Sweep<'_> {
         Ok(self.pool().run(step).await?)
     }
 
-    /// Removes entries that lead nowhere. Those that the rows ask for are sorted and laid beside those that there are; only
-    /// what is left over is looked into.
+    /// Vacuums a multi-key index. The entries that the rows require are sorted and merged with the existing ones, and only the
+    /// surplus entries are checked individually.
     pub(super) async fn index_of_several(
         &self,
         index: &Index,
@@ -141,10 +141,11 @@ impl Sweep<'_> {
     }
 }
 
-/// Entries that rows ask for, in order. When the local disk fails nobody knows of any: then each entry is looked into.
+/// The sorted entries that the table's rows require. If the local disk fails, the list is treated as empty, so every entry is
+/// checked individually.
 struct Wanted {
     rest: Option<Sorted<Claims>>,
-    /// The first that was not passed yet.
+    /// The first required entry that has not been skipped yet.
     next: Vec<u8>,
 }
 
@@ -158,7 +159,7 @@ impl Wanted {
         Ok(Wanted { rest, next: Vec::new() })
     }
 
-    /// Whether an entry is one of them. Entries that are asked for ascend.
+    /// Whether `entry` is required. Successive calls must pass ascending entries.
     async fn has(&mut self, entry: &[u8]) -> Result<bool, TxnError> {
         while self.next.as_slice() < entry {
             let Some(rest) = &mut self.rest else { return Ok(false) };

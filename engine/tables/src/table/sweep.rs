@@ -1,7 +1,7 @@
-//! Removing one row, one index entry or the large values of one row that nobody can see any more.
+//! Removes a single row, index entry or set of large values that no snapshot can see any more.
 //!
-//! While something is examined and removed its row lock is held, so no transaction can be in the middle of giving the row
-//! that key. A row that is locked by somebody is left alone. Every removal is a mini-transaction of its own.
+//! The row lock is held while an item is examined and removed, so no transaction can be giving the row that key at the same time.
+//! A row that another transaction has locked is skipped. Each removal is its own mini-transaction.
 
 use std::collections::BTreeSet;
 
@@ -18,25 +18,25 @@ use crate::txn::version::Header;
 use crate::txn::visibility::split;
 use crate::txn::{LockKey, LockWait, Outcome, Owner, RowLock, TxId, TxnError};
 
-/// What became of a candidate.
+/// The result of trying to remove a cleanup candidate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Swept {
-    /// It is gone; what was removed with it.
+    /// The item was removed. The report counts everything removed with it.
     Removed(VacuumReport),
-    /// Somebody may see it, or it was gone before.
+    /// The item may still be visible, or was already removed.
     Kept,
-    /// Somebody has the row locked.
+    /// A transaction holds the row's lock.
     Busy,
 }
 
-/// The means to remove things. Whoever has one holds a snapshot: nothing above `horizon` is touched.
+/// The context for removing dead items from a table. Its user must hold a snapshot, and nothing newer than `horizon` is removed.
 pub(super) struct Sweep<'a> {
     pub(super) table: &'a Table,
     pub(super) owner: Owner,
     pub(super) horizon: Lsn,
 }
 
-/// A row lock for the time of one removal.
+/// A guard that holds a row lock during one removal.
 pub(super) struct Held<'a>(&'a Sweep<'a>, RowId);
 
 impl Drop for Held<'_> {
@@ -51,7 +51,7 @@ impl Sweep<'_> {
         self.table.system.pool()
     }
 
-    /// Removes an index entry if no version that somebody may see has its key.
+    /// Removes an index entry if no possibly visible version of the row has its key.
     pub(super) async fn entry(&self, index: &Index, key: &[u8], row: RowId) -> Result<Swept, TxnError> {
         if self.leads_somewhere(index, key, row).await? {
             return Ok(Swept::Kept);
@@ -67,7 +67,7 @@ impl Sweep<'_> {
         Ok(if removed { Swept::Removed(report) } else { Swept::Kept })
     }
 
-    /// Removes a row if no version of it can be seen, its index entries before it and its large values behind it.
+    /// Removes a row if none of its versions is visible. Its index entries are removed before it, and its large values after it.
     pub(super) async fn row(&self, row: RowId, indexes: &[Index]) -> Result<Swept, TxnError> {
         let Some(value) = self.table.stored(row).await? else {
             return Ok(Swept::Kept);
@@ -78,7 +78,7 @@ impl Sweep<'_> {
         let Some(_held) = self.lock(row).await else {
             return Ok(Swept::Busy);
         };
-        // The entries of its last version; those of versions before were made obsolete by whoever changed the key.
+        // Remove the entries of the last version. Entries of earlier versions were queued for cleanup when the key changed.
         let last = |index| self.last_keys(row, &value, index);
         let mut report = VacuumReport::default();
         for index in indexes {
@@ -100,13 +100,13 @@ impl Sweep<'_> {
     fn last_keys(&self, row: RowId, value: &[u8], index: &Index) -> Step<Vec<IndexKey>> {
         let (header, last) = split(&self.table.tree, value)?;
         match index.keys(self.table, row, &header, last) {
-            // A pass that a crash ended has removed the entries first, and the values behind them.
+            // If the values are missing, a pass interrupted by a crash removed them, and it removed the entries first.
             Err(Stop::Failed(StorageError::Corrupt { .. })) if header.large => Ok(Vec::new()),
             keys => keys,
         }
     }
 
-    /// Removes those large values of a row to which no version refers that somebody may see.
+    /// Removes those large values of a row that no possibly visible version references.
     pub(super) async fn values(&self, row: RowId) -> Result<Swept, TxnError> {
         let Some(_held) = self.lock(row).await else {
             return Ok(Swept::Busy);
@@ -120,14 +120,15 @@ impl Sweep<'_> {
         })
     }
 
-    /// How many values were removed, and whether others have to be looked at later: their writers are in progress.
+    /// Removes a row's unreferenced large values. Returns their number, and whether others must be rechecked later because their
+    /// writers are in progress.
     async fn unneeded_values(&self, row: RowId) -> Result<(u64, bool), TxnError> {
         let names = self.table.values_of(row).await?;
         let (mut undecided, mut decided) = (false, Vec::new());
         for name in names {
             match self.pool().run(|| self.table.system.outcome(name.0)).await? {
                 Outcome::InProgress => undecided = true,
-                // It had written its row before it ended: what is read below is the row as it left it.
+                // The writer updated its row before it ended, so the row read below reflects that update.
                 Outcome::Committed(_) | Outcome::Aborted => decided.push(name),
             }
         }
@@ -142,7 +143,7 @@ impl Sweep<'_> {
         Ok((decided.len() as u64, undecided))
     }
 
-    /// The values to which the versions refer that somebody may see.
+    /// Returns the large values that possibly visible versions of the row reference.
     async fn needed_values(&self, row: RowId) -> Result<BTreeSet<(TxId, u32)>, TxnError> {
         let Some(value) = self.table.stored(row).await? else {
             return Ok(BTreeSet::new());
@@ -174,7 +175,7 @@ impl Sweep<'_> {
         }
     }
 
-    /// Whether any version that somebody may see has this key.
+    /// Whether any possibly visible version of the row has this key.
     async fn leads_somewhere(&self, index: &Index, key: &[u8], row: RowId) -> Result<bool, TxnError> {
         match self.table.stored(row).await? {
             None => Ok(false),
@@ -188,7 +189,7 @@ impl Sweep<'_> {
         }
     }
 
-    /// Whether any version that somebody may see, and that is not a deletion, passes the test.
+    /// Whether any possibly visible version of the row, other than a deletion, passes `test`.
     async fn any_version(
         &self,
         row: RowId,
@@ -206,7 +207,7 @@ impl Sweep<'_> {
         Ok(self.pool().run(step).await?)
     }
 
-    /// Removes the key, if its value is still the one that was examined.
+    /// Removes a key from a tree. If `examined` is given, does so only if the value still equals it.
     pub(super) async fn remove(
         &self,
         tree: &Tree,

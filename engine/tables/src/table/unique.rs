@@ -1,4 +1,4 @@
-//! Who stands in the way of a unique key.
+//! Finds conflicting rows for a unique key.
 
 use std::ops::{Bound, ControlFlow};
 
@@ -8,26 +8,26 @@ use super::index::split_entry;
 use super::{Index, RowId, Table};
 use crate::txn::{Outcome, Own, Transaction, TxId, TxnError};
 
-/// Another row with the key.
+/// A conflict with another row that has the same unique key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Conflict {
-    /// It is there to stay, as far as anybody knows.
+    /// The other row is live, so the key is a duplicate.
     Live(RowId),
-    /// It depends on how this transaction ends.
+    /// The conflict depends on whether this in-progress transaction commits.
     Undecided(TxId),
 }
 
-/// What a row's versions, from the newest on, say about a key.
+/// The result of checking one row's versions, newest first, for a conflicting key.
 #[derive(Default)]
 struct Verdict {
-    /// The transaction in progress whose versions head the row.
+    /// The in-progress transaction that wrote the row's newest versions.
     writer: Option<TxId>,
     decided: bool,
     conflict: Option<Option<TxId>>,
 }
 
 impl Verdict {
-    /// Takes the next older version that is not rolled back.
+    /// Examines the next older version that is not rolled back.
     fn see(&mut self, txid: TxId, outcome: Outcome, has_key: bool, own: &Own) {
         if self.decided {
             return;
@@ -41,27 +41,27 @@ impl Verdict {
                 self.decided = true;
                 self.conflict = has_key.then_some(None);
             }
-            // The head of somebody's unfinished work: with the key it conflicts if that one commits ...
+            // Another transaction's newest uncommitted version has the key, so it conflicts if that transaction commits.
             (_, None) if has_key => {
                 self.decided = true;
                 self.conflict = Some(Some(txid));
             }
-            // ... and without it the version before does if that one rolls back.
+            // That version lacks the key, but an older one may conflict if the transaction rolls back.
             (_, None) => self.writer = Some(txid),
-            // A version under another id of that transaction counts if what is above is taken back to a savepoint ...
+            // A version from an earlier subtransaction becomes current again after a rollback to a savepoint.
             (_, Some(head)) if has_key && txid != head => {
                 self.decided = true;
                 self.conflict = Some(Some(head));
             }
-            // ... and under the same id it will never count.
+            // An older version with the same transaction id can never become current again.
             (_, Some(_)) => {}
         }
     }
 }
 
 impl Index {
-    /// The first conflict of `row` having `key` in the index. A key that its snapshot has in another row is not free for a
-    /// serializable transaction: it is behind whoever freed it.
+    /// Returns the first conflict that `row` would cause by having `key`. A serializable transaction also fails if its snapshot
+    /// still sees the key in another row, because taking the key would order it after the transaction that freed it.
     pub(super) async fn unique_conflict(
         &self,
         txn: &mut Transaction,
@@ -103,7 +103,7 @@ impl Index {
         Ok(None)
     }
 
-    /// Whether a row has the key in the transaction's snapshot, all of its own changes included.
+    /// Whether a row has the key in the transaction's snapshot, including all of the transaction's own changes.
     async fn sees_key(
         &self,
         txn: &mut Transaction,
@@ -122,7 +122,7 @@ impl Index {
         Ok(table.system.pool().run(step).await?.is_some_and(|had| had.bytes == key))
     }
 
-    /// Rows other than `row` that have an entry of exactly this key.
+    /// Returns the rows other than `row` that have an index entry with exactly this key.
     async fn rows_with_key(&self, table: &Table, key: &[u8], row: RowId) -> Result<Vec<RowId>, TxnError> {
         let mut rows = Vec::new();
         let mut from = Bound::Included(key.to_vec());

@@ -1,7 +1,6 @@
-//! Vacuum: removes rows that nobody can see any more, index entries that lead nowhere, and large values that no row refers
-//! to.
+//! Vacuum, which removes dead rows, stale index entries and unreferenced large values.
 //!
-//! Index entries go first, rows second, values last; a crash in between leaves what the next pass removes.
+//! Index entries are removed first, then rows, then values. Whatever a crash leaves behind is removed by the next pass.
 
 use std::ops::Bound;
 
@@ -15,18 +14,18 @@ use super::{Index, KeyOf, Table};
 use crate::txn::version::Header;
 use crate::txn::{Isolation, METRICS, Outcome, TxnError};
 
-/// What a pass did.
+/// The counts from one vacuum or cleanup pass.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct VacuumReport {
-    /// Rows looked at.
+    /// The number of rows examined.
     pub rows_seen: u64,
-    /// Rows removed.
+    /// The number of dead rows removed.
     pub rows_removed: u64,
-    /// Index entries looked at.
+    /// The number of index entries examined.
     pub entries_seen: u64,
-    /// Index entries removed.
+    /// The number of index entries removed.
     pub entries_removed: u64,
-    /// Large values removed.
+    /// The number of large values removed.
     pub values_removed: u64,
 }
 
@@ -47,8 +46,8 @@ impl VacuumReport {
 }
 
 impl Table {
-    /// Vacuums a table with all of its indexes. Readers and writers go on meanwhile; the caller keeps out DDL and
-    /// other vacuums of the table ([`crate::txn::TableLock::ShareUpdateExclusive`]).
+    /// Vacuums a table and all of its indexes without blocking readers or writers. The caller must exclude DDL and other vacuums
+    /// of the table ([`crate::txn::TableLock::ShareUpdateExclusive`]).
     pub async fn vacuum(&self, indexes: &[Index]) -> Result<VacuumReport, TxnError> {
         let mut txn = self.system.begin(Isolation::RepeatableRead);
         txn.begin_statement();
@@ -87,7 +86,7 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// Whether a row's newest version counts, as far as that can be said at once: somebody may see it.
+    /// Whether a row's newest version is known, without reading a page, to be neither deleted nor rolled back.
     fn is_alive(&self, value: &[u8]) -> bool {
         let is_there = |id| !matches!(self.table.system.outcome_at_once(id), None | Some(Outcome::Aborted));
         Header::split(value).is_some_and(|(header, _)| !header.deleted && is_there(header.txid))
@@ -113,7 +112,7 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    /// Goes from row to row that has large values, without reading these.
+    /// Removes unreferenced large values, visiting each row that has any without reading their contents.
     async fn all_values(&self, report: &mut VacuumReport) -> Result<(), TxnError> {
         let mut from = Bound::Included(end_of_rows().to_vec());
         while let Some(row) = self.table.next_with_values(from).await? {

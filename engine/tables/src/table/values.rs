@@ -1,17 +1,18 @@
-//! Values that are too large for their row. They lie in the table's own tree, behind all rows, cut into chunks:
+//! Out-of-line storage for values that are too large for their row, like PostgreSQL's TOAST. They are split into chunks and stored
+//! in the table's own tree, after all rows:
 //!
 //! ```text
 //! row id with its top bit set, u64 BE ++ writer u64 BE ++ number u32 BE ++ chunk u32 BE -> bytes
 //! ```
 //!
-//! so that whatever befalls the tree befalls them, too. The row says which are its own ([`LargeRef`]).
+//! Dropping or truncating the tree therefore covers them too. Each row lists its values ([`LargeRef`]).
 //!
-//! What must hold:
-//! - A value is never changed. It is written before the row that refers to it, under a name that no other value of that row
-//!   ever had: its writer's id, and a number.
-//! - It stays while a version of its row that somebody may see refers to it, or its writer is in progress. Who finds neither,
-//!   holding the row's lock, removes it (`sweep`). A value is thus like an index entry: without a row it is garbage and
-//!   harms nobody, so neither a rollback nor a crash has anything to undo.
+//! Invariants:
+//! - A value is immutable. It is written before the row that references it, under a name that is unique within that row: its
+//!   writer's transaction id and a number.
+//! - A value stays while a possibly visible version of its row references it, or while its writer is in progress. Otherwise
+//!   `sweep` removes it under the row's lock. Like an index entry, an unreferenced value is harmless garbage, so neither a
+//!   rollback nor a crash needs to undo anything.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
@@ -27,26 +28,26 @@ use super::{RowId, Table};
 use crate::turn;
 use crate::txn::{Transaction, TxId, TxnError};
 
-/// Bytes of a value in one entry: two fit a leaf, also one that keeps a tenth free.
+/// The size of a chunk in bytes. Two chunks fit in a leaf, even one that leaves a tenth free.
 const CHUNK: usize = 3600;
-/// In a table's tree, what is less is a row.
+/// In a table's tree, all smaller keys belong to rows.
 const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
-/// Longest value that an index makes keys of.
+/// The maximum size, in bytes, of a value from which an index computes keys.
 pub const MAX_KEY_SOURCE: usize = 256 << 10;
-/// Most bytes that are set aside for a value before any of it was seen.
+/// The maximum number of bytes preallocated for a value before any of it is read.
 const SET_ASIDE: usize = 1 << 20;
 
-/// Where the rows of a table's tree end.
+/// Returns the key at which the rows of a table's tree end and the large values begin.
 pub(super) fn end_of_rows() -> [u8; 8] {
     FIRST.to_be_bytes()
 }
 
-/// Whether a key of a table's tree is behind all rows.
+/// Whether a key of a table's tree lies after all rows, in the range of large values.
 pub(super) fn is_value(key: &[u8]) -> bool {
     key.first().is_some_and(|first| first & 0x80 != 0)
 }
 
-/// The row whose value a key of a table's tree belongs to.
+/// Returns the row that owns the chunk with this key.
 pub(super) fn row_of_value(key: &[u8]) -> Option<RowId> {
     let row = u64::from_be_bytes(*key.first_chunk()?);
     (row >= FIRST && key.len() == KEY).then_some(RowId(row & !FIRST))
@@ -63,12 +64,12 @@ fn chunk_key(row: RowId, writer: u64, number: u32, chunk: u32) -> [u8; KEY] {
     key
 }
 
-/// Behind all chunks of all values of a row.
+/// Returns the greatest possible chunk key of a row's large values.
 pub(super) fn last_of_row(row: RowId) -> Vec<u8> {
     chunk_key(row, u64::MAX, u32::MAX, u32::MAX).to_vec()
 }
 
-/// Writer and number of a value that a key belongs to.
+/// Extracts the value's writer and number from a chunk key.
 fn name_of(key: &[u8]) -> Option<(u64, u32)> {
     let writer = u64::from_be_bytes(*key.get(8..)?.first_chunk()?);
     Some((writer, u32::from_be_bytes(*key.get(16..)?.first_chunk()?)))
@@ -78,19 +79,19 @@ fn damaged(tree: &Tree, what: &'static str) -> StorageError {
     StorageError::Corrupt { page: tree.root, what }
 }
 
-/// What the row's list of large values says is not so.
+/// Builds the corruption error for a row with an invalid list of large values.
 pub(super) fn damaged_list(tree: &Tree) -> StorageError {
-    damaged(tree, "a row's list of large values does not fit its bytes")
+    damaged(tree, "a row has an invalid list of large values")
 }
 
-/// A value being read.
+/// The state of reading one large value.
 struct Reading<'v> {
     tree: Tree,
     row: RowId,
     at: LargeRef,
     into: &'v mut Vec<u8>,
     start: usize,
-    /// Where the next part is looked for.
+    /// The key at which to look for the next chunk.
     from: Vec<u8>,
 }
 
@@ -109,7 +110,7 @@ impl<'v> Reading<'v> {
         self.done() == self.at.len as usize
     }
 
-    /// Reads what one leaf has of it.
+    /// Reads the value's chunks from one leaf.
     fn step(&mut self, pool: &BufferPool) -> Step<()> {
         let LargeRef { writer, number, len } = self.at;
         let from = Bound::Included(&self.from[..]);
@@ -132,7 +133,7 @@ impl<'v> Reading<'v> {
                 Ok(())
             }
             _ => {
-                let what = "a large value lacks a part, or has one of another length";
+                let what = "a chunk of a large value is missing or has the wrong length";
                 Err(Stop::Failed(damaged(&self.tree, what)))
             }
         }
@@ -140,10 +141,11 @@ impl<'v> Reading<'v> {
 }
 
 impl Table {
-    /// Writes a value of a row that the transaction is about to insert or update. The row must name it, or it is garbage.
+    /// Writes a large value for a row that the transaction is about to insert or update. Unless the row references it, the value
+    /// becomes garbage.
     ///
     /// # Errors
-    /// [`StorageError::ValueTooLarge`] above [`large::MAX_VALUE`].
+    /// [`StorageError::ValueTooLarge`] if the value exceeds [`large::MAX_VALUE`].
     pub async fn put_value(
         &self,
         txn: &mut Transaction,
@@ -162,7 +164,7 @@ impl Table {
     }
 
     async fn put_chunks(&self, row: RowId, at: LargeRef, value: &[u8]) -> Result<(), TxnError> {
-        // A bounded number of keys at a time.
+        // Write in groups, to bound the memory for keys.
         for (n, part) in value.chunks(CHUNK * 256).enumerate() {
             let keys: Vec<[u8; KEY]> = (0..part.len().div_ceil(CHUNK))
                 .map(|m| chunk_key(row, at.writer, at.number, (n * 256 + m) as u32))
@@ -174,7 +176,7 @@ impl Table {
         Ok(())
     }
 
-    /// Copies the large values of some versions of a row in another tree, under the names that the versions have for them.
+    /// Copies the large values that the given row versions reference from another table, keeping their names.
     pub(super) async fn copy_values(
         &self,
         row: RowId,
@@ -194,7 +196,7 @@ impl Table {
         Ok(())
     }
 
-    /// A row with the values of the wanted columns behind it, as far as it has large ones.
+    /// Returns a copy of the row with the out-of-line values of the `wanted` columns appended.
     pub async fn with_values(
         &self,
         row: RowId,
@@ -227,7 +229,7 @@ impl Table {
         Ok(())
     }
 
-    /// The same inside a step, for what indexes make keys of.
+    /// The synchronous form of [`Table::with_values`], used inside a page step to compute index keys.
     pub(super) fn with_key_values<'b>(
         &self,
         row: RowId,
@@ -256,7 +258,7 @@ impl Table {
         Ok(filling.finish().into())
     }
 
-    /// Writer and number of each value that lies in the tree for a row.
+    /// Returns the writer and number of each large value stored for a row.
     pub(super) async fn values_of(&self, row: RowId) -> Result<Vec<(TxId, u32)>, TxnError> {
         let mut found = Vec::new();
         let mut from = Bound::Included(chunk_key(row, 0, 0, 0).to_vec());
@@ -270,7 +272,7 @@ impl Table {
         Ok(found)
     }
 
-    /// The next row, from a key on, that has values in the tree.
+    /// Returns the first row with large values at or after the chunk key `from`.
     pub(super) async fn next_with_values(&self, from: Bound<Vec<u8>>) -> Result<Option<RowId>, TxnError> {
         Ok(self.first_behind(from).await?.and_then(|key| row_of_value(&key)))
     }
@@ -296,7 +298,7 @@ impl Table {
         }
     }
 
-    /// The keys of a value's chunks that are there, some of them.
+    /// Returns the keys of a value's remaining chunks from one leaf, or none if no chunk is left.
     pub(super) async fn some_chunks(
         &self,
         row: RowId,

@@ -1,4 +1,4 @@
-//! Transactions that have an id and have not ended, and the wait for their end.
+//! Tracks in-progress transactions that have an id, and lets others wait for them to end.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -10,14 +10,14 @@ use tokio::sync::Notify;
 
 use super::{Outcome, Owner, TxId};
 
-/// One of them.
+/// An in-progress transaction or subtransaction that has an id.
 #[derive(Debug)]
 pub(crate) struct Active {
     pub(crate) id: TxId,
     pub(crate) owner: Owner,
-    /// Page and offset of its slot in the commit table.
+    /// The page and offset of the transaction's slot in the commit table.
     pub(crate) slot: (PageId, usize),
-    /// LSN of its commit record, 0 before.
+    /// The LSN of the commit record, or 0 until that is appended.
     commit: AtomicU64,
     over: AtomicBool,
     ended: Notify,
@@ -35,12 +35,12 @@ impl Active {
         })
     }
 
-    /// Called under the log's lock, when the commit record gets its LSN.
+    /// Records the commit LSN. Called under the log's lock when the commit record gets its LSN.
     pub(crate) fn committed_at(&self, lsn: Lsn) {
         self.commit.store(lsn.0, Ordering::Release);
     }
 
-    /// The commit record's LSN, if there is one.
+    /// Returns the LSN of the commit record, if it has been appended.
     pub(crate) fn commit_lsn(&self) -> Option<Lsn> {
         match self.commit.load(Ordering::Acquire) {
             0 => None,
@@ -48,7 +48,7 @@ impl Active {
         }
     }
 
-    /// Resolves once the transaction is committed (its record appended) or rolled back.
+    /// Waits until the transaction has appended its commit record or rolled back.
     pub(crate) async fn ended(&self) {
         let mut notified = std::pin::pin!(self.ended.notified());
         notified.as_mut().enable();
@@ -58,18 +58,18 @@ impl Active {
     }
 }
 
-/// Tells whether a transaction's commit record is in the log.
+/// A handle for checking whether a transaction's commit record has been appended to the log.
 pub struct CommitSign(pub(super) Option<Arc<Active>>);
 
 impl CommitSign {
-    /// True once the record is in the log. Whether it is durable is for storage to say.
+    /// Whether the commit record has been appended. It may not be durable yet.
     #[must_use]
     pub fn is_logged(&self) -> bool {
         self.0.as_ref().is_some_and(|active| active.commit_lsn().is_some())
     }
 }
 
-/// All of them.
+/// The set of in-progress transactions, by id.
 #[derive(Debug, Default)]
 pub(crate) struct ActiveSet {
     by_id: Mutex<HashMap<TxId, Arc<Active>>>,
@@ -84,13 +84,13 @@ impl ActiveSet {
         self.by_id.lock().get(&id).cloned()
     }
 
-    /// The outcome of a transaction that has not ended, as of now.
+    /// Returns the current outcome of a transaction, or `None` if it is not in the set.
     pub(crate) fn outcome(&self, id: TxId) -> Option<Outcome> {
         let active = self.get(id)?;
         Some(active.commit_lsn().map_or(Outcome::InProgress, Outcome::Committed))
     }
 
-    /// Its end: whoever waits for it goes on.
+    /// Removes a finished transaction and wakes the tasks that wait for it.
     pub(crate) fn end(&self, active: &Active) {
         self.by_id.lock().remove(&active.id);
         active.over.store(true, Ordering::Release);

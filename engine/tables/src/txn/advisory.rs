@@ -1,10 +1,10 @@
-//! Advisory locks: locks on numbers that mean something to the application alone.
+//! Advisory locks: locks on numbers whose meaning the application defines.
 //!
-//! They are held by a session or by its transaction. Both are one owner in the lock table, so they never stand in each
-//! other's way, as in PostgreSQL; how often and by whom each mode is held is counted here.
+//! A lock is held by a session or by its transaction. Both are the same owner in the lock table, so they never block each other,
+//! as in PostgreSQL. This module counts the acquisitions of each mode and scope.
 //!
-//! What must hold: a mode is in the lock table exactly while something is counted for it. What a statement had to wait for
-//! is kept as a credit, so that the row that asked for it, evaluated again, does not count twice what it already has.
+//! Invariant: a mode is in the lock table exactly while its count is nonzero. When a row's evaluation must wait for a lock, it
+//! restarts afterward. The locks that it already acquired become credits, so that the retry does not count them twice.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,22 +18,22 @@ use super::{DatabaseNumber, LockKey, LockWait, Owner, TransactionSystem, TxnErro
 /// How long an advisory lock is held.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Scope {
-    /// Until it is unlocked, as often as it was locked, or the session ends.
+    /// Until it is unlocked as many times as it was locked, or the session ends.
     Session,
-    /// Until the transaction ends, or is taken back to a savepoint before.
+    /// Until the transaction ends or rolls back to an earlier savepoint.
     Transaction,
 }
 
-/// A wish for an advisory lock.
+/// A request for an advisory lock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Advisory {
-    /// The number; two of 32 bits are another space than one of 64.
+    /// The lock key. Pairs of 32-bit keys and single 64-bit keys are separate key spaces.
     pub number: u64,
-    /// Given as two.
+    /// Whether the key was given as two 32-bit numbers.
     pub is_pair: bool,
-    /// Shared with others that share.
+    /// Whether the lock is shared rather than exclusive.
     pub shared: bool,
-    /// How long.
+    /// Whether the lock lasts for the session or the transaction.
     pub scope: Scope,
 }
 
@@ -49,20 +49,20 @@ impl Advisory {
 
 #[derive(Debug, Default)]
 struct Counts {
-    /// One entry each time that a lock was given, in that order.
+    /// One entry per acquisition, in acquisition order.
     held: Vec<Advisory>,
-    /// Given while the row was evaluated that is under way.
+    /// The locks acquired while evaluating the current row.
     given: Vec<Advisory>,
-    /// Given to that row before it had to wait.
+    /// The locks that the current row acquired before its evaluation restarted.
     credits: Vec<Advisory>,
 }
 
-/// The advisory locks of a session, and what it is in the lock table. What is held ends with it.
+/// A session's advisory locks and its identity in the lock table. Dropping it releases all the locks.
 pub struct SessionLocks {
     system: Arc<TransactionSystem>,
     owner: Owner,
     counts: Mutex<Counts>,
-    /// False until the first lock: who never takes one pays a load.
+    /// False until the first advisory lock, so that sessions without any pay only an atomic load.
     used: AtomicBool,
 }
 
@@ -77,24 +77,24 @@ impl SessionLocks {
         SessionLocks { system, owner, counts: Mutex::default(), used: AtomicBool::new(false) }
     }
 
-    /// What it is in the lock table.
+    /// Returns the session's identity in the lock table.
     #[must_use]
     pub fn owner(&self) -> Owner {
         self.owner
     }
 
-    /// Whether the session ever had one.
+    /// Whether the session has ever requested an advisory lock.
     pub(super) fn has_locked(&self) -> bool {
         self.used.load(Ordering::Relaxed)
     }
 
-    /// Whether the session holds some that outlive its transaction.
+    /// Whether the session holds any session-level advisory lock.
     #[must_use]
     pub fn holds_some(&self) -> bool {
         self.has_locked() && self.counts.lock().held.iter().any(|held| held.scope == Scope::Session)
     }
 
-    /// Takes the lock if nobody is in the way.
+    /// Acquires the lock if that is possible without waiting, and returns whether it did.
     pub fn try_lock(&self, wish: Advisory) -> bool {
         self.used.store(true, Ordering::Relaxed);
         let mut counts = self.counts.lock();
@@ -111,7 +111,7 @@ impl SessionLocks {
         is_given
     }
 
-    /// Waits for a lock that [`SessionLocks::try_lock`] did not get. The row that wants it is to be evaluated again.
+    /// Waits for a lock that [`SessionLocks::try_lock`] could not acquire. The caller must then evaluate the current row again.
     pub async fn wait(&self, wish: Advisory, timeout: Option<Duration>) -> Result<(), TxnError> {
         {
             let mut counts = self.counts.lock();
@@ -136,7 +136,7 @@ impl SessionLocks {
         }
     }
 
-    /// A row was evaluated to its end.
+    /// Marks the end of a row's evaluation, which clears its credits.
     pub fn row_done(&self) {
         if self.used.load(Ordering::Relaxed) {
             let mut counts = self.counts.lock();
@@ -145,7 +145,7 @@ impl SessionLocks {
         }
     }
 
-    /// Gives a session's lock back; false when there is none.
+    /// Releases one acquisition of a session-level lock. Returns false if the session does not hold it.
     pub fn unlock(&self, wish: Advisory) -> bool {
         let mut counts = self.counts.lock();
         let Some(at) = counts.held.iter().rposition(|held| *held == wish) else {
@@ -156,12 +156,12 @@ impl SessionLocks {
         true
     }
 
-    /// Gives all of the session's locks back.
+    /// Releases all session-level locks.
     pub fn unlock_all(&self) {
         self.drop_where(|held| held.scope == Scope::Session);
     }
 
-    /// The transaction ends.
+    /// Releases all transaction-level locks.
     pub(super) fn end_transaction(&self) {
         if self.used.load(Ordering::Relaxed) {
             self.row_done();
@@ -169,7 +169,7 @@ impl SessionLocks {
         }
     }
 
-    /// Where a savepoint is set now: how many of the transaction's locks there are.
+    /// Returns the number of transaction-level locks, as a mark for a savepoint.
     pub(super) fn mark(&self) -> usize {
         match self.used.load(Ordering::Relaxed) {
             true => self.counts.lock().held.iter().filter(|held| held.scope == Scope::Transaction).count(),
@@ -177,7 +177,8 @@ impl SessionLocks {
         }
     }
 
-    /// Gives back the transaction's locks since [`SessionLocks::mark`] gave `mark`; the session's stay, as in PostgreSQL.
+    /// Releases the transaction-level locks acquired since [`SessionLocks::mark`] returned `mark`. As in PostgreSQL, session-level
+    /// locks stay.
     pub(super) fn rollback_to(&self, mark: usize) {
         if self.used.load(Ordering::Relaxed) {
             self.row_done();
@@ -197,7 +198,7 @@ impl SessionLocks {
         self.settle(&counts.held, &dropped);
     }
 
-    /// Leaves in the lock table, for the locks of `gone`, the modes that are still counted.
+    /// Updates the lock table after the locks in `gone` were released, leaving only the modes that are still in `held`.
     fn settle(&self, held: &[Advisory], gone: &[Advisory]) {
         let left = gone.iter().map(|gone| {
             let key = gone.key(self.system.number);

@@ -1,21 +1,21 @@
-//! How old the oldest snapshot is, without a look at the clock whenever one is taken: the background pass notes now and
-//! then which numbers have been given out. Pure.
+//! Estimates the age of the oldest snapshot without reading the clock for each snapshot. The background pass periodically samples
+//! the snapshot counter instead. This module does no I/O.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-/// Notes kept; beyond that every other one is forgotten, so that what is old is known less exactly.
+/// The maximum number of samples. Beyond that, every second one is dropped, so old ages become less precise.
 const NOTES: usize = 256;
 
-/// See the module.
+/// Timestamped samples of the snapshot counter.
 #[derive(Debug, Default)]
 pub(super) struct Ages {
-    /// When it was, and the number that the next registration got then; the oldest first.
+    /// Each sample's time and the next snapshot number at that time, oldest first.
     notes: VecDeque<(Instant, u64)>,
 }
 
 impl Ages {
-    /// Takes a note of `next`; at least how long registration `oldest` has been in use.
+    /// Records the counter value `next`, and returns a lower bound on the age of snapshot number `oldest`.
     pub(super) fn observe(&mut self, now: Instant, oldest: Option<u64>, next: u64) -> Duration {
         let Some(oldest) = oldest else {
             self.notes.clear();
@@ -24,7 +24,7 @@ impl Ages {
         if self.notes.back().is_none_or(|(_, number)| *number < next) {
             self.notes.push_back((now, next));
         }
-        // Registered before the first note that is above it.
+        // The oldest snapshot was taken before the first sample with a greater number.
         while self.notes.len() > 1 && self.notes[0].1 <= oldest {
             self.notes.pop_front();
         }

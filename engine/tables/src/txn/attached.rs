@@ -1,23 +1,23 @@
-//! What a layer above keeps with a transaction: the catalog its changes, for one.
+//! Lets higher layers attach their own state, such as catalog changes, to a transaction.
 
 use std::any::Any;
 
 use sextant_redo::Lsn;
 
-/// Kept by [`super::Transaction::attach`] until the transaction ends.
+/// State that [`super::Transaction::attach`] stores until the transaction ends.
 pub trait Attached: Any + Send + Sync {
-    /// The commit record is appended at `lsn`, not yet durable; the transaction's locks are still held. Not called on
-    /// rollback: then it is just dropped.
+    /// Called when the commit record has been appended at `lsn`. It is not yet durable, and the transaction's locks are still
+    /// held. On rollback, the state is dropped without this call.
     fn committed(&mut self, lsn: Lsn);
 
-    /// It changes the catalog when it commits: replicas must read that before they show the commit.
+    /// Whether committing this state changes the catalog, which replicas must then reload before they make the commit visible.
     fn changes_catalog(&self) -> bool {
         false
     }
 
-    /// Where a savepoint is set now.
+    /// Returns a mark of the current state, for a savepoint.
     fn mark(&self) -> usize;
 
-    /// Takes back what was done since [`Attached::mark`] gave `mark`.
+    /// Undoes the changes made since [`Attached::mark`] returned `mark`.
     fn rollback_to(&mut self, mark: usize);
 }

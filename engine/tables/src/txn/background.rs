@@ -1,5 +1,6 @@
-//! The background passes: one reclaims undo pages, repairs heads of rolled-back transactions, notes the time and tells storage
-//! how far reads may reach back; the other frees dropped trees. They never block a statement, nor each other.
+//! The two background tasks of the transaction system. One reclaims undo pages, repairs rows whose newest version was rolled back,
+//! logs the current time and reports the minimum read point to storage. The other frees dropped trees. They block neither
+//! statements nor each other.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -12,10 +13,10 @@ use super::metrics::METRICS;
 use super::undo::ReclaimReport;
 
 const INTERVAL: Duration = Duration::from_millis(250);
-/// So many pages reclaimed in one pass: the next one comes at once.
+/// If one pass reclaims this many pages, the next pass starts almost at once.
 const MUCH: usize = 256;
 
-/// Starts the passes; they end with the system.
+/// Starts the background tasks, which run until the transaction system is dropped.
 pub(super) fn spawn(system: &Arc<TransactionSystem>) {
     tokio::spawn(tidy(Arc::downgrade(system)));
     tokio::spawn(free(Arc::downgrade(system)));
@@ -29,15 +30,15 @@ async fn tidy(system: Weak<TransactionSystem>) {
             return;
         };
         if let Err(error) = note_second(system.pool(), &mut clock).await
-            && ends(&error, "noting of the time")
+            && ends(&error, "timestamp logging")
         {
             return;
         }
         match system.tidy().await {
-            // Where there was much there is more.
+            // A large pass suggests that more work is waiting.
             Ok(report) if report.reclaimed >= MUCH => pause = INTERVAL / 50,
             Ok(_) => pause = INTERVAL,
-            Err(error) if ends(&error, "reclaim of undo") => return,
+            Err(error) if ends(&error, "undo reclamation") => return,
             Err(_) => {}
         }
     }
@@ -57,24 +58,24 @@ async fn free(system: Weak<TransactionSystem>) {
     }
 }
 
-/// Whether a pass that failed is the last one.
+/// Logs a failed pass, and returns whether the background task must stop.
 fn ends(error: &StorageError, what: &str) -> bool {
     match error {
-        // The engine stops, and says why.
+        // The error is fatal, so the engine is stopping and reports it elsewhere.
         StorageError::Volume(error) if !error.is_retryable() => true,
         error if error.is_retryable() => {
-            tracing::warn!(%error, "background {what} was put off; it is tried again");
+            tracing::warn!(%error, "background {what} failed; will retry");
             false
         }
         error => {
-            tracing::error!(%error, "background {what} stops; space is no longer reclaimed until a restart");
+            tracing::error!(%error, "background {what} has stopped; space will not be reclaimed until the engine restarts");
             true
         }
     }
 }
 
 impl TransactionSystem {
-    /// One pass.
+    /// Runs one maintenance pass, which updates the metrics, advances the minimum read point and reclaims undo pages.
     pub(crate) async fn tidy(&self) -> Result<ReclaimReport, StorageError> {
         let mut before = self.tidying.lock().await;
         let horizon = self.horizon();
@@ -85,8 +86,8 @@ impl TransactionSystem {
         let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
         METRICS.waiting.set(i64::try_from(self.waiting()).unwrap_or(i64::MAX));
-        // Pages are read at the VDL, whatever snapshot asks: what an old one must see comes from undo. Reads that were sent
-        // before the last pass have been answered by now, or are repeated with a newer point.
+        // Pages are always read at the VDL, and old snapshots use undo records. Reads sent before the previous pass have been
+        // answered by now, or are retried at a newer read point.
         store.set_read_floor(self.followers().read_floor(*before));
         *before = store.vdl();
         self.forget_moves().await?;

@@ -1,19 +1,21 @@
-//! The volume's clock: once a second has passed in which anything was logged, the control page is told which one it is now.
-//! So protection group 0 has a record right behind each such second, wherever the changes went, and its history can tell which
-//! point of the log a time means.
+//! Logs wall-clock time for point-in-time recovery. After each second in which anything was logged, the current second is written
+//! to the control page. Protection group 0 thus has a record right after every such second, wherever the changes went, and the
+//! archive can map a time to an LSN.
 
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_pages::space::Roots;
 use sextant_redo::Lsn;
 
-/// What was told last, and the newest record then: the clock alone keeps no volume busy.
+/// The second that was last logged and the newest LSN at that time. The LSN stops the clock's own records from keeping an idle
+/// volume busy.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Noted {
     second: u32,
     last: Lsn,
 }
 
-/// Tells the control page which second it is, if that is due. An opening by itself logs nothing.
+/// Writes the current second to the control page if it has changed and anything was logged since the last write. Opening a volume
+/// alone logs nothing.
 pub(super) async fn note_second(pool: &BufferPool, noted: &mut Option<Noted>) -> Result<(), StorageError> {
     let (second, last) = (pool.store().second(), pool.store().last());
     let before = *noted.get_or_insert(Noted { second, last });
@@ -41,7 +43,7 @@ mod tests {
         format_if_new(&pool).await.unwrap();
         let told = || pool.run(|| Roots::get(&pool, Roots::CLOCK));
         let (mut noted, mut seen) = (None, Vec::new());
-        // Second, and whether something is logged in front of it.
+        // Each pair is a second, and whether anything is logged before it.
         for (second, logs) in
             [(100, false), (101, false), (101, true), (102, false), (103, false), (0, true), (105, false)]
         {

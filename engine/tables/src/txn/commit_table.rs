@@ -1,14 +1,14 @@
-//! The commit table: for every transaction id, the LSN of its commit record, or 0; for a subtransaction's id, the
-//! transaction that it belongs to, or 0.
+//! The commit table, comparable to PostgreSQL's `pg_xact`. It maps each transaction id to the LSN of its commit record, and each
+//! subtransaction id to its top-level transaction. Unwritten slots are 0.
 //!
-//! A page holds 1,020 ids: mark at 24, slots of 8 bytes from 32 on. The directory, a tree in root slot
-//! [`Roots::COMMIT_TABLE`], maps block number (u64 BE) to page (u64 LE). A commit record is a mini-transaction of one
-//! `stamp` patch: the slot gets the record's own LSN. A subtransaction's slot gets [`LINK`] and the id of its transaction,
-//! in the same mini-transaction or, where there are many, in some before it: a link to what never commits says nothing.
+//! A page holds 1,020 ids, with a type marker at offset 24 and 8-byte slots from offset 32. The directory, a tree in root slot
+//! [`Roots::COMMIT_TABLE`], maps a block number (u64 BE) to its page (u64 LE). A commit record is a mini-transaction with one
+//! `stamp` patch, which writes the record's own LSN into the slot. A subtransaction's slot gets [`LINK`] and the id of its
+//! transaction, in the same mini-transaction or, if there are many, in earlier ones. A link to a transaction that never commits
+//! has no effect.
 //!
-//! What must hold: a block's page exists before an id of it is handed out; [`Roots::TXID_HIGH_WATER`] is above every
-//! id handed out, so after a crash ids start above and none is ever used twice. A slot that is 0 although nobody runs
-//! under its id belongs to a transaction that never happened.
+//! Invariants: a block's page exists before any of its ids is assigned. [`Roots::TXID_HIGH_WATER`] is above every assigned id, so
+//! ids restart above it after a crash and are never reused. A transaction that is not running and whose slot is 0 has aborted.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -26,39 +26,40 @@ use super::lookaside::Lookaside;
 use super::states::RecentOutcomes;
 use super::{Outcome, Owner, TxId};
 
-/// Begins with the page's type.
+/// The marker of a commit table page. Its first byte is the page type.
 const MARK: [u8; 8] = [page_type::FIRST_TXN, 0, 0, 0, b'C', b'M', b'T', b'B'];
-/// Set in a slot that names a transaction instead of an LSN.
+/// The flag of a slot that holds a top-level transaction's id instead of an LSN.
 const LINK: u64 = 1 << 63;
-/// Links written with the commit record, and in one mini-transaction before it.
+/// The maximum number of subtransaction links per mini-transaction, including that of the commit record.
 const LINKS_AT_ONCE: usize = 64;
 const SLOTS_AT: usize = 32;
 const IDS_PER_PAGE: u64 = ((PAGE_SIZE - SLOTS_AT) / 8) as u64;
-/// Blocks by which the high water rises at a time: 65,280 ids.
+/// The number of blocks by which the high-water mark advances at a time (65,280 ids).
 const BLOCKS_AHEAD: u64 = 64;
-/// Newest transactions whose outcome is kept in memory (8 bytes each).
+/// The number of recent transactions whose outcome is cached in memory, at 8 bytes each.
 const RECENT: usize = 1 << 20;
 
-/// See the module.
+/// Assigns transaction ids and records their outcomes.
 pub(crate) struct CommitTable {
     directory: Tree,
     recent: RecentOutcomes,
     old: Lookaside,
     pub(crate) active: ActiveSet,
-    /// Directory entries read so far.
+    /// The cached directory entries.
     blocks: Mutex<HashMap<u64, PageId>>,
     next: AtomicU64,
-    /// Held while an id is handed out and entered among the newest.
+    /// Held shared while an id is assigned and added to `recent`.
     handing_out: RwLock<()>,
-    /// Ids below may be handed out: their block's page exists.
+    /// Ids below this limit may be assigned, because their block's page exists.
     limit: AtomicU64,
-    /// The durable high water; locked while a block is prepared.
+    /// The logged high-water mark of ids. The mutex also serializes the preparation of blocks.
     high_water: tokio::sync::Mutex<u64>,
-    /// What became of a transaction that has no commit record and does not run here.
+    /// The outcome of a transaction that has no commit record and is not running on this engine: aborted on the writer, in
+    /// progress on a replica.
     unwritten: Outcome,
 }
 
-/// An id that was taken. Dropped, nobody runs under it.
+/// A guard for a newly assigned id. If it is dropped, the id is marked as aborted.
 struct Started<'a> {
     id: TxId,
     recent: &'a RecentOutcomes,
@@ -80,7 +81,7 @@ fn new_tree(mtr: &mut MiniTxn<'_>, root: usize) -> Step<Tree> {
     Ok(tree)
 }
 
-/// The tree whose root page is kept in a root slot; made at first use.
+/// Returns the tree whose root page is stored in a root slot, and creates it on first use.
 pub(crate) async fn rooted_tree(pool: &BufferPool, slot: usize) -> Result<Tree, StorageError> {
     let root = pool.run(|| Roots::get(pool, slot)).await?;
     if root != 0 {
@@ -90,15 +91,15 @@ pub(crate) async fn rooted_tree(pool: &BufferPool, slot: usize) -> Result<Tree, 
 }
 
 impl CommitTable {
-    /// Opens it on a replica: whoever has no commit record may get one.
+    /// Opens the commit table on a replica, where a transaction without a commit record may still commit.
     pub(crate) async fn follow(pool: &BufferPool) -> Result<CommitTable, StorageError> {
         let table = CommitTable::open(pool).await?;
-        // No id is handed out here, so none is recent.
+        // A replica assigns no ids, so it has no recent outcomes to cache.
         let recent = RecentOutcomes::new(1, TxId(u64::MAX));
         Ok(CommitTable { recent, unwritten: Outcome::InProgress, ..table })
     }
 
-    /// Opens it; ids go on above every one that an earlier engine may have handed out.
+    /// Opens the commit table. New ids start above every id that an earlier engine may have assigned.
     pub(crate) async fn open(pool: &BufferPool) -> Result<CommitTable, StorageError> {
         let directory = rooted_tree(pool, Roots::COMMIT_TABLE).await?;
         let high_water = pool.run(|| Roots::get(pool, Roots::TXID_HIGH_WATER)).await?;
@@ -117,18 +118,18 @@ impl CommitTable {
         })
     }
 
-    /// How many ids were handed out so far, by this engine and those before it.
+    /// Returns the next transaction id, which is above all ids assigned by this engine and earlier ones.
     pub(crate) fn begun(&self) -> u64 {
         self.next.load(Ordering::Relaxed)
     }
 
-    /// The same, where the outcome of all of these can be asked for.
+    /// Returns the next transaction id, after waiting until the outcome of every lower id can be looked up.
     pub(crate) fn begun_and_known(&self) -> u64 {
         let _none_on_its_way = self.handing_out.write();
         self.next.load(Ordering::Acquire)
     }
 
-    /// Gives a transaction its id.
+    /// Assigns a new transaction id and registers it as in progress.
     pub(crate) async fn start(&self, pool: &BufferPool, owner: Owner) -> Result<Arc<Active>, StorageError> {
         loop {
             let next = self.next.load(Ordering::Acquire);
@@ -146,7 +147,7 @@ impl CommitTable {
         }
     }
 
-    /// Takes an id, unless somebody else has.
+    /// Claims the id `next`. Returns `None` if the claim fails and must be retried.
     fn take(&self, next: u64) -> Option<Started<'_>> {
         let _handing_out = self.handing_out.read();
         let taken = self.next.compare_exchange_weak(next, next + 1, Ordering::AcqRel, Ordering::Acquire);
@@ -155,7 +156,7 @@ impl CommitTable {
         Some(Started { id: TxId(next), recent: &self.recent })
     }
 
-    /// Makes the page of the next block.
+    /// Allocates the page for the next block of ids.
     async fn prepare_block(&self, pool: &BufferPool) -> Result<(), StorageError> {
         let mut high_water = self.high_water.lock().await;
         let limit = self.limit.load(Ordering::Acquire);
@@ -197,29 +198,29 @@ impl CommitTable {
         let Some(page) = found.map(PageId) else {
             return Err(Stop::Failed(StorageError::Corrupt {
                 page: self.directory.root,
-                what: "a row names a transaction that was never handed out",
+                what: "a row references a transaction id that was never assigned",
             }));
         };
         self.blocks.lock().insert(block, page);
         Ok(page)
     }
 
-    /// The outcome, without touching a page: `None` when that is not enough.
+    /// Returns the outcome of a recent transaction from memory, or `None` if a page would have to be read.
     pub(crate) fn known(&self, id: TxId) -> Option<Outcome> {
         self.recent.get(id)
     }
 
-    /// The same of older transactions, too, if somebody has asked for them lately.
+    /// Returns the outcome of a transaction from memory, if it is recent or was looked up recently.
     pub(crate) fn remembered(&self, id: TxId) -> Option<Outcome> {
         self.recent.get(id).or_else(|| self.old.get(id))
     }
 
-    /// The outcome.
+    /// Returns the outcome of a transaction, reading the commit table if necessary.
     pub(crate) fn outcome(&self, pool: &BufferPool, id: TxId) -> Step<Outcome> {
         if let Some(outcome) = self.recent.get(id).or_else(|| self.old.get(id)) {
             return Ok(outcome);
         }
-        // First those that run, then the page: who leaves the former is in the latter already.
+        // Check the active set before the page: a transaction writes its slot before it leaves the set.
         if let Some(outcome) = self.active.outcome(id) {
             return Ok(outcome);
         }
@@ -245,16 +246,16 @@ impl CommitTable {
         let mut raw = [0; 8];
         raw.copy_from_slice(&bytes[at..at + 8]);
         let slot = u64::from_le_bytes(raw);
-        // A link leads down, and only once: what is on a damaged page must not be followed for ever.
+        // A link must point to a lower id. This check keeps a damaged page from causing an endless loop.
         if slot & LINK != 0 && slot & !LINK >= id.0 {
-            let what = "a subtransaction belongs to a transaction that is younger";
+            let what = "a subtransaction is linked to a newer transaction id";
             return Err(Stop::Failed(StorageError::Corrupt { page, what }));
         }
         Ok(slot)
     }
 
-    /// Appends the commit record, which speaks for the subtransactions too. From the moment it has its LSN, every
-    /// snapshot at or above that sees the transaction.
+    /// Appends the commit record, which also commits the subtransactions `subs`. As soon as it has its LSN, every snapshot at or
+    /// above that LSN sees the transaction.
     pub(crate) async fn commit(
         &self,
         pool: &BufferPool,
@@ -262,7 +263,7 @@ impl CommitTable {
         subs: &[Arc<Active>],
         changes_catalog: bool,
     ) -> Result<Lsn, StorageError> {
-        // Ids ascend, and pages are latched in that order by everybody who latches several.
+        // The ids are ascending, and all code that latches several commit table pages does so in that order.
         let (before, with) = subs.split_at(subs.len().saturating_sub(LINKS_AT_ONCE));
         for some in before.chunks(LINKS_AT_ONCE) {
             pool.write(|mtr| link(mtr, active.id, some, None)).await?;
@@ -286,7 +287,7 @@ impl CommitTable {
         Ok(pool.write_with(step, publish).await?.1)
     }
 
-    /// The end of a transaction, committed or not.
+    /// Ends a transaction, and marks it as aborted unless it has a commit record.
     pub(crate) fn end(&self, active: &Active) {
         if active.commit_lsn().is_none() {
             self.recent.finish(active.id, Outcome::Aborted);
@@ -295,7 +296,7 @@ impl CommitTable {
     }
 }
 
-/// Writes the links of subtransactions to `top`; `latched` is a page that is latched already.
+/// Writes the links from subtransactions to `top`. `latched` is a page that the caller has already latched.
 fn link(
     mtr: &mut MiniTxn<'_>,
     top: TxId,

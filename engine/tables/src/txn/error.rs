@@ -1,4 +1,4 @@
-//! What a transaction can fail with, and what the caller can do about it.
+//! The errors of the transaction layer, and how callers can handle them.
 
 use sextant_pages::buffer::StorageError;
 use sextant_values::SqlError;
@@ -10,7 +10,7 @@ use crate::txn::TxId;
 #[derive(Debug, Clone, thiserror::Error)]
 #[non_exhaustive]
 pub enum TxnError {
-    /// Pages could not be read or written. Nothing of this transaction is committed.
+    /// Pages could not be read or written. The transaction has not committed.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The row was changed by a transaction that this one's snapshot does not see.
@@ -19,7 +19,7 @@ pub enum TxnError {
     /// The row was moved to another partition by a transaction that the statement's snapshot does not see.
     #[error("tuple to be locked was already moved to another partition due to concurrent update")]
     RowMoved,
-    /// SERIALIZABLE: committing it could leave something that no serial order gives.
+    /// Under SERIALIZABLE, committing could produce a result that no serial order allows.
     #[error("could not serialize access due to read/write dependencies among transactions")]
     Dependencies,
     /// Waiting would close a cycle of transactions that wait for each other.
@@ -30,45 +30,45 @@ pub enum TxnError {
     /// Another live row has the same key.
     #[error("duplicate key value violates unique constraint (index {index}, row {row})")]
     UniqueViolation {
-        /// The index's oid.
+        /// The OID of the unique index.
         index: u32,
-        /// The row that has the key.
+        /// The id of the conflicting row.
         row: u64,
     },
-    /// `lock_timeout` ran out.
+    /// A lock wait exceeded `lock_timeout`.
     #[error("canceling statement due to lock timeout")]
     LockTimeout,
-    /// NOWAIT, and somebody else has the lock.
+    /// A NOWAIT request found the lock held by another transaction.
     #[error("could not obtain lock: another transaction holds it")]
     LockNotAvailable,
-    /// The commit record was appended, but the volume was lost before it was known to be durable. Whether the
-    /// transaction is committed is decided by the next writer: look before doing it again.
+    /// The commit record was appended, but the volume was lost before it was known to be durable. The next writer determines
+    /// whether the transaction committed, so check that before retrying.
     #[error("the outcome of the transaction is unknown: {0}")]
     CommitUnknown(StorageError),
-    /// A caller wrote a row that it had not locked: a bug above this layer. Nothing was changed.
+    /// The caller wrote a row that it had not locked, which is a bug in a higher layer. Nothing was changed.
     #[error(
         "row {row} of table {table} is being changed by {by:?}, and was not locked before it was written"
     )]
     NotLocked {
-        /// The table's oid.
+        /// The OID of the table.
         table: u32,
-        /// The row.
+        /// The id of the row.
         row: u64,
-        /// The transaction that has it.
+        /// The transaction that is changing the row.
         by: TxId,
     },
-    /// A caller wrote a row that no longer exists: a bug above this layer. Nothing was changed.
+    /// The caller wrote a row that no longer exists, which is a bug in a higher layer. Nothing was changed.
     #[error("row {row} of table {table} is gone and cannot be written")]
     RowGone {
-        /// The table's oid.
+        /// The OID of the table.
         table: u32,
-        /// The row.
+        /// The id of the row.
         row: u64,
     },
 }
 
 impl TxnError {
-    /// PostgreSQL's code for it.
+    /// Returns the error's SQLSTATE.
     #[must_use]
     pub fn sqlstate(&self) -> &'static str {
         match self {
@@ -90,7 +90,7 @@ impl TxnError {
         }
     }
 
-    /// True when the same transaction, begun anew, may succeed.
+    /// Whether retrying the transaction from the start may succeed.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(

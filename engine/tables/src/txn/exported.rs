@@ -1,4 +1,4 @@
-//! Snapshots that transactions let others take over, so that several sessions see the same rows: `pg_dump --jobs` reads so.
+//! Exported snapshots, which let several sessions see the same rows, as `pg_dump --jobs` requires.
 
 use std::sync::{Arc, Weak};
 
@@ -8,26 +8,26 @@ use sextant_redo::Lsn;
 use super::snapshot::Pin;
 use super::{Isolation, Transaction};
 
-/// One of them. It is there as long as the transaction that exported it, or one that took it over.
+/// An exported snapshot. It exists as long as the exporting transaction, or one that imported it, holds it.
 #[derive(Debug)]
 struct Exported {
     name: String,
     pin: Weak<Pin>,
-    /// What is seen beyond the pin's LSN.
+    /// The LSN up to which the snapshot sees commits, if that is beyond the pin's LSN.
     behind: Lsn,
 }
 
-/// See the module. Of one database.
+/// The exported snapshots of one database.
 #[derive(Debug, Default)]
 pub(super) struct Exports(Mutex<Vec<Exported>>);
 
 impl Transaction {
-    /// Lets others see what this transaction sees now, as long as it lasts. The name by which they know it.
+    /// Exports the transaction's current snapshot until the transaction ends, and returns its identifier.
     pub fn export_snapshot(&mut self) -> String {
         let pin = Arc::clone(self.pinned());
         let mut exports = self.system.exports.0.lock();
         exports.retain(|other| other.pin.strong_count() > 0);
-        // Of the letters and digits that PostgreSQL's have.
+        // The identifier uses the same characters as PostgreSQL's.
         let name = format!("{:016X}-{:X}", self.behind.max(pin.lsn).0, self.owner.0);
         exports.push(Exported { name: name.clone(), pin: Arc::downgrade(&pin), behind: self.behind });
         drop(exports);
@@ -35,8 +35,8 @@ impl Transaction {
         name
     }
 
-    /// Sees from now on what another transaction exported. To be called before its first statement, at a level that keeps a snapshot;
-    /// false if there is no such snapshot any more.
+    /// Adopts a snapshot that another transaction exported. Must be called before the first statement, at REPEATABLE READ. Returns
+    /// false if the snapshot no longer exists.
     pub fn import_snapshot(&mut self, name: &str) -> bool {
         debug_assert_eq!(self.isolation(), Isolation::RepeatableRead);
         let found = {

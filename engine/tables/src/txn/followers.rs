@@ -1,7 +1,9 @@
-//! What the replicas of this writer may still read: nothing of it is reclaimed.
+//! Tracks what the writer's replicas may still read, so that it is not reclaimed. This resembles PostgreSQL's
+//! `hot_standby_feedback`.
 //!
-//! What must hold: a replica is counted from the moment at which it was told up to where things may have been reclaimed before
-//! ([`Followers::join`]); so for each of its snapshots either the writer waits or the replica knows that it cannot rely on it.
+//! Invariant: a replica is registered atomically with learning the LSN up to which data may already have been reclaimed
+//! ([`Followers::join`]). For each of its snapshots, therefore, either the writer retains the data or the replica knows that the
+//! snapshot is invalid.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,10 +12,11 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 
-/// A replica holds back what storage may give up for so long after it was heard last. It reads again at a later point then.
+/// How long after its last report a replica still holds back the minimum read point. After that, it must retry reads at a later
+/// point.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// The replicas registered with this writer, and the oldest LSNs that they need.
 #[derive(Debug, Default)]
 pub struct Followers(Mutex<State>);
 
@@ -21,7 +24,7 @@ pub struct Followers(Mutex<State>);
 struct State {
     next: u64,
     joined: BTreeMap<u64, Needs>,
-    /// The highest horizon given out.
+    /// The highest reclamation horizon returned so far.
     given: Lsn,
 }
 
@@ -32,7 +35,7 @@ struct Needs {
     heard: Instant,
 }
 
-/// A replica that is counted, until this is dropped.
+/// A replica's registration with the writer. Dropping it unregisters the replica.
 #[derive(Debug)]
 pub struct Joined {
     followers: Arc<Followers>,
@@ -40,7 +43,8 @@ pub struct Joined {
 }
 
 impl Followers {
-    /// Counts a replica whose oldest snapshot in use is at `floor`. Snapshots below the answer see nothing that can be relied on.
+    /// Registers a replica whose oldest snapshot is at `floor`. Also returns the LSN below which the replica's snapshots are
+    /// invalid.
     #[must_use]
     pub fn join(self: &Arc<Self>, floor: Lsn) -> (Joined, Lsn) {
         let mut state = self.0.lock();
@@ -51,13 +55,13 @@ impl Followers {
         (Joined { followers: Arc::clone(self), number }, void)
     }
 
-    /// How many there are.
+    /// Returns the number of registered replicas.
     #[must_use]
     pub fn count(&self) -> usize {
         self.0.lock().joined.len()
     }
 
-    /// The horizon of this engine's own snapshots, held back for the replicas'.
+    /// Returns the reclamation horizon: the minimum of `own` and the replicas' oldest snapshots.
     pub fn horizon(&self, own: Lsn) -> Lsn {
         let mut state = self.0.lock();
         let horizon = state.joined.values().map(|needs| needs.floor).fold(own, Lsn::min);
@@ -65,7 +69,7 @@ impl Followers {
         horizon
     }
 
-    /// The same for the lowest point at which pages are read.
+    /// Returns the minimum read point: the minimum of `own` and the read points of replicas that reported recently.
     pub fn read_floor(&self, own: Lsn) -> Lsn {
         let state = self.0.lock();
         let lately = state.joined.values().filter(|needs| needs.heard.elapsed() < PATIENCE);
@@ -74,7 +78,7 @@ impl Followers {
 }
 
 impl Joined {
-    /// The replica says what it needs now.
+    /// Updates the replica's oldest snapshot (`floor`) and lowest page read point (`reads`).
     pub fn report(&self, floor: Lsn, reads: Lsn) {
         if let Some(needs) = self.followers.0.lock().joined.get_mut(&self.number) {
             needs.floor = needs.floor.max(floor);

@@ -1,35 +1,35 @@
-//! What the lock table holds, as others are shown it.
+//! Reports the contents of the lock table, for views such as `pg_locks`.
 
 use super::lock::LockKey;
 use super::{Owner, TransactionSystem};
 
-/// What is locked.
+/// The object of a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Locked {
-    /// A table by its OID.
+    /// A table, identified by its OID.
     Table(u32),
-    /// A row of one, by its id.
+    /// A row, identified by its table's OID and its row id.
     Row(u32, u64),
-    /// A number of the application's; true for one made of two.
+    /// An advisory lock key. The flag is true for a pair of 32-bit keys.
     Advisory(bool, u64),
 }
 
-/// A lock that is held or waited for.
+/// A lock that is held or awaited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LockEntry {
-    /// The OID of the database that it is in; 0 for what all share.
+    /// The OID of the lock's database, or 0 for a shared catalog.
     pub database: u32,
-    /// On what.
+    /// The locked object.
     pub on: Locked,
-    /// Whose.
+    /// The session or transaction that holds or awaits the lock.
     pub owner: Owner,
-    /// PostgreSQL's name of its mode.
+    /// PostgreSQL's name for the lock mode.
     pub mode: &'static str,
-    /// False while it is waited for.
+    /// True if the lock is held, and false if it is awaited.
     pub granted: bool,
 }
 
-/// From the weakest on.
+/// The names of the table lock modes, from weakest to strongest.
 const OF_TABLES: [&str; 8] = [
     "AccessShareLock",
     "RowShareLock",
@@ -44,7 +44,7 @@ const OF_ROWS: [&str; 4] = ["AccessShareLock", "RowShareLock", "ExclusiveLock", 
 const ADVISORY: [&str; 2] = ["ShareLock", "ExclusiveLock"];
 
 impl TransactionSystem {
-    /// Every lock that is held or waited for now, one entry a mode.
+    /// Returns all locks that are currently held or awaited, with one entry per mode.
     #[must_use]
     pub fn locks_now(&self) -> Vec<LockEntry> {
         let databases = self.databases.lock().clone();
@@ -64,7 +64,7 @@ impl TransactionSystem {
         entries
     }
 
-    /// Whom an owner waits for: for a lock, or for the end of a transaction.
+    /// Returns the owners that block `owner`, whether it waits for a lock or for a transaction to end.
     #[must_use]
     pub fn blocking(&self, owner: Owner) -> Vec<Owner> {
         self.locks.blocking(owner)

@@ -1,8 +1,8 @@
-//! Names of transactions and their levels of isolation.
+//! Transaction ids, lock owners and isolation levels.
 
 use std::fmt;
 
-/// A transaction that has written. Handed out in order, never twice in the life of a volume; 0 is nobody.
+/// The id of a transaction that has written. Ids are assigned in order and never reused within a volume; 0 is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct TxId(pub u64);
 
@@ -18,32 +18,33 @@ impl fmt::Display for TxId {
     }
 }
 
-/// Oids below belong to the catalog's own tables, as in PostgreSQL.
+/// The first OID for user objects. As in PostgreSQL, lower OIDs belong to the system catalogs.
 pub const FIRST_USER_OID: u32 = 16_384;
 
-/// How a transaction sees others.
+/// A transaction isolation level.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub enum Isolation {
-    /// Each statement sees what was committed when it began.
+    /// Each statement sees the data committed before it began.
     #[default]
     ReadCommitted,
-    /// Each statement sees what was committed when the first statement began; a write to a row that someone changed
-    /// since fails with 40001.
+    /// Each statement sees the data committed before the first statement began. Writing a row that another transaction has changed
+    /// since then fails with 40001.
     RepeatableRead,
-    /// As REPEATABLE READ, and what is committed is as if transactions had run one after another: what would not be fails
-    /// with 40001.
+    /// Like REPEATABLE READ, but committed transactions are equivalent to some serial order. A transaction that would violate this
+    /// fails with 40001.
     Serializable,
 }
 
 impl Isolation {
-    /// Whether one snapshot serves the whole transaction.
+    /// Whether the whole transaction uses a single snapshot.
     #[must_use]
     pub fn keeps_snapshot(self) -> bool {
         self != Isolation::ReadCommitted
     }
 }
 
-/// Who holds or awaits locks: a transaction from its first step on, whether it writes or not. Not durable.
+/// The identity of a lock holder or waiter. Every transaction has one from its start, even if it never writes. It exists only in
+/// memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Owner(pub u64);

@@ -1,7 +1,7 @@
-//! Tells the caller of a future whether that future is waiting for a commit to become durable.
+//! Lets the caller of a future detect that the future is waiting for a commit to become durable.
 //!
-//! A statement is cancelled by dropping its future. Commits happen deep inside some statements (procedures, CREATE DATABASE), and one
-//! whose record is already in the log must not be reported as failed.
+//! A statement is cancelled by dropping its future. Commits happen deep inside some statements (procedures, CREATE DATABASE), and
+//! a commit whose record is already in the log must not be reported as failed.
 
 use std::cell::Cell;
 use std::future::poll_fn;

@@ -1,16 +1,16 @@
-//! Outcomes of older transactions, kept in memory once read from the commit table. They do not change any more.
+//! Caches the final outcomes of older transactions after they are read from the commit table.
 
 use parking_lot::Mutex;
 
 use super::{Outcome, TxId};
 
 const SHARDS: usize = 32;
-/// Outcomes in a shard, direct-mapped.
+/// The number of direct-mapped slots in a shard.
 const SLOTS: usize = 1024;
 
 type Shard = Mutex<Box<[(TxId, Outcome)]>>;
 
-/// See the module.
+/// A sharded, direct-mapped cache of final transaction outcomes.
 pub(super) struct Lookaside(Vec<Shard>);
 
 impl Lookaside {
@@ -30,7 +30,7 @@ impl Lookaside {
         (found == id).then_some(outcome)
     }
 
-    /// Remembers an outcome that is final.
+    /// Caches an outcome, which must be final.
     pub(super) fn put(&self, id: TxId, outcome: Outcome) {
         let (shard, at) = self.at(id);
         shard.lock()[at] = (id, outcome);

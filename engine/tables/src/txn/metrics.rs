@@ -1,4 +1,4 @@
-//! What the transaction layer counts.
+//! The metrics of the transaction layer.
 
 use std::sync::LazyLock;
 

@@ -1,35 +1,38 @@
-//! Transactions: identifiers, snapshots, commit table, versions, row locks.
+//! Transactions: ids, snapshots, the commit table, row versions and locks.
 //!
-//! **A snapshot is an LSN.** A version names its transaction; a transaction's commit record has an LSN; a version is
-//! visible when that LSN is at or below the snapshot's. Nothing is undone: what has no commit record never happened.
+//! **A snapshot is an LSN.** Each row version names its transaction, and each committed transaction has a commit LSN. A version is
+//! visible if that LSN is at or below the snapshot's. A rollback undoes nothing: readers ignore transactions that have no commit
+//! record.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `id`, `error` | names, levels of isolation, errors |
-//! | `states`, `active`, `lookaside`, `commit_table` | what became of a transaction: newest ones in memory, all of them in pages |
-//! | `snapshot`, `ages` | snapshots in use, and the horizon below which nobody reads |
-//! | `exported` | snapshots that one transaction takes over from another |
-//! | `running` | which transactions a snapshot does not see |
+//! | `id`, `error` | transaction ids, isolation levels, errors |
+//! | `states`, `active`, `lookaside`, `commit_table` | transaction outcomes: recent ones in memory, all of them in pages |
+//! | `snapshot`, `ages` | snapshots in use, and the horizon below which no snapshot reads |
+//! | `exported` | exporting and importing snapshots |
+//! | `running` | the transactions that a snapshot does not see |
 //! | [`version`] | the header of every stored row version |
-//! | `undo` | older versions as deltas in pages of their own; reclaiming them |
+//! | `undo` | older versions as deltas in undo pages, and their reclamation |
 //! | `followers` | what the replicas of this writer may still read |
 //! | `visibility` | which version a reader sees |
-//! | `ssi` | SERIALIZABLE: who read what, who missed whose write, who must give way |
-//! | `lock` | row and table locks that wait; deadlocks |
+//! | `ssi` | serializable snapshot isolation |
+//! | `lock`, `held` | row and table locks, deadlock detection, lock status |
+//! | `runs` | coordination of unique checks with bulk index insertions |
 //! | `moves` | rows that were deleted by a move to another partition |
 //! | `in_flight` | whether a statement is waiting for its commit to become durable |
-//! | `advisory` | locks of sessions on numbers |
-//! | `savepoint`, `own` | subtransactions: what is taken back alone, and what belongs to the transaction |
-//! | `transaction`, `system` | a transaction's life; all of it together |
-//! | `drops` | trees made and dropped by transactions; freeing what nobody can find any more |
-//! | `background`, `clock` | the passes that reclaim undo, repair, free dropped trees, note the time |
+//! | `advisory` | advisory locks |
+//! | `savepoint`, `own` | subtransactions, and which ids belong to a transaction |
+//! | `transaction`, `system`, `attached` | one transaction; the shared state; state attached by higher layers |
+//! | `drops` | transactional creation and dropping of trees |
+//! | `sizes` | the sizes of trees and of the volume |
+//! | `background`, `clock` | background tasks that reclaim undo, free dropped trees and log the time |
 //!
-//! What must hold:
-//! - The commit record's LSN is published under the log's lock, before the VDL can reach it: whoever takes a snapshot at
-//!   or above it sees the transaction, so readers see commits in the order of the log.
-//! - Locks are given up when the commit record is appended; the client is answered when it is durable. Who builds on a
-//!   commit that is not durable yet has a later LSN and becomes durable later, or not at all.
-//! - Who changes a row in place holds its row lock and, for the step itself, the leaf's latch.
+//! Invariants:
+//! - The commit LSN is published under the log's lock, before the VDL can reach it. Every snapshot at or above it therefore sees
+//!   the transaction, and readers see commits in log order.
+//! - Locks are released when the commit record is appended, and the client is answered when it is durable. A transaction that
+//!   depends on a commit that is not yet durable has a later LSN, so it becomes durable later or not at all.
+//! - A transaction that changes a row in place holds the row lock and, during the page step, the leaf's latch.
 
 mod active;
 mod advisory;

@@ -1,34 +1,35 @@
-//! Which versions are a transaction's own: those of its id, and those of the subtransactions that it did not roll back.
+//! Determines which row versions a transaction wrote itself: those with its id, or with the id of a subtransaction that it has not
+//! rolled back.
 
 use std::sync::Arc;
 
 use super::TxId;
 
-/// See the module. Cheap to clone.
+/// The ids of a transaction and of its subtransactions that are not rolled back. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Own {
     top: Option<TxId>,
-    /// Ids of subtransactions in the order in which they were handed out, which is ascending; `None` for none.
+    /// The subtransaction ids in ascending order, or `None` if there are none.
     subs: Option<Arc<Vec<TxId>>>,
 }
 
 impl Own {
-    /// Whether what `id` wrote is the transaction's own.
+    /// Whether `id` is this transaction or one of its live subtransactions.
     pub(crate) fn contains(&self, id: TxId) -> bool {
         self.top == Some(id) || self.subs.as_ref().is_some_and(|subs| subs.binary_search(&id).is_ok())
     }
 
-    /// The transaction has its id now.
+    /// Records the id of the top-level transaction.
     pub(crate) fn begin(&mut self, top: TxId) {
         self.top = Some(top);
     }
 
-    /// A subtransaction has an id now; it is above all others.
+    /// Adds a subtransaction id, which must be greater than all earlier ones.
     pub(super) fn push(&mut self, sub: TxId) {
         Arc::make_mut(self.subs.get_or_insert_default()).push(sub);
     }
 
-    /// All but the first `len` subtransactions were rolled back.
+    /// Removes all but the first `len` subtransactions, after a rollback to a savepoint.
     pub(super) fn truncate(&mut self, len: usize) {
         match &mut self.subs {
             Some(_) if len == 0 => self.subs = None,

@@ -1,7 +1,7 @@
-//! Which transactions a snapshot does not see, by their ids: what `pg_current_snapshot` tells.
+//! Computes the ids of the transactions that a snapshot does not see, for `pg_current_snapshot`.
 //!
-//! A snapshot is an LSN, and ids are handed out in order, while commits come in any. So the ids are asked for their outcomes, from the
-//! oldest on that may not have ended. Where to begin is noted now and then.
+//! A snapshot is an LSN. Ids are assigned in order but commit in any order, so each id's outcome is looked up, starting from the
+//! oldest that may still be in progress. The background pass periodically records that starting point.
 
 use std::collections::VecDeque;
 
@@ -10,33 +10,34 @@ use sextant_redo::Lsn;
 use super::{Outcome, Snapshot, TransactionSystem, TxId, TxnError};
 use crate::turn;
 
-/// Ids that are asked for their outcomes before others get a turn.
+/// The number of ids examined between checks of the time slice.
 const AT_ONCE: u64 = 1 << 14;
 
-/// Below which ids all have ended, and where the last of these committed; both ascend. A snapshot at or above that sees all of them.
+/// Ascending pairs of (LSN, id). All transactions below the id had ended by that LSN, so a snapshot at or above it need not
+/// examine them.
 #[derive(Debug)]
 pub(super) struct Ended(VecDeque<(Lsn, u64)>);
 
-/// See the module.
+/// A snapshot in PostgreSQL's form: `xmin`, `xmax` and the ids in progress between them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Running {
-    /// All below have ended, and are seen if they committed.
+    /// All lower ids have ended, and are visible if they committed.
     pub xmin: u64,
-    /// From here on none has ended in the snapshot's eyes.
+    /// This and all higher ids had not ended as of the snapshot.
     pub xmax: u64,
-    /// Those between that have not; the transaction's own ones are left out, as in PostgreSQL.
+    /// The ids between `xmin` and `xmax` that had not ended. As in PostgreSQL, the transaction's own ids are omitted.
     pub others: Vec<u64>,
 }
 
 impl Ended {
-    /// Nobody runs yet, and the first id will be this one.
+    /// Creates the initial state, in which no transaction is running and `first` is the next id.
     pub(super) fn before(first: u64) -> Ended {
         Ended(VecDeque::from([(Lsn::ZERO, first)]))
     }
 }
 
 impl TransactionSystem {
-    /// Takes a note.
+    /// Records the id below which all transactions have ended, and discards records that no snapshot needs.
     pub(super) fn note_ended(&self) {
         let begun = self.commits.begun_and_known();
         let oldest = self.oldest_snapshot().unwrap_or_else(|| self.pool().store().vdl());
@@ -61,7 +62,7 @@ impl TransactionSystem {
         }
     }
 
-    /// What a snapshot sees of transactions. Not for replicas, which hand out no ids.
+    /// Returns the transactions that a snapshot sees as in progress. Not for use on replicas, which assign no ids.
     pub async fn running(&self, snapshot: &Snapshot) -> Result<Running, TxnError> {
         let begun = self.commits.begun_and_known();
         let first = {
@@ -94,13 +95,13 @@ impl TransactionSystem {
         Ok(Running { xmin: xmin.min(xmax), xmax, others })
     }
 
-    /// What became of a transaction by its number: `None` for one that is not known any more, or was never handed out.
+    /// Returns the outcome of a transaction id, or `None` if it is no longer cached or was never assigned.
     #[must_use]
     pub fn outcome_of(&self, number: u64) -> Option<Outcome> {
         self.outcome_at_once(TxId(number)).filter(|_| number < self.commits.begun())
     }
 
-    /// Numbers below were handed out.
+    /// Returns the next transaction id to be assigned.
     #[must_use]
     pub fn next_id(&self) -> u64 {
         self.commits.begun()

@@ -1,21 +1,21 @@
-//! Runs of keys that are entered into unique indexes without the keys' gates.
+//! Coordinates unique checks with bulk insertions, which add keys to unique indexes without taking the per-key mutexes.
 //!
-//! A run looks for other rows with its keys and enters them under one latch, so it finds every key that was entered before. Who enters
-//! one by itself looks first and enters then. If a run was under way in between, it looks once more.
+//! A bulk insertion checks for duplicates and inserts under one latch, so it finds every key inserted earlier. A single-row
+//! insertion checks first and inserts afterward, so it must check again if a bulk insertion ran in between.
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
-/// See the module.
+/// Counts the bulk insertions into unique indexes that have started and ended.
 #[derive(Debug, Default)]
 pub(crate) struct Runs {
     begun: AtomicU64,
     ended: AtomicU64,
 }
 
-/// A run; it ends when this is dropped.
+/// A guard for a running bulk insertion, which ends when it is dropped.
 pub(crate) struct Running<'r>(&'r Runs);
 
-/// Runs that had ended at some moment.
+/// The number of bulk insertions that had ended at some moment.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Before(u64);
 
@@ -25,12 +25,12 @@ impl Runs {
         Running(self)
     }
 
-    /// To be asked before looking for a key.
+    /// Returns a marker for [`Runs::entered_since`]. Call this before checking a key.
     pub(crate) fn before(&self) -> Before {
         Before(self.ended.load(SeqCst))
     }
 
-    /// Whether a run may have entered something since then.
+    /// Whether a bulk insertion may have inserted keys since the marker was taken.
     pub(crate) fn entered_since(&self, Before(ended): Before) -> bool {
         self.begun.load(SeqCst) != ended
     }

@@ -1,31 +1,31 @@
-//! Savepoints: marks inside a transaction to which it can be taken back.
+//! Savepoints and subtransactions.
 //!
-//! What is written behind a savepoint carries an id of its own, a *subtransaction's*. Rolling back to the savepoint
-//! decides that id as rolled back, in memory, and touches no page: readers skip its versions, as they skip those of any
-//! transaction that never happened. The commit record speaks for all ids that are left (`commit_table`).
+//! Writes after a savepoint carry the id of a *subtransaction*. Rolling back to the savepoint marks that id as aborted in memory
+//! and touches no page; readers skip its versions like those of any aborted transaction. The commit record commits all remaining
+//! ids (`commit_table`).
 //!
-//! What must hold: an id is handed out for a level at its first write, and the transaction's own id before it; so ids of
-//! subtransactions ascend in the order of the list, and what a savepoint covers is a suffix of it. The same is true of
-//! locks and changes of the catalog: each is a list, and a savepoint is a set of lengths.
+//! Invariant: each level gets its id at its first write, after the top-level transaction has got its own. The list of
+//! subtransaction ids is therefore ascending, and a savepoint covers a suffix of it. Locks and catalog changes are also lists, so
+//! a savepoint is just a set of list lengths.
 
 use std::sync::Arc;
 
 use super::active::Active;
 use super::{METRICS, Transaction};
 
-/// How long a transaction's lists were when it was set.
+/// The lengths of a transaction's lists at the time a savepoint was set.
 pub(super) struct Savepoint {
-    /// The id under which is written while this is the innermost savepoint.
+    /// The subtransaction that writes use while this is the innermost savepoint.
     pub(super) id: Option<Arc<Active>>,
     subs: usize,
     locks: usize,
     advisory: usize,
-    /// Of each thing that was attached then.
+    /// The mark of each piece of state that was attached when the savepoint was set.
     attached: Vec<usize>,
 }
 
 impl Transaction {
-    /// Sets a savepoint inside those that there are. Its number: how many there were before.
+    /// Sets a new innermost savepoint, and returns its zero-based nesting depth.
     pub fn set_savepoint(&mut self) -> usize {
         self.savepoints.push(Savepoint {
             id: None,
@@ -37,12 +37,12 @@ impl Transaction {
         self.savepoints.len() - 1
     }
 
-    /// Forgets a savepoint and those inside it; what was done since belongs to the level around it.
+    /// Releases a savepoint and those nested in it. Their changes become part of the enclosing level.
     pub fn release_savepoint(&mut self, number: usize) {
         self.savepoints.truncate(number);
     }
 
-    /// Like [`Transaction::rollback_to_savepoint`], but keeps the table and row locks: for a statement that starts again.
+    /// Like [`Transaction::rollback_to_savepoint`], but keeps the table and row locks, for a statement that is retried.
     pub fn retry_from_savepoint(&mut self, number: usize) {
         if let Some(to) = self.savepoints.get_mut(number) {
             to.locks = self.locks.len();
@@ -50,15 +50,15 @@ impl Transaction {
         self.rollback_to_savepoint(number);
     }
 
-    /// Takes back everything done since a savepoint; it stays, those inside it go. Also the way on after an error, or a
-    /// cancelled step, of work that began behind it.
+    /// Rolls back everything done since a savepoint. The savepoint stays, and those nested in it are removed. This also recovers
+    /// from an error or cancellation in work that started after the savepoint.
     pub fn rollback_to_savepoint(&mut self, number: usize) {
         self.savepoints.truncate(number + 1);
         let Some(to) = self.savepoints.get_mut(number) else {
             return;
         };
         to.id = None;
-        // Versions are void first, then locks go: as at the end of a transaction.
+        // As at the end of a transaction, abort the subtransactions before releasing their locks.
         let void = self.subs.split_off(to.subs);
         self.own.truncate(to.subs);
         void.iter().rev().for_each(|active| self.system.commits.end(active));

@@ -1,4 +1,4 @@
-//! How much room trees and the volume take.
+//! Measures the sizes of trees and of the volume.
 
 use sextant_pages::btree::Tree;
 use sextant_pages::space;
@@ -8,7 +8,7 @@ use super::{TransactionSystem, TxnError};
 use crate::turn;
 
 impl TransactionSystem {
-    /// Bytes of the pages of a tree. It reads the nodes above the leaves, one page of some hundred.
+    /// Returns the size of a tree in bytes. It reads only the inner nodes, which are one page in several hundred.
     pub async fn bytes_of(&self, tree: Tree) -> Result<u64, TxnError> {
         let (mut pages, mut next) = (0, None);
         loop {
@@ -22,7 +22,7 @@ impl TransactionSystem {
         }
     }
 
-    /// Bytes of the volume that are in use.
+    /// Returns the size of the volume's allocated pages, in bytes.
     pub async fn bytes_in_use(&self) -> Result<u64, TxnError> {
         let usage = self.pool().run(|| space::usage(self.pool())).await?;
         Ok((usage.pages - usage.free) * PAGE_SIZE as u64)

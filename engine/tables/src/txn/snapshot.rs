@@ -1,8 +1,7 @@
-//! Snapshots: a snapshot is an LSN. While one is in use it is registered here, and nothing that it may still see is
-//! reclaimed.
+//! Snapshots, each of which is an LSN. A snapshot is registered here while it is in use, so that nothing it may see is reclaimed.
 //!
-//! What must hold: registrations are entered in the order of their LSNs, and the horizon is computed under the same
-//! mutex under which the VDL is read for a new one; so no snapshot is ever taken below a horizon already given out.
+//! Invariant: snapshots are registered in LSN order, and the horizon is computed under the same mutex that is held while a new
+//! snapshot reads the VDL. No snapshot is therefore ever taken below a horizon that was already returned.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,23 +12,24 @@ use sextant_volume::LogStore;
 
 use super::{Own, Tracked};
 
-/// What a statement sees. Cheap to clone; keep a clone for as long as something reads with it.
+/// An MVCC snapshot, which determines the rows that a statement sees. It is cheap to clone; keep a clone for as long as anything
+/// reads with it.
 #[derive(Clone, Debug)]
 pub struct Snapshot {
-    /// Sees what was committed at or below.
+    /// The snapshot sees commits at or below this LSN.
     pub lsn: Lsn,
-    /// Sees also what this transaction wrote ...
+    /// The ids of the snapshot's own transaction, whose writes it also sees.
     pub(crate) own: Own,
-    /// ... in commands below this one.
+    /// The snapshot sees its own transaction's writes only from commands below this one.
     pub command: u32,
-    /// Whose reads these are, when that matters (SERIALIZABLE).
+    /// The SERIALIZABLE transaction whose reads are tracked, if any.
     pub(crate) tracked: Option<Arc<Tracked>>,
-    /// Held, not read.
+    /// Keeps the snapshot registered.
     pub(super) _pin: Arc<Pin>,
 }
 
 impl Snapshot {
-    /// Whether it matters what is read with it (SERIALIZABLE).
+    /// Whether reads with this snapshot are tracked for SERIALIZABLE.
     #[must_use]
     pub fn is_tracked(&self) -> bool {
         self.tracked.is_some()
@@ -39,17 +39,17 @@ impl Snapshot {
 #[derive(Debug, Default)]
 struct Registered {
     next: u64,
-    /// Registration number to LSN; both only grow, so the first entry is the oldest in both senses.
+    /// Maps registration numbers to LSNs. Both only increase, so the first entry is the oldest by either measure.
     in_use: BTreeMap<u64, Lsn>,
 }
 
-/// All snapshots in use.
+/// The registry of snapshots in use.
 #[derive(Debug, Default)]
 pub(crate) struct Snapshots {
     registered: Mutex<Registered>,
 }
 
-/// One registration; ends when dropped.
+/// A snapshot's registration, which ends when it is dropped.
 #[derive(Debug)]
 pub(crate) struct Pin {
     pub(crate) lsn: Lsn,
@@ -64,7 +64,7 @@ impl Drop for Pin {
 }
 
 impl Snapshots {
-    /// A snapshot of now.
+    /// Registers a snapshot at the current VDL.
     pub(crate) fn take(self: &Arc<Self>, store: &dyn LogStore) -> Arc<Pin> {
         let mut registered = self.registered.lock();
         let lsn = store.vdl();
@@ -74,18 +74,18 @@ impl Snapshots {
         Arc::new(Pin { lsn, number, owner: self.clone() })
     }
 
-    /// Every snapshot in use, and every later one, sees what was committed at or below.
+    /// Returns the LSN at or below which all commits are visible to every current and future snapshot.
     pub(crate) fn horizon(&self, store: &dyn LogStore) -> Lsn {
         let registered = self.registered.lock();
         registered.in_use.first_key_value().map_or_else(|| store.vdl(), |(_, lsn)| *lsn)
     }
 
-    /// The oldest in use.
+    /// Returns the LSN of the oldest snapshot in use.
     pub(crate) fn oldest(&self) -> Option<Lsn> {
         self.registered.lock().in_use.first_key_value().map(|(_, lsn)| *lsn)
     }
 
-    /// The number of the oldest registration in use, and of the next one.
+    /// Returns the number of the oldest registration in use, and the next number to be assigned.
     pub(crate) fn numbers(&self) -> (Option<u64>, u64) {
         let registered = self.registered.lock();
         (registered.in_use.first_key_value().map(|(number, _)| *number), registered.next)

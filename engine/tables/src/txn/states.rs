@@ -1,8 +1,8 @@
-//! Outcomes of the newest transactions, in memory: a ring of atomics that readers consult without a lock.
+//! Caches the outcomes of recent transactions in a ring of atomics, which readers access without a lock.
 //!
-//! What must hold: a reader never takes the outcome of one transaction for that of another, although slots are reused.
-//! A slot is reused only after `base` has moved above the transaction that had it; a reader looks at `base` *after*
-//! the slot, so a slot that was already reused is always noticed.
+//! Invariant: although slots are reused, a reader never mistakes one transaction's outcome for another's. A slot is reused only
+//! after `base` has moved past its previous transaction, and a reader loads `base` *after* the slot, so it always notices the
+//! reuse.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -10,23 +10,24 @@ use sextant_redo::Lsn;
 
 use super::TxId;
 
-/// What became of a transaction.
+/// The commit status of a transaction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// Not decided. It may commit later, above every LSN of now.
+    /// The transaction has not ended. If it commits, its LSN will be above every current LSN.
     InProgress,
-    /// Its commit record has this LSN, which may still lie above the VDL.
+    /// The transaction committed at this LSN, which may still be above the VDL.
     Committed(Lsn),
-    /// Rolled back, or cut off by the end of an earlier engine: it never happened.
+    /// The transaction was rolled back, or was in progress when an earlier engine stopped.
     Aborted,
 }
 
-/// Set in the slot of a transaction in progress, with its id below: who decides it replaces exactly that.
+/// The flag of an in-progress transaction's slot. The lower bits hold its id, so that `finish` replaces only that transaction's
+/// entry.
 const IN_PROGRESS: u64 = 1 << 63;
 const ABORTED: u64 = u64::MAX;
 
 impl Outcome {
-    /// As kept in a slot.
+    /// Encodes the outcome for a slot of the ring.
     fn encode(self, id: TxId) -> u64 {
         match self {
             Outcome::InProgress => IN_PROGRESS | id.0,
@@ -44,15 +45,15 @@ impl Outcome {
     }
 }
 
-/// See the module.
+/// A lock-free ring buffer of recent transaction outcomes.
 pub(crate) struct RecentOutcomes {
     slots: Box<[AtomicU64]>,
-    /// Transactions below are not in the ring.
+    /// The lowest transaction id that is still in the ring.
     base: AtomicU64,
 }
 
 impl RecentOutcomes {
-    /// A ring of `len` slots for transactions from `first` on.
+    /// Creates a ring of `len` slots for transaction ids starting at `first`.
     pub(crate) fn new(len: usize, first: TxId) -> RecentOutcomes {
         RecentOutcomes {
             slots: (0..len).map(|_| AtomicU64::new(ABORTED)).collect(),
@@ -64,22 +65,22 @@ impl RecentOutcomes {
         &self.slots[(id.0 % self.slots.len() as u64) as usize]
     }
 
-    /// Starts a transaction. Ids come in order, but two may be started by two threads at once.
+    /// Marks a transaction as in progress. Ids are assigned in order, but two threads may call this concurrently.
     pub(crate) fn start(&self, id: TxId) {
         let lowest = (id.0 + 1).saturating_sub(self.slots.len() as u64);
         self.base.fetch_max(lowest, Ordering::AcqRel);
         self.slot(id).store(Outcome::InProgress.encode(id), Ordering::Release);
     }
 
-    /// Decides a transaction, unless its slot belongs to a younger one by now (whoever asks looks elsewhere then).
+    /// Records a transaction's outcome, unless a newer transaction has taken its slot. Readers then use the commit table instead.
     pub(crate) fn finish(&self, id: TxId, outcome: Outcome) {
         let before = Outcome::InProgress.encode(id);
         let after = outcome.encode(id);
-        // A failure means that the slot was given away: see above.
+        // A failure means that the slot was reused, so there is nothing to update.
         let _ = self.slot(id).compare_exchange(before, after, Ordering::AcqRel, Ordering::Acquire);
     }
 
-    /// The outcome, or `None` when the ring does not know.
+    /// Returns a transaction's outcome, or `None` if it is not in the ring.
     pub(crate) fn get(&self, id: TxId) -> Option<Outcome> {
         let raw = self.slot(id).load(Ordering::Acquire);
         (id.0 >= self.base.load(Ordering::Acquire)).then(|| Outcome::decode(raw))

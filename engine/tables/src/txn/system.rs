@@ -1,4 +1,4 @@
-//! Everything that the transactions of one engine share, and what those of one database have of their own.
+//! The transaction system: the state shared by all transactions of an engine, and the state of each database.
 
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, RandomState};
@@ -27,29 +27,29 @@ use super::{DatabaseNumber, Followers, Isolation, Owner, SessionLocks, Transacti
 use crate::spill::Spill;
 use crate::table::{Shared, Table};
 
-/// Striped mutexes of unique checks.
+/// The number of striped mutexes that serialize unique checks.
 const UNIQUE_GATES: usize = 256;
 
-/// The transactions of one database. Rows are read and changed through a [`Table`], index entries through an [`Index`].
+/// The transaction manager of one database. Rows are read and changed through a [`Table`], and index entries through an [`Index`].
 ///
 /// [`Index`]: crate::table::Index
 pub struct TransactionSystem {
     common: Arc<Common>,
-    /// What its locks go by.
+    /// The number that identifies this database in lock keys.
     pub(crate) number: DatabaseNumber,
-    /// Transactions of different databases never read what the others write.
+    /// The SSI state. It is per database, because transactions in different databases never read each other's writes.
     serializable: Arc<Serializable>,
     pub(super) exports: Exports,
 }
 
-/// What the databases of a volume have in common.
+/// The transaction state shared by all databases of a volume.
 pub struct Common {
     pool: Arc<BufferPool>,
     pub(crate) commits: CommitTable,
     pub(crate) locks: LockManager,
     pub(crate) undo: UndoSpace,
     snapshots: Arc<Snapshots>,
-    /// The databases that are open, by OID.
+    /// Maps the number of each open database to its OID.
     pub(super) databases: Mutex<BTreeMap<DatabaseNumber, u32>>,
     pub(super) ages: Mutex<Ages>,
     pub(super) ended: Mutex<Ended>,
@@ -61,12 +61,12 @@ pub struct Common {
     next_owner: AtomicU64,
     pub(crate) spill: Arc<Spill>,
     pub(super) drops: PendingDrops,
-    /// One pass of the background work at a time; the horizon that the pass before found.
+    /// Serializes background passes, and holds the VDL that the previous pass observed.
     pub(super) tidying: tokio::sync::Mutex<Lsn>,
     followers: Arc<Followers>,
-    /// Snapshots below see nothing that can be relied on.
+    /// On a replica, snapshots below this LSN are invalid, because the writer may have reclaimed their data.
     void: AtomicU64,
-    /// The newest commit whose locks are free again.
+    /// The LSN of the newest commit whose locks have been released.
     unlocked: AtomicU64,
 }
 
@@ -85,13 +85,13 @@ impl Drop for TransactionSystem {
 }
 
 impl TransactionSystem {
-    /// Opens the transaction system of a formatted volume ([`sextant_pages::space::format_if_new`]). Reads a few pages however
-    /// much was written before: nothing is replayed, rolled back or scanned.
+    /// Opens the transaction system of a formatted volume ([`sextant_pages::space::format_if_new`]). It reads only a few pages,
+    /// however much was written before, because nothing is replayed, rolled back or scanned.
     pub async fn open(pool: Arc<BufferPool>) -> Result<Arc<TransactionSystem>, TxnError> {
         TransactionSystem::open_with(pool, Spill::new(std::env::temp_dir())).await
     }
 
-    /// The same with a room for what does not fit in memory.
+    /// Like [`TransactionSystem::open`], but uses `spill` for temporary files.
     pub async fn open_with(
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
@@ -102,7 +102,8 @@ impl TransactionSystem {
         Ok(system)
     }
 
-    /// That of a replica: it reads what another engine writes, and writes nothing, in the background neither.
+    /// Opens the transaction system of a replica, which reads another engine's writes. It never writes and starts no background
+    /// tasks.
     pub async fn follow(
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
@@ -149,7 +150,7 @@ impl TransactionSystem {
         }))
     }
 
-    /// The transactions of another database of the same volume; `None` when more are open than there are numbers for.
+    /// Creates the transaction system for another database of the same volume. Returns `None` if too many databases are open.
     #[must_use]
     pub fn beside(&self, database: u32) -> Option<Arc<TransactionSystem>> {
         let mut databases = self.common.databases.lock();
@@ -161,39 +162,39 @@ impl TransactionSystem {
         Some(Arc::new(TransactionSystem { common, number, serializable, exports }))
     }
 
-    /// Says which database this is.
+    /// Sets the OID of the database that this system serves.
     pub fn belongs_to(&self, database: u32) {
         self.common.databases.lock().insert(self.number, database);
     }
 
-    /// The page cache that it works on.
+    /// Returns the page cache.
     #[inline]
     #[must_use]
     pub fn pool(&self) -> &BufferPool {
         &self.pool
     }
 
-    /// The page cache, to share.
+    /// Returns a shared handle to the page cache.
     #[must_use]
     pub fn shared_pool(&self) -> Arc<BufferPool> {
         self.pool.clone()
     }
 
-    /// Begins a transaction. It costs nothing until it reads or writes.
+    /// Begins a transaction. It gets no snapshot or id until it reads or writes.
     #[must_use]
     pub fn begin(self: &Arc<Self>, isolation: Isolation) -> Transaction {
         let owner = Owner(self.next_owner.fetch_add(1, Ordering::Relaxed));
         Transaction::new(self.clone(), owner, isolation)
     }
 
-    /// What a session is in the lock table: its transactions are begun with it.
+    /// Creates a session's identity in the lock table, with which its transactions are begun.
     #[must_use]
     pub fn session(self: &Arc<Self>) -> Arc<SessionLocks> {
         let owner = Owner(self.next_owner.fetch_add(1, Ordering::Relaxed));
         Arc::new(SessionLocks::new(self.clone(), owner))
     }
 
-    /// As [`TransactionSystem::begin`], for a session: its advisory locks are the transaction's, too.
+    /// Like [`TransactionSystem::begin`], but the transaction shares the session's lock identity and advisory locks.
     #[must_use]
     pub fn begin_in(self: &Arc<Self>, session: &Arc<SessionLocks>, isolation: Isolation) -> Transaction {
         let mut txn = Transaction::new(self.clone(), session.owner(), isolation);
@@ -201,21 +202,21 @@ impl TransactionSystem {
         txn
     }
 
-    /// A table by its oid and tree. Cheap, and all handles of a tree share its row id counter and its garbage.
+    /// Returns a handle to a table. This is cheap, and all handles of a tree share its row id counter and cleanup queue.
     #[must_use]
     pub fn table(self: &Arc<Self>, oid: u32, tree: Tree) -> Table {
         let shared = self.tables.lock().entry(tree.root).or_default().clone();
         Table { oid, tree, system: self.clone(), shared, frozen_as: None }
     }
 
-    /// Forgets what the handles of a tree share: before its root is freed, for whoever has that page next has other row
-    /// ids.
+    /// Discards the shared state of a tree's handles. Call this before freeing its root, because a new tree on that page needs its
+    /// own row ids.
     pub(super) fn forget_table(&self, tree: Tree) {
         self.tables.lock().remove(&tree.root);
     }
 
-    /// Makes sure that snapshots taken from now on miss nothing that a newer writer of the volume has acknowledged before.
-    /// While this one's lease runs, that costs a look at the clock.
+    /// Ensures that later snapshots miss no commit that a newer writer of the volume has acknowledged. While this engine's lease
+    /// is valid, that costs only a clock read.
     pub async fn ensure_newest(&self) -> Result<(), TxnError> {
         let store = self.pool.store();
         if store.holds_lease() {
@@ -224,12 +225,13 @@ impl TransactionSystem {
         store.confirm_epoch().await.map_err(|error| TxnError::Storage(error.into()))
     }
 
-    /// Whoever gets a lock now comes after the commits up to here, which may not be durable yet.
+    /// Returns the LSN of the newest commit that has released its locks. A transaction that acquires a lock now is ordered after
+    /// it, although it may not be durable yet.
     pub(super) fn unlocked(&self) -> Lsn {
         Lsn(self.unlocked.load(Ordering::Acquire))
     }
 
-    /// To be called before the locks of what was committed there are let go of.
+    /// Records a commit's LSN. Call this before releasing that transaction's locks.
     pub(super) fn unlock_behind(&self, commit: Lsn) {
         self.unlocked.fetch_max(commit.0, Ordering::Release);
     }
@@ -238,7 +240,7 @@ impl TransactionSystem {
         self.snapshots.take(&**self.pool.store())
     }
 
-    /// The snapshot of a serializable transaction.
+    /// Takes the snapshot of a serializable transaction and registers the transaction with SSI.
     pub(super) fn pin_serializable(&self, read_only: bool) -> (Arc<Pin>, Option<Arc<Tracked>>) {
         self.serializable.begin(read_only, || {
             let pin = self.pin();
@@ -246,7 +248,7 @@ impl TransactionSystem {
         })
     }
 
-    /// The snapshot of a serializable transaction that only reads and can wait: nothing of it has to be noted.
+    /// Waits for a safe snapshot for a SERIALIZABLE READ ONLY DEFERRABLE transaction, which then needs no tracking.
     pub(super) async fn pin_safe(&self) -> Result<Arc<Pin>, TxnError> {
         let store = self.pool.store();
         loop {
@@ -256,47 +258,49 @@ impl TransactionSystem {
             });
             match judged.await {
                 Ok(pin) => return Ok(pin),
-                // The snapshot is let go of before anything is waited for.
+                // The unsafe snapshot was released before this wait.
                 Err(until) => store.durable(until).await.map_err(|e| TxnError::Storage(e.into()))?,
             }
         }
     }
 
-    /// To be called where an index is dropped, behind the lock that keeps everybody else out of its table.
+    /// Tells SSI that an index is being dropped, so that its reads count as reads of the table. The caller must hold an exclusive
+    /// lock on the table.
     pub fn index_goes(&self, index: u32, table: u32) {
         self.serializable.index_goes(index, table);
     }
 
-    /// What was committed at or below is seen by every snapshot in use, here and on replicas, and by every later one.
+    /// Returns the LSN at or below which all commits are visible to every current and future snapshot, here and on replicas.
     #[must_use]
     pub fn horizon(&self) -> Lsn {
         self.followers.horizon(self.snapshots.horizon(&**self.pool.store()))
     }
 
-    /// The replicas of this writer.
+    /// Returns the registry of this writer's replicas.
     #[must_use]
     pub fn followers(&self) -> &Arc<Followers> {
         &self.followers
     }
 
-    /// On a replica: the writer no longer keeps what snapshots below `mark` need. To be said before that is applied.
+    /// On a replica, invalidates snapshots below `mark`, whose data the writer no longer retains. Call this before applying the
+    /// log that removes the data.
     pub fn make_void(&self, mark: Lsn) {
         self.void.fetch_max(mark.0, Ordering::AcqRel);
     }
 
-    /// Whether what a snapshot showed so far can be relied on; to be asked after it was read.
+    /// Whether a replica's snapshot has been invalidated, so that its results cannot be trusted. Check this after reading.
     #[must_use]
     pub fn is_void(&self, snapshot: Lsn) -> bool {
         snapshot.0 < self.void.load(Ordering::Acquire)
     }
 
-    /// How many transactions wait for a lock, for another's end, or for a safe snapshot, now.
+    /// Returns the number of transactions waiting for a lock, for another transaction to end, or for a safe snapshot.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.locks.waiting(|id| self.commits.active.get(id).is_some()) + self.serializable.waiting()
     }
 
-    /// The LSN of the oldest snapshot in use: what vacuum may not reach beyond. `None` when there is none.
+    /// Returns the LSN of the oldest snapshot in use, which limits vacuum, or `None` if there is none.
     #[must_use]
     pub fn oldest_snapshot(&self) -> Option<Lsn> {
         self.snapshots.oldest()
@@ -306,7 +310,7 @@ impl TransactionSystem {
         self.snapshots.numbers()
     }
 
-    /// Serialises unique checks of one key of one index, for the time of the check only.
+    /// Locks the mutex that serializes unique checks of one key in one index. It is held only during the check.
     pub(crate) async fn unique_gate(&self, index: u32, key: &[u8]) -> MutexGuard<'_, ()> {
         let hash = self.hasher.hash_one((index, key));
         self.unique_gates[(hash % UNIQUE_GATES as u64) as usize].lock().await

@@ -1,4 +1,4 @@
-//! The life of one transaction.
+//! A transaction, from its start to its commit or rollback.
 
 use std::any::Any;
 use std::ops::Range;
@@ -22,53 +22,53 @@ use super::{
 
 /// A transaction of one session. Dropping it rolls it back.
 ///
-/// Work on it is cancelled by dropping the future that does it; after that, or after any error, roll it back, all of it
-/// or to a savepoint set before that work began.
+/// An operation is cancelled by dropping its future. After a cancellation or any error, the caller must roll back, either
+/// completely or to a savepoint set before that operation.
 pub struct Transaction {
     pub(super) system: Arc<TransactionSystem>,
     pub(super) owner: Owner,
     isolation: Isolation,
     pub(super) session: Option<Arc<SessionLocks>>,
-    /// While it may commit.
+    /// Tells the log that a transaction is open and may commit.
     open: OpenTransaction,
     active: Option<Arc<Active>>,
-    /// Subtransactions that wrote and are not rolled back.
+    /// The subtransactions that have written and are not rolled back.
     pub(super) subs: Vec<Arc<Active>>,
     pub(super) own: Own,
     pub(super) savepoints: Vec<Savepoint>,
     command: u32,
-    /// The command that the outermost statement began with: what was changed since is its own work.
+    /// The command number at which the outermost statement began. Changes since then count as that statement's own.
     statement: u32,
     pub(super) pin: Option<Arc<Pin>>,
-    /// What it sees beyond that, see [`Transaction::take_snapshot`].
+    /// The LSN up to which the snapshot sees commits, if that is beyond `pin`. See [`Transaction::take_snapshot`].
     pub(super) behind: Lsn,
-    /// Snapshots that others may take over.
+    /// The snapshots that this transaction has exported.
     pub(super) exported: Vec<Arc<Pin>>,
-    /// It has locks that others may have let go of, and so comes after what these logged.
+    /// Whether the transaction holds locks that others may have released, so that it must see their commits.
     has_locked: bool,
     read_only: bool,
-    /// It waits for a safe snapshot.
+    /// Whether the transaction waits for a safe snapshot (DEFERRABLE).
     deferrable: bool,
     tracked: Option<Arc<Tracked>>,
-    /// Modes gained, in that order.
+    /// The lock modes acquired, in acquisition order.
     pub(super) locks: Vec<Taken>,
-    /// The table lock that was taken last, while it is held. Planning and execution ask for the same one in turn.
+    /// The most recently acquired table lock, while it is held. Planning and execution often request the same lock in turn.
     pub(super) last_table: Option<(u32, TableLock)>,
     undo: Option<Slot>,
-    /// Newest commit that this transaction built on or showed; it may not be durable yet.
+    /// The newest commit that this transaction depends on or showed to its client. It may not be durable yet.
     observed: Lsn,
     lock_timeout: Option<Duration>,
-    /// Rows inserted lately, all in one table.
+    /// The most recently inserted range of rows, all in one table.
     pub(super) fresh: Option<(Tree, Range<u64>)>,
-    /// At most one of each type, in the order in which they came.
+    /// The attached state in attachment order, with at most one value of each type.
     pub(super) attached: Vec<Box<dyn Attached>>,
-    /// Large values written so far.
+    /// The number of large values written so far.
     values: u32,
-    /// How many were before it in the statement that runs.
+    /// The number of transactions that preceded this one within the current statement.
     successions: u32,
 }
 
-/// A statement that waits for others within it.
+/// The saved state of a statement while nested statements run.
 #[derive(Clone)]
 pub struct Suspended {
     statement: u32,
@@ -111,7 +111,7 @@ impl Transaction {
         }
     }
 
-    /// Another one of the same session, for what comes behind this one in the statement that runs.
+    /// Creates the next transaction of the same session, for a statement that continues after ending this one.
     #[must_use]
     pub fn successor(&self, isolation: Isolation) -> Transaction {
         let mut next = Transaction::new(self.system.clone(), self.owner, isolation);
@@ -120,52 +120,52 @@ impl Transaction {
         next
     }
 
-    /// Whether it is within a savepoint.
+    /// Whether any savepoint is set.
     #[must_use]
     pub fn has_savepoint(&self) -> bool {
         !self.savepoints.is_empty()
     }
 
-    /// The system that it belongs to.
+    /// Returns the transaction system of the transaction's database.
     #[inline]
     #[must_use]
     pub fn system(&self) -> &Arc<TransactionSystem> {
         &self.system
     }
 
-    /// Its level.
+    /// Returns the isolation level.
     #[must_use]
     pub fn isolation(&self) -> Isolation {
         self.isolation
     }
 
-    /// Its id, which is not that of its subtransactions; `None` until it writes.
+    /// Returns the top-level transaction id, or `None` before the first write.
     #[must_use]
     pub fn id(&self) -> Option<TxId> {
         self.active.as_ref().map(|a| a.id)
     }
 
-    /// How long it waits for a lock; `None`: for ever.
+    /// Sets the maximum time to wait for a lock. `None` means no limit.
     pub fn set_lock_timeout(&mut self, timeout: Option<Duration>) {
         self.lock_timeout = timeout;
     }
 
-    /// Says, before its first statement, that it will write nothing. Nothing holds it to that; a serializable transaction
-    /// gets by with fewer conflicts then.
+    /// Declares the transaction read-only, which reduces conflicts under SERIALIZABLE. Call this before the first statement. This
+    /// layer does not enforce it.
     pub fn declare_read_only(&mut self) {
         self.read_only = true;
     }
 
-    /// Says, before its first statement, that it can wait until its snapshot is safe. That means something only if it is
-    /// serializable and writes nothing: then it is never refused, and nothing of it is noted.
+    /// Declares the transaction DEFERRABLE. Call this before the first statement. It affects only a serializable read-only
+    /// transaction, which then waits for a safe snapshot, is not tracked and never fails with 40001.
     pub fn declare_deferrable(&mut self) {
         self.deferrable = true;
     }
 
-    /// Starts a statement: what the ones before wrote becomes visible, and under READ COMMITTED what others committed.
-    /// To be called before each statement, and between parts of one that must see what the part before did.
+    /// Starts a new command. The transaction's earlier writes become visible, and under READ COMMITTED so do other transactions'
+    /// commits. Call this before each statement, and before any part of one that must see the previous part's changes.
     pub fn begin_statement(&mut self) {
-        // 4 billion commands: a session that got there has other troubles; it stops seeing its own newest changes.
+        // The counter saturates after 4 billion commands. The transaction then stops seeing its own newest changes.
         self.command = self.command.saturating_add(1);
         self.statement = self.command;
         match self.isolation {
@@ -174,7 +174,7 @@ impl Transaction {
         }
     }
 
-    /// Leaves the statement that runs, for others that are part of it: functions that it calls.
+    /// Saves the current statement's state, so that nested statements, such as those of a function, can run.
     #[must_use]
     pub fn suspend(&self) -> Suspended {
         Suspended {
@@ -185,10 +185,10 @@ impl Transaction {
         }
     }
 
-    /// Goes on with a statement. What the others changed counts as its own work: it does not change that again.
+    /// Resumes a suspended statement. Changes by the nested statements count as its own, so it does not modify those rows again.
     pub fn resume(&mut self, suspended: Suspended) {
         if suspended.successions != self.successions {
-            // That statement was another transaction's, which is over.
+            // The statement was suspended in an earlier transaction, which has ended.
             return;
         }
         self.statement = suspended.statement;
@@ -196,15 +196,15 @@ impl Transaction {
         self.behind = suspended.behind;
     }
 
-    /// Says that no statement runs: under READ COMMITTED the snapshot is let go, so that an idle transaction holds
-    /// nothing back.
+    /// Ends the current statement. Under READ COMMITTED this releases the snapshot, so that an idle transaction does not delay
+    /// cleanup.
     pub fn end_statement(&mut self) {
         if self.isolation == Isolation::ReadCommitted {
             self.pin = None;
         }
     }
 
-    /// What the current statement sees.
+    /// Returns the snapshot of the current statement.
     pub fn snapshot(&mut self) -> Snapshot {
         let own = self.own.clone();
         let command = self.command;
@@ -212,23 +212,25 @@ impl Transaction {
         Snapshot { lsn: pin.lsn.max(self.behind), own, command, tracked: self.tracked.clone(), _pin: pin }
     }
 
-    /// Everything that is committed and whatever this transaction did in commands before, at any level: what a constraint
-    /// asks behind its locks. A lock ends when a commit is logged, so this sees commits that are not yet durable; whoever
-    /// commits afterwards is behind them in the log. What is read so is not noted for SERIALIZABLE: the locks see to that.
+    /// Returns a snapshot that sees all commits and this transaction's earlier commands, at any isolation level. Constraint checks
+    /// use it after taking their locks. Locks are released when a commit is logged, so it also sees commits that are not yet
+    /// durable; this transaction's commit follows them in the log. Its reads are not tracked for SERIALIZABLE, because the locks
+    /// protect them.
     pub fn newest(&mut self) -> Snapshot {
         let snapshot = self.snapshot();
         Snapshot { lsn: Lsn(u64::MAX), tracked: None, ..snapshot }
     }
 
-    /// Like [`Transaction::newest`], but later commits stay invisible: for validating a constraint while others write.
+    /// Like [`Transaction::newest`], but later commits stay invisible. Used to validate a constraint while other transactions
+    /// write.
     pub fn latest(&mut self) -> Snapshot {
         let snapshot = self.snapshot();
         let lsn = self.system.unlocked().max(self.system.pool().store().vdl());
         Snapshot { lsn, tracked: None, ..snapshot }
     }
 
-    /// Takes the snapshot of a level that keeps one for the whole transaction: before anything is waited for, so that what
-    /// was waited for is not in it.
+    /// Takes the transaction's snapshot at REPEATABLE READ or above. Call this before any wait, so that the snapshot excludes the
+    /// commits that were waited for.
     pub async fn keep_snapshot(&mut self) -> Result<(), TxnError> {
         if self.pin.is_none()
             && self.deferrable
@@ -243,13 +245,13 @@ impl Transaction {
         Ok(())
     }
 
-    /// The LSN of its snapshot, if it has one now.
+    /// Returns the LSN of the transaction's current snapshot, if it has one.
     #[must_use]
     pub fn sees(&self) -> Option<Lsn> {
         self.pin.as_ref().map(|pin| pin.lsn)
     }
 
-    /// The registration that keeps older versions in place while this transaction works.
+    /// Returns the snapshot registration that protects older row versions for this transaction, and takes one if necessary.
     pub(crate) fn pinned(&mut self) -> &Arc<Pin> {
         let pin = match (self.pin.take(), self.isolation) {
             (Some(pin), _) => pin,
@@ -263,8 +265,8 @@ impl Transaction {
         self.pin.insert(pin)
     }
 
-    /// What is durable now. A transaction's locks end when its commit is logged; whoever has locks sees all that was committed
-    /// before others let go of theirs, durable or not, and is behind it in the log.
+    /// Takes a snapshot at the VDL. Locks are released when a commit is logged, so a transaction that holds locks must also see
+    /// every commit that has released its locks, durable or not. Its own commit follows those in the log.
     fn take_snapshot(&mut self) -> Arc<Pin> {
         let pin = self.system.pin();
         let has_locked = self.has_locked || self.session.as_ref().is_some_and(|session| session.has_locked());
@@ -273,12 +275,12 @@ impl Transaction {
         pin
     }
 
-    /// The LSN up to which its statement sees commits.
+    /// Returns the LSN up to which the current statement sees commits.
     pub(crate) fn seen(&mut self) -> Lsn {
         self.pinned().lsn.max(self.behind)
     }
 
-    /// Whose versions are its own.
+    /// Returns the ids of this transaction and its live subtransactions.
     pub(crate) fn own(&self) -> &Own {
         &self.own
     }
@@ -291,23 +293,23 @@ impl Transaction {
         self.command
     }
 
-    /// The command that the statement began with which runs now.
+    /// Returns the command number at which the current statement began.
     pub(crate) fn statement(&self) -> u32 {
         self.statement
     }
 
-    /// How long a lock is waited for at most.
+    /// Returns the maximum time to wait for a lock.
     #[must_use]
     pub fn lock_timeout(&self) -> Option<Duration> {
         self.lock_timeout
     }
 
-    /// Whether its reads and writes matter to others (SERIALIZABLE).
+    /// Whether the transaction's reads and writes are tracked for SERIALIZABLE.
     pub(crate) fn is_tracked(&self) -> bool {
         self.tracked.is_some()
     }
 
-    /// After it has written in these keys of a table or an index.
+    /// Reports a write to a key range of a table or index to SSI. Call this after writing.
     pub(crate) fn wrote(&self, relation: u32, range: impl FnOnce() -> KeyRange) -> Result<(), TxnError> {
         match &self.tracked {
             None => Ok(()),
@@ -315,25 +317,24 @@ impl Transaction {
         }
     }
 
-    /// After it has taken all that there was from a table and its indexes (DROP, TRUNCATE): whoever has read any of it
-    /// missed that.
+    /// Reports to SSI that DROP or TRUNCATE removed all contents of these relations, which conflicts with every concurrent reader
+    /// of them.
     pub fn emptied(&self, relations: impl IntoIterator<Item = u32>) -> Result<(), TxnError> {
         relations.into_iter().try_for_each(|relation| self.wrote(relation, KeyRange::all))
     }
 
-    /// It showed its client what is logged up to here: it does not end before that is durable.
+    /// Records that the transaction has seen the log up to `commit`. It will not finish committing until that LSN is durable.
     pub fn observe(&mut self, commit: Lsn) {
         self.observed = self.observed.max(commit);
     }
 
-    /// Its id, handed out now if it has none yet.
+    /// Returns the top-level transaction id, and assigns one if necessary.
     pub async fn assign_id(&mut self) -> Result<TxId, TxnError> {
         let id = self.write_id().await?;
         Ok(self.id().unwrap_or(id))
     }
 
-    /// The id to write under, handed out at the first call: the transaction's, or behind a savepoint a
-    /// subtransaction's.
+    /// Returns the id with which to write, and assigns it on first use. Inside a savepoint, this is a subtransaction's id.
     pub async fn write_id(&mut self) -> Result<TxId, TxnError> {
         self.pinned();
         let current = match self.savepoints.last() {
@@ -374,7 +375,7 @@ impl Transaction {
         }
     }
 
-    /// The undo page to append to.
+    /// Returns the undo page to append to, and acquires one if necessary.
     pub(crate) async fn undo_slot(&mut self) -> Result<&Slot, TxnError> {
         if self.undo.is_none() {
             self.undo = Some(self.system.undo.take(self.system.pool()).await?);
@@ -382,7 +383,7 @@ impl Transaction {
         Ok(self.undo.as_ref().expect("it was just put there"))
     }
 
-    /// The undo page is full.
+    /// Gives up the current undo page because it is full.
     pub(crate) fn seal_undo(&mut self) {
         if let Some(slot) = self.undo.take() {
             self.system.undo.seal(slot);
@@ -409,13 +410,14 @@ impl Transaction {
         Ok(())
     }
 
-    /// Waits until all who hold now what this lock conflicts with have ended; others may take it meanwhile.
+    /// Waits until all current holders of locks that conflict with `lock` have released them. Other transactions may take such
+    /// locks in the meantime.
     pub async fn wait_for_table(&mut self, oid: u32, lock: TableLock) -> Result<(), TxnError> {
         let key = LockKey::table(self.system.number, oid);
         self.system.locks.wait_for_holders(self.owner, key, lock.into(), self.lock_timeout).await
     }
 
-    /// Locks a row by its number, whether it is there or not.
+    /// Locks a row id, whether or not the row exists.
     pub async fn lock_row_key(
         &mut self,
         table: u32,
@@ -439,19 +441,19 @@ impl Transaction {
         self.system.locks.wait_for_end(self.owner, other, active.ended(), self.lock_timeout).await
     }
 
-    /// Whether it has locked a row.
+    /// Whether the transaction holds a lock on this row.
     pub(crate) fn has_row(&self, table: u32, row: u64) -> bool {
         let key = LockKey::row(self.system.number, table, row);
         self.locks.iter().rev().any(|taken| taken.key == key)
     }
 
-    /// How many locks it has gained.
+    /// Returns the number of lock acquisitions so far, as a mark for [`Transaction::unlock_to`].
     #[must_use]
     pub fn locks_taken(&self) -> usize {
         self.locks.len()
     }
 
-    /// Gives back what it has gained since it had `mark` locks.
+    /// Releases the locks acquired since [`Transaction::locks_taken`] returned `mark`.
     pub fn unlock_to(&mut self, mark: usize) {
         self.last_table = None;
         let since = self.locks.split_off(mark);
@@ -466,30 +468,30 @@ impl Transaction {
         }
     }
 
-    /// A number for a large value that no other of this transaction's has.
+    /// Returns a number for a new large value that is unique within this transaction.
     pub(crate) fn next_value(&mut self) -> u32 {
         self.values += 1;
         self.values
     }
 
-    /// Forgets them when one of them is changed again.
+    /// Forgets the range of recently inserted rows if `row`, which is being modified, is in it.
     pub(crate) fn changed(&mut self, tree: &Tree, row: u64) {
         if self.is_fresh(tree, row) {
             self.fresh = None;
         }
     }
 
-    /// Whether the row is one of them: nobody has made anything of it obsolete.
+    /// Whether this transaction recently inserted the row and has not modified it, so that it has no obsolete index entries.
     pub(crate) fn is_fresh(&self, tree: &Tree, row: u64) -> bool {
         matches!(&self.fresh, Some((fresh, rows)) if fresh == tree && rows.contains(&row))
     }
 
-    /// Keeps something with the transaction until it ends.
+    /// Attaches state to the transaction until it ends.
     pub fn attach(&mut self, attached: Box<dyn Attached>) {
         self.attached.push(attached);
     }
 
-    /// What is kept, if it is a `T`.
+    /// Returns the attached state of type `T`, if any.
     #[must_use]
     pub fn attached<T: Attached>(&self) -> Option<&T> {
         self.attached.iter().find_map(|one| {
@@ -498,7 +500,7 @@ impl Transaction {
         })
     }
 
-    /// What is kept, to change it, if it is a `T`.
+    /// Returns the attached state of type `T` for modification, if any.
     pub fn attached_mut<T: Attached>(&mut self) -> Option<&mut T> {
         self.attached.iter_mut().find_map(|one| {
             let any: &mut dyn Any = &mut **one;
@@ -506,15 +508,15 @@ impl Transaction {
         })
     }
 
-    /// Tells later whether the commit got as far as the log.
+    /// Returns a handle that later shows whether the commit record reached the log.
     #[deprecated(note = "`poll_noting_commit` also covers commits inside a statement")]
     #[must_use]
     pub fn commit_sign(&self) -> CommitSign {
         CommitSign(self.active.clone())
     }
 
-    /// Commits. Returns when the commit is durable, with the LSN of its record; `Lsn::ZERO` when nothing was written.
-    /// Whoever begins a statement after that, in any session, sees it.
+    /// Commits and waits until the commit is durable. Returns the commit record's LSN, or `Lsn::ZERO` if nothing was written. Any
+    /// statement that starts afterward, in any session, sees the commit.
     pub async fn commit(mut self) -> Result<Lsn, TxnError> {
         let system = self.system.clone();
         let store = system.pool().store();
@@ -527,7 +529,7 @@ impl Transaction {
                 tracked.committed(None);
             }
             self.finish();
-            // What it showed to its client must not be taken back by a crash.
+            // Data that the client has seen must be durable, so that a crash cannot revoke it.
             if observed > store.vdl() {
                 let durable = store.durable(observed).await;
                 durable.map_err(|e| TxnError::Storage(e.into()))?;
@@ -548,12 +550,12 @@ impl Transaction {
         Ok(lsn)
     }
 
-    /// Ends it at once where a commit has nothing to write and nothing to wait for; else gives it back, for
-    /// [`Transaction::commit`].
+    /// Ends the transaction at once if committing would write nothing and wait for nothing. Otherwise returns it, and the caller
+    /// must call [`Transaction::commit`].
     #[must_use]
     pub fn end_unwritten(mut self) -> Option<Transaction> {
         let is_unwritten = self.active.is_none() && self.tracked.is_none() && self.attached.is_empty();
-        // What it showed to its client must not be taken back by a crash.
+        // Data that the client has seen must be durable, so that a crash cannot revoke it.
         if !is_unwritten || self.observed > self.system.pool().store().vdl() {
             return Some(self);
         }
@@ -561,12 +563,12 @@ impl Transaction {
         None
     }
 
-    /// Rolls back: its versions are void from now on. No page is touched.
+    /// Rolls back the transaction. Its row versions become dead without any page being changed.
     pub fn rollback(mut self) {
         self.finish();
     }
 
-    /// Lets go of everything. Whether it is committed was decided before. Idempotent.
+    /// Releases all of the transaction's resources, after its outcome has been decided. Calling it again has no effect.
     fn finish(&mut self) {
         let system = &self.system;
         self.open = OpenTransaction::default();
@@ -577,13 +579,13 @@ impl Transaction {
         if let Some(lsn) = commit {
             system.unlock_behind(lsn);
         }
-        // Before the end is announced: a transaction that waited for it must find the new catalog.
+        // This precedes waking the waiters, because they must see the new catalog.
         for mut attached in self.attached.drain(..) {
             if let Some(lsn) = commit {
                 attached.committed(lsn);
             }
         }
-        // The last first: whoever finds a transaction ended finds its subtransactions ended, too.
+        // End the subtransactions first, in reverse order, so that an ended transaction never has a running subtransaction.
         for sub in self.subs.drain(..).rev() {
             system.commits.end(&sub);
         }
@@ -592,7 +594,7 @@ impl Transaction {
             counter.inc();
             system.commits.end(&active);
         }
-        // The snapshot is let go behind it: `ssi` knows who may still miss whose writes.
+        // Report to SSI before releasing the snapshot, because SSI tracks which transactions can still conflict.
         match (self.tracked.take(), commit) {
             (Some(tracked), Some(lsn)) => tracked.committed(Some(lsn)),
             (Some(tracked), None) => tracked.rolled_back(),

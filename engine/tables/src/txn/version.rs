@@ -1,4 +1,4 @@
-//! The header in front of every row version in a table's tree. [`sextant_layout::version`] defines its layout.
+//! The header that precedes every row version in a table's tree. [`sextant_layout::version`] defines its layout.
 
 pub use sextant_layout::version::HEADER;
 use sextant_layout::version::{COMMAND, DELETED, LARGE, TRANSACTION, UNDO_OFFSET, UNDO_PAGE};
@@ -6,27 +6,27 @@ use sextant_redo::PageId;
 
 use super::TxId;
 
-/// Where the version before lies.
+/// The location of the undo record that restores a row's previous version.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct UndoRef {
-    /// The undo page.
+    /// The undo page that holds the record.
     pub page: PageId,
-    /// Offset of the record in it.
+    /// The record's offset in that page.
     pub offset: u16,
 }
 
-/// A version's header.
+/// The header of a row version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header {
-    /// The row ends here: this version says that it was deleted.
+    /// Whether this version marks the row as deleted.
     pub deleted: bool,
-    /// The row ends with a list of values that lie elsewhere ([`sextant_values::large`]).
+    /// Whether the row ends with a list of out-of-line values ([`sextant_values::large`]).
     pub large: bool,
-    /// Which command of its transaction wrote it.
+    /// The command, within its transaction, that wrote this version.
     pub command: u32,
-    /// Who wrote it.
+    /// The transaction that wrote this version.
     pub txid: TxId,
-    /// The version before, if there is one.
+    /// The undo record of the previous version, if there is one.
     pub undo: Option<UndoRef>,
 }
 
@@ -35,7 +35,7 @@ fn take<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
 }
 
 impl Header {
-    /// Splits a stored value; `None` when it is too short to be one.
+    /// Splits a stored value into its header and row bytes. Returns `None` if it is too short.
     #[must_use]
     pub fn split(value: &[u8]) -> Option<(Header, &[u8])> {
         let flags = *value.first()?;
@@ -48,7 +48,7 @@ impl Header {
         Some((header, &value[HEADER..]))
     }
 
-    /// Appends the header.
+    /// Appends the encoded header to `out`.
     pub fn put(&self, out: &mut Vec<u8>) {
         let (page, offset) = self.undo.map_or((0, 0), |u| (u.page.0, u.offset));
         let deleted = if self.deleted { DELETED } else { 0 };
@@ -59,7 +59,7 @@ impl Header {
         out.extend_from_slice(&page.to_le_bytes());
     }
 
-    /// Header and row as stored.
+    /// Returns the stored form of a version: this header followed by `row`.
     #[must_use]
     pub fn join(&self, row: &[u8]) -> Vec<u8> {
         let mut out = Vec::with_capacity(HEADER + row.len());

@@ -1,6 +1,7 @@
-//! Which version of a row a reader sees, and how older versions are rebuilt.
+//! Determines which version of a row a reader sees, and rebuilds older versions from undo records.
 //!
-//! Everything here is a step: synchronous, over resident pages, redone when one is missing.
+//! Every function here is a page step: it is synchronous, uses only cached pages, and is rerun after a missing page has been
+//! fetched.
 
 use std::borrow::Cow;
 
@@ -14,30 +15,29 @@ use super::{Outcome, Snapshot, TransactionSystem, TxId};
 /// The newest version of a row that is not rolled back.
 #[derive(Debug)]
 pub(crate) struct Current<'a> {
-    /// Its header.
     pub(crate) header: Header,
-    /// Committed, or in progress.
+    /// The status of the version's transaction: committed or in progress.
     pub(crate) outcome: Outcome,
-    /// Its bytes.
+    /// The version's row bytes.
     pub(crate) row: Cow<'a, [u8]>,
 }
 
-/// What a snapshot makes of a row.
+/// The result of a visibility check of one row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Sight {
-    /// The version that it sees, which is not a deletion.
+    /// The header of the visible version, or `None` if the row is deleted or does not exist in the snapshot.
     pub(crate) seen: Option<Header>,
-    /// Who made of the version that it sees, or of nothing, the next one, which it does not see.
+    /// The concurrent transaction that wrote the oldest version which the snapshot skipped. SSI records a conflict with it.
     pub(crate) missed: Option<TxId>,
 }
 
 impl TransactionSystem {
-    /// What became of a transaction.
+    /// Returns the commit status of a transaction.
     pub(crate) fn outcome(&self, id: TxId) -> Step<Outcome> {
         self.commits.outcome(self.pool(), id)
     }
 
-    /// Whether the snapshot sees a version of this outcome.
+    /// Whether the snapshot sees a version whose transaction has the given outcome.
     pub(crate) fn decide(snapshot: &Snapshot, header: &Header, outcome: Outcome) -> bool {
         match outcome {
             Outcome::Committed(lsn) => lsn <= snapshot.lsn,
@@ -47,18 +47,19 @@ impl TransactionSystem {
         }
     }
 
-    /// What became of a transaction, if that can be said without touching a page.
+    /// Returns the commit status of a transaction, if it is known without reading a page.
     pub(crate) fn outcome_at_once(&self, id: TxId) -> Option<Outcome> {
         self.commits.remembered(id)
     }
 
-    /// Whether the snapshot sees this version, if that can be said without touching a page.
+    /// Whether the snapshot sees this version, or `None` if that cannot be determined without reading a page.
     pub(crate) fn sees_at_once(&self, snapshot: &Snapshot, header: &Header) -> Option<bool> {
         let outcome = self.commits.known(header.txid)?;
         Some(Self::decide(snapshot, header, outcome))
     }
 
-    /// Goes from a version to the one before: `row` becomes its bytes. `None` when there is none.
+    /// Replaces `row` with the bytes of the previous version and returns its header. Returns `None` if there is no previous
+    /// version.
     pub(crate) fn older(
         &self,
         tree: &Tree,
@@ -80,7 +81,7 @@ impl TransactionSystem {
         })
     }
 
-    /// The version that the snapshot sees, into `out`.
+    /// Finds the version that the snapshot sees, and puts its bytes in `out`.
     pub(crate) fn visible(
         &self,
         snapshot: &Snapshot,
@@ -108,7 +109,7 @@ impl TransactionSystem {
         }
     }
 
-    /// The newest version that is not rolled back; `None` when the row never came to be.
+    /// Returns the newest version that is not rolled back, or `None` if the row's insertion was rolled back.
     pub(crate) fn current<'a>(&self, tree: &Tree, row_id: u64, value: &'a [u8]) -> Step<Option<Current<'a>>> {
         let (mut header, bytes) = split(tree, value)?;
         let mut row = Cow::Borrowed(bytes);
@@ -124,8 +125,8 @@ impl TransactionSystem {
         }
     }
 
-    /// Calls `f` with each version that is not rolled back, the newest first, until it says false or there is none.
-    /// The caller has a registered snapshot, and stops at the latest behind the first version that the horizon sees.
+    /// Calls `f` on each version that is not rolled back, newest first, until it returns false. The caller must hold a registered
+    /// snapshot, and must stop at the first version committed at or below the horizon, or earlier.
     pub(crate) fn each_version(
         &self,
         tree: &Tree,
@@ -148,7 +149,7 @@ impl TransactionSystem {
     }
 }
 
-/// Header and row of a stored value.
+/// Splits a stored value into its version header and row bytes, or fails with a corruption error.
 pub(crate) fn split<'a>(tree: &Tree, value: &'a [u8]) -> Step<(Header, &'a [u8])> {
     Header::split(value).ok_or(Stop::Failed(StorageError::Corrupt {
         page: tree.root,

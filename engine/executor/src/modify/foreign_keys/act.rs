@@ -1,4 +1,4 @@
-//! What actions do to the rows that refer to a key which went, or became another.
+//! Executes the referential actions CASCADE, SET NULL and SET DEFAULT.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::modify::moving::move_row;
 use crate::modify::target::{decode_newest, lock_for};
 use crate::modify::triggers::FireTriggers;
 
-/// Changes the rows that refer to a key that went or became another.
+/// Applies a referential action to the rows that reference the key `old`, which was deleted or changed to `new`.
 pub(super) async fn act(
     link: &Link,
     old: &[Datum],
@@ -70,19 +70,19 @@ pub(super) async fn act(
     Ok(())
 }
 
-/// Rows of a child that follow a change of their parent's key.
+/// The context for applying a referential action to the rows of a referencing table.
 struct Following<'a> {
     link: &'a Link,
     linked: &'a Linked,
-    /// The parent's new key.
+    /// The new key in the referenced table, or `None` if the key was deleted.
     new: Option<&'a [Datum]>,
     action: ForeignAction,
-    /// What the rows were found with.
+    /// The snapshot with which the referencing rows were found.
     newest: Snapshot,
 }
 
 impl Following<'_> {
-    /// Locks a row: its newest version, `None` when it is gone.
+    /// Locks a row and returns its newest version, or `None` if it was deleted.
     async fn lock(&self, id: RowId, lock: RowLock, cx: &mut Cx<'_>) -> SqlResult<Option<Vec<Datum>>> {
         let child = &self.linked.table;
         let mut bytes = Vec::new();
@@ -93,8 +93,8 @@ impl Following<'_> {
         decode_newest(child, id, &bytes, cx).await.map(Some)
     }
 
-    /// Locks a row that still has the parent's old key, and makes the new one: both. As UPDATE does it, which see: the lock is
-    /// that of what becomes of the row's own keys.
+    /// Locks a row that still references the old key, and returns it with its new version. As in UPDATE, the lock mode depends on
+    /// whether the row's own unique keys change.
     async fn lock_to_change(
         &self,
         id: RowId,
@@ -125,7 +125,7 @@ impl Following<'_> {
         Ok(Some((row, new)))
     }
 
-    /// Columns of the child's own keys that may become others.
+    /// Returns the columns of the referencing table's own unique keys that the action may change.
     fn keys(&self) -> Vec<usize> {
         let Linked { table, rules, .. } = self.linked;
         let of_key = |n: &usize| table.indexes.iter().any(|index| index.is_key() && index.has_column(*n));
@@ -142,7 +142,7 @@ impl Following<'_> {
         Ok(Some(stored::decode(child, id, &bytes, |_| true).await?))
     }
 
-    /// What becomes of a row.
+    /// Returns the new version of a row after the action, with its generated columns computed and its constraints checked.
     async fn changed(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<Vec<Datum>> {
         let rules = &self.linked.rules;
         let mut changed = row.to_vec();
@@ -153,7 +153,7 @@ impl Following<'_> {
         Ok(changed)
     }
 
-    /// Asks the rules of a new row, if it stays where it is.
+    /// Checks the constraints of a new row, unless the row will move to another partition.
     async fn ask(&self, row: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
         let rules = &self.linked.rules;
         if self.is_shared() && !rules.has_place(row)? {
@@ -162,7 +162,7 @@ impl Following<'_> {
         rules.ask(&self.linked.table, row, cx).await
     }
 
-    /// Whether a table above has the same key: rows move among its partitions then.
+    /// Whether a partitioned ancestor has the same foreign key, in which case rows may move between its partitions.
     fn is_shared(&self) -> bool {
         self.linked.rules.top(|table| self.has_key(table)).is_some()
     }
@@ -183,7 +183,7 @@ impl Following<'_> {
         table.foreign_keys.iter().any(is_same)
     }
 
-    /// The partition that a row belongs to now, where that is another one, and the row as that has it.
+    /// If a row now belongs to another partition, returns that partition and the row in its column order.
     fn elsewhere<'r>(
         &self,
         row: &[Datum],
@@ -197,7 +197,7 @@ impl Following<'_> {
     }
 }
 
-/// Gives a row the key that an action says.
+/// Sets the foreign key columns of a row as the referential action specifies.
 async fn follow(
     link: &Link,
     new: Option<&[Datum]>,

@@ -1,4 +1,4 @@
-//! Whether a key is there, and whether one is still referred to.
+//! Foreign key checks: that a referenced key exists, and that a removed key is no longer referenced.
 
 use sextant_catalog::{ForeignAction, TableInfo, stored};
 use sextant_query::bind::{Link, RowLocking};
@@ -12,7 +12,8 @@ use crate::lock::lock_row;
 
 type Rows = Vec<(RowId, Vec<Datum>)>;
 
-/// The key that must be there for a row of the child's; NULLs refer to nothing.
+/// Returns the key that a referencing row requires in the referenced table, or `None` if the key contains a NULL. Under MATCH
+/// FULL, a partly NULL key is an error.
 pub fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
     let key = link.parent_key(row)?;
     let nulls = key.iter().filter(|value| value.is_null()).count();
@@ -23,7 +24,7 @@ pub fn key_to_ask(link: &Link, row: &[Datum]) -> SqlResult<Option<Vec<Datum>>> {
     Ok((nulls == 0).then_some(key))
 }
 
-/// `23503` if a snapshot sees no row for a key. Nothing is locked.
+/// Fails with `23503` if the snapshot sees no referenced row with this key. Takes no locks.
 pub async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
     match find_parent(link, key, snapshot).await? {
         Some(_) => Ok(()),
@@ -31,7 +32,8 @@ pub async fn is_there(link: &Link, key: &[Datum], snapshot: &Snapshot) -> SqlRes
     }
 }
 
-/// The parent's row with a key, and the link to its table. Other partitions are searched only if the expected one lacks the key.
+/// Finds the referenced row with this key, and the foreign key link to the table that holds it. Other partitions are searched only
+/// if the expected one lacks the key.
 async fn find_parent<'l>(
     link: &'l Link,
     key: &[Datum],
@@ -49,9 +51,9 @@ async fn find_parent<'l>(
     Ok(None)
 }
 
-/// `23503` if there is no row for a key. The row is locked.
+/// Locks the referenced row with this key FOR KEY SHARE. Fails with `23503` if there is no such row.
 pub(super) async fn must_be_there(of: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
-    // A snapshot that is kept counts here, as in PostgreSQL: what it does not see cannot be referred to.
+    // As in PostgreSQL, a transaction at REPEATABLE READ or above can reference only rows that its snapshot sees.
     let snapshot = if cx.txn.isolation().keeps_snapshot() { cx.txn.snapshot() } else { cx.txn.newest() };
     let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
     let parent = &link.parent;
@@ -69,8 +71,9 @@ pub(super) async fn must_be_there(of: &Link, key: &[Datum], cx: &mut Cx<'_>) -> 
     Err(not_there(of, key))
 }
 
-/// As [`must_be_there`] for a key that was entered by a statement before: the rows that had it may be gone, and then nobody
-/// is waited for. Without an index that finds them they are looked for only where the key is not there.
+/// The deferred form of [`must_be_there`], for a key that an earlier statement inserted. If the referencing rows have since been
+/// deleted, the check passes. With an index on the referencing columns, this is tested first, which avoids a lock wait; without
+/// one, only after the key turns out to be missing.
 pub(crate) async fn must_be_there_if_needed(link: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<()> {
     if link.child_index.is_some() && !is_needed(link, key, cx).await? {
         return Ok(());
@@ -87,7 +90,7 @@ async fn is_needed(link: &Link, key: &[Datum], cx: &mut Cx<'_>) -> SqlResult<boo
     Ok(!child_rows(link, key, &newest, 1).await?.is_empty())
 }
 
-/// `23503` if a row refers to a key that went.
+/// Fails with `23503` if a row still references a key that was deleted or updated.
 pub async fn must_not_be_needed(
     link: &Link,
     key: &[Datum],
@@ -103,7 +106,7 @@ pub async fn must_not_be_needed(
     loop {
         let newest = cx.txn.newest();
         let Some((id, _)) = child_rows(link, key, &newest, 1).await?.pop() else { return Ok(()) };
-        // Somebody may be about to delete it.
+        // Wait for any transaction that is deleting the referencing row.
         let mark = cx.txn.locks_taken();
         cx.txn.lock_row_key(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
         let refers = child.store.get(&newest, id, &mut bytes).await? && {
@@ -121,7 +124,7 @@ pub async fn must_not_be_needed(
     }
 }
 
-/// `(a, b)=(1, 2)`, with the names that one of the two tables has for it.
+/// Formats a key as `(a, b)=(1, 2)`, using the column names of `table`.
 fn shown(link: &Link, table: &TableInfo, key: &[Datum]) -> String {
     let own = std::ptr::eq(table, &*link.child);
     let columns = if own { &link.key.columns } else { &link.key.parent_columns };

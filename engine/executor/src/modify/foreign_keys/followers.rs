@@ -1,5 +1,5 @@
-//! What actions do to a table is a statement of its own for that table's triggers: one for all of its rows that are deleted, and one for
-//! all that are updated.
+//! Statement-level triggers on tables that referential actions modify. For each such table, all cascaded deletes count as one
+//! statement and all cascaded updates as another.
 
 use std::sync::Arc;
 
@@ -10,19 +10,20 @@ use sextant_values::SqlResult;
 use crate::Cx;
 use crate::modify::triggers::{ChangedRow, FireTriggers, Moved};
 
-/// Such a statement that has begun.
+/// An implicit statement that a referential action has started on one table.
 struct Follower {
     table: u32,
     event: Events,
     triggers: Arc<Triggers>,
-    /// The columns of the key, which an update sets.
+    /// The foreign key columns, which a cascaded update assigns.
     set: Vec<usize>,
     moved: Arc<Moved>,
 }
 
-/// Those of one statement of the client's.
+/// The implicit statements that the referential actions of one client statement have started.
 pub(super) struct Followers {
-    /// That one's table and events, and its rows: what a table's key to itself takes along is part of it.
+    /// The client statement's table and events; `moved` holds its transition tables. Actions of a self-referencing foreign key
+    /// count as part of that statement.
     own: Option<(u32, &'static [Events])>,
     moved: Option<Arc<Moved>>,
     begun: Vec<Follower>,
@@ -33,7 +34,8 @@ impl Followers {
         Followers { own, moved, begun: Vec::new() }
     }
 
-    /// An action is about to change rows of a key's table; where they are to be noted.
+    /// Prepares for an action on the referencing table, and fires its BEFORE STATEMENT triggers the first time. Returns the
+    /// transition tables in which to record the modified rows.
     pub(super) async fn begin(
         &mut self,
         link: &Link,
@@ -61,12 +63,12 @@ impl Followers {
         self.begun.iter().find(|one| (one.table, one.event) == (table, event))
     }
 
-    /// The rows among which an action has changed this one.
+    /// Returns the transition tables of the implicit statement that modified this row.
     pub(super) fn moved_with(&self, row: &ChangedRow) -> Option<&Moved> {
         self.find(row.triggers.relation.2, row.event).map(|one| &*one.moved)
     }
 
-    /// All rows are changed.
+    /// Fires the AFTER STATEMENT triggers of all implicit statements.
     pub(super) async fn end(self, cx: &mut Cx<'_>) -> SqlResult<()> {
         for Follower { event, triggers, set, moved, .. } in self.begun {
             triggers.statement(Firing::After, event, Some(&set), Some(&moved), cx).await?;

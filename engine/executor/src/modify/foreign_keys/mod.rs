@@ -1,20 +1,20 @@
-//! Foreign keys at the end of a statement: each new key must refer to something, and to each key that went or changed
-//! nothing may refer any more, unless an action sees to that.
+//! Foreign key enforcement at the end of a statement. Each new referencing key must exist in the referenced table, and each
+//! deleted or updated key must either be unreferenced or be handled by a referential action.
 //!
-//! As in PostgreSQL what an action changed is seen to before the change that came next. The work that is left is a stack
-//! of its own, so neither long chains nor cycles of keys need room on the thread's.
+//! As in PostgreSQL, the rows that an action modifies are processed before the next queued change. Pending work is held on an
+//! explicit stack, so long chains and cycles of foreign keys do not grow the thread's stack.
 //!
-//! What must hold: whoever enters a key locks the row it refers to (FOR KEY SHARE) to the end of the transaction, and
-//! whoever takes a key away has that row locked in the mode that this excludes. So behind the lock the newest rows say
-//! who refers to a key, whatever the transaction's own snapshot sees.
+//! Invariant: a transaction that adds a reference locks the referenced row FOR KEY SHARE until it ends, and a transaction that
+//! removes a key holds a conflicting lock on that row. Once the lock is held, the newest row versions therefore show all
+//! references to the key, whatever the transaction's own snapshot sees.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `check` | whether a key is there, and whether one is still referred to |
+//! | `check` | checks that a key exists or is no longer referenced |
 //! | `act` | CASCADE, SET NULL, SET DEFAULT |
-//! | `followers` | triggers of whole statements, on the tables that actions change |
-//! | `rows` | the rows at both ends of a key |
-//! | `waiting` | rows that wait for triggers, when there are many |
+//! | `followers` | statement-level triggers on the tables that actions modify |
+//! | `rows` | finding referenced and referencing rows |
+//! | `waiting` | spilling the queue of AFTER ROW trigger events |
 
 mod act;
 mod check;
@@ -44,43 +44,43 @@ use crate::Cx;
 use crate::modify::deferred::Check;
 use crate::modify::triggers::FireTriggers;
 
-/// Something that is left to see to.
+/// A pending foreign key check, referential action or AFTER ROW trigger event.
 enum Todo {
-    /// A key of the child's, which must be there.
+    /// A new referencing key, which must exist in the referenced table.
     Refers(Arc<Link>, Vec<Datum>),
-    /// A key of the parent's that went, or became another.
+    /// A referenced key that was deleted or updated.
     Gone { link: Arc<Link>, old: Vec<Datum>, new: Option<Vec<Datum>>, action: ForeignAction },
-    /// The same after SET DEFAULT: the default may be the very key that went. Asked at once, as PostgreSQL does, also where
-    /// the constraint is deferred: the rows were not changed, so nobody would ask later.
+    /// After SET DEFAULT, checks that the removed key is unreferenced, because the default may equal that key. As in PostgreSQL,
+    /// this runs at once even for a deferred constraint: the rows' keys did not change, so no later check is queued.
     StillNeeded(Arc<Link>, Vec<Datum>),
-    /// Triggers behind a row that changed.
+    /// The AFTER ROW triggers of a modified row.
     Fire(Box<ChangedRow>),
-    /// The same for the next so many rows that were stored.
+    /// The AFTER ROW triggers of this many rows, which are next in the spill file.
     FireStored(u64),
 }
 
-/// What a statement has changed so far, as far as foreign keys want to know.
+/// The foreign key checks, referential actions and AFTER triggers that a statement has queued.
 #[derive(Default)]
 pub struct Changes {
     todo: Vec<Todo>,
-    /// Keys that are asked for already, by constraint.
+    /// The keys whose existence check is already queued, by constraint OID.
     asked: BTreeSet<(u32, Vec<u8>)>,
-    /// The columns that were set of the updated rows that are noted next.
+    /// The assigned columns of the updated rows that are recorded next.
     pub set: Option<Arc<[usize]>>,
-    /// The statement's rows, where triggers want them.
+    /// The statement's transition tables, if a trigger uses them.
     pub moved: Option<Arc<Moved>>,
-    /// Its rows lie in several tables: [`Changes::note_shared`] gets them, too.
+    /// Whether the target has partitions or child tables. If so, transition tables are filled by [`Changes::note_shared`].
     pub is_divided: bool,
     /// For an action on a partition: the partitioned table whose triggers get the rows as transition tables.
     owner: Option<Arc<TableInfo>>,
-    /// The statement's table and events, where that has triggers.
+    /// The OID of the target table and the statement's events, if that table has triggers.
     pub statement: Option<(u32, &'static [Events])>,
-    /// What does not fit into memory.
+    /// The trigger events that have spilled to disk.
     waiting: Waiting,
 }
 
 impl Changes {
-    /// A row was inserted (no `old`), updated or deleted (no `new`).
+    /// Queues the checks and triggers for a row that was inserted (no `old`), updated or deleted (no `new`).
     pub fn note(
         &mut self,
         referential: &Referential,
@@ -108,7 +108,7 @@ impl Changes {
         Ok(())
     }
 
-    /// The same for triggers of the statement's table that want all rows as that table has them.
+    /// Adds a row of a partition or child table to the target table's transition tables, in the target's column order.
     pub fn note_shared(
         &mut self,
         triggers: Option<&Arc<Triggers>>,
@@ -142,7 +142,7 @@ impl Changes {
         triggers.note_moved(self.moved.get_or_insert_default(), old.as_deref(), new.as_deref());
     }
 
-    /// A row was moved from one partition to another.
+    /// Queues the checks and triggers for a row that moved from one partition to another.
     pub(crate) fn note_moved(
         &mut self,
         referential: &Referential,
@@ -175,7 +175,7 @@ impl Changes {
     ) {
         for link in &linked.referred {
             let (before, after) = (link.key_of(old), new_key(link));
-            // An action also follows a key that is equal but written differently, such as 1.0 and 1.00.
+            // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
             let stays = after.as_ref().is_some_and(|after| {
                 same_key(link, &before, after)
                     && (link.key.on_update == ForeignAction::NoAction || same_text(link, &before, after))
@@ -203,22 +203,22 @@ impl Changes {
         Ok(())
     }
 
-    /// Whether there is nothing to see to.
+    /// Whether no checks, actions or triggers are queued.
     pub fn is_empty(&self) -> bool {
         self.todo.is_empty()
     }
 
-    /// Sees to all of it.
+    /// Runs all queued checks, referential actions and AFTER ROW triggers.
     pub async fn settle(self, referential: &Referential, cx: &mut Cx<'_>) -> SqlResult<()> {
         let (mut stack, moved) = (self.todo, self.moved);
         let mut stored = self.waiting.read().await?;
         stack.reverse();
-        // Triggers of rows that other rows took along fire behind those of these.
+        // Triggers for rows modified by referential actions fire after those for the statement's own rows.
         let mut behind = VecDeque::new();
         let mut followers = Followers::new(self.statement, moved.clone());
         while let Some(todo) = stack.pop().or_else(|| behind.pop_front()) {
             turn::give_way().await;
-            // What was changed so far is seen, and can be changed again.
+            // Start a new command, so that the changes so far are visible and their rows can be modified again.
             cx.txn.begin_statement();
             match todo {
                 Todo::Refers(link, key) if waits(&link, cx) => {
@@ -255,7 +255,7 @@ impl Changes {
                 Todo::StillNeeded(link, old) => {
                     must_not_be_needed(&link, &old, ForeignAction::NoAction, cx).await?;
                 }
-                // RESTRICT waits for nothing.
+                // Only NO ACTION can be deferred; RESTRICT is always checked at once.
                 Todo::Gone { link, old, action: ForeignAction::NoAction, .. } if waits(&link, cx) => {
                     let timing = link.key.timing;
                     Deferred::of(cx.txn).ask(Check::Gone(link, old), timing);
@@ -267,7 +267,7 @@ impl Changes {
     }
 }
 
-/// Whether a key is asked at COMMIT.
+/// Whether the foreign key's check is deferred until COMMIT.
 fn waits(link: &Link, cx: &Cx<'_>) -> bool {
     let timing = link.key.timing;
     match cx.txn.attached::<Deferred>() {

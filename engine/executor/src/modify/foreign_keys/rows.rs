@@ -1,4 +1,4 @@
-//! The rows at both ends of a foreign key, and how keys are compared.
+//! Finds the referenced and referencing rows of a foreign key, and compares key values.
 
 use sextant_catalog::{IndexInfo, relation, stored};
 use sextant_query::bind::Link;
@@ -6,7 +6,7 @@ use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
 use sextant_values::{Datum, Formatting, SqlResult, SqlType, compare, key, oids, text_of};
 
-/// The parent's rows with a key: one, or none.
+/// Returns the referenced row with this key, if there is one.
 pub(super) async fn parent_rows(
     link: &Link,
     key: &[Datum],
@@ -18,7 +18,7 @@ pub(super) async fn parent_rows(
     relation::find_keys(snapshot, &link.parent, &link.index, &values, usize::MAX).await
 }
 
-/// The first of the child's rows with a key.
+/// Returns up to `limit` rows that reference this key.
 pub(super) async fn child_rows(
     link: &Link,
     key: &[Datum],
@@ -47,7 +47,7 @@ pub(super) async fn child_rows(
     Ok(found)
 }
 
-/// A key's values as the leading columns of an index want them; `None` when one of them fits no value of its column.
+/// Converts a key to the order and types of an index's leading columns. Returns `None` if a value is out of range for its column.
 fn in_order(index: &IndexInfo, columns: &[usize], key: &[Datum]) -> Option<Vec<Datum>> {
     let leading = index.columns.iter().take(columns.len());
     leading
@@ -58,7 +58,8 @@ fn in_order(index: &IndexInfo, columns: &[usize], key: &[Datum]) -> Option<Vec<D
         .collect()
 }
 
-/// A value as a column of this type has it: integers of different sizes may refer to each other.
+/// Converts an integer to the column type `ty`, because a foreign key may link integer columns of different sizes. Returns `None`
+/// if it is out of range; other values pass unchanged.
 pub(super) fn as_integer(value: &Datum, ty: SqlType) -> Option<Datum> {
     let Some(n) = value.as_i64() else { return Some(value.clone()) };
     match ty.oid {
@@ -75,7 +76,7 @@ pub(super) fn same_key(link: &Link, a: &[Datum], b: &[Datum]) -> bool {
     pairs.all(|((a, b), ty)| compare(a, b, ty) == Some(std::cmp::Ordering::Equal))
 }
 
-/// Whether two equal keys are also written the same.
+/// Whether two equal keys also have the same text form.
 pub(super) fn same_text(link: &Link, a: &[Datum], b: &[Datum]) -> bool {
     let text = |value: &Datum, n: usize| text_of(value, link.parent.columns[n].ty, &Formatting::default());
     let mut pairs = a.iter().zip(b).zip(&link.key.parent_columns);

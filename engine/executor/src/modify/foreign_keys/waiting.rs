@@ -1,5 +1,5 @@
-//! Rows that wait for the triggers behind them: in memory as far as `work_mem` goes, then in a file. They are fired for in their order, so
-//! what was stored is read once, from its beginning.
+//! Spills the queue of AFTER ROW trigger events to a temporary file when it exceeds `work_mem`. Triggers fire in queue order, so
+//! the file is read once, sequentially.
 
 use sextant_catalog::Events;
 use sextant_query::bind::Referential;
@@ -10,12 +10,12 @@ use super::{Changes, Todo};
 use crate::modify::triggers::ChangedRow;
 use crate::spill::{Spool, StoredRows, budget_of, held};
 
-/// Rows of a statement that were or are to be stored.
+/// The spill state of a statement's AFTER ROW trigger events.
 #[derive(Default)]
 pub(super) struct Waiting {
-    /// Bytes that those in memory take.
+    /// The size of the trigger events in memory, in bytes.
     held: usize,
-    /// How much of what is left to do has been looked at.
+    /// The number of queue entries that earlier spills have already processed.
     seen: usize,
     spool: Option<Spool>,
 }
@@ -35,9 +35,9 @@ impl Waiting {
 }
 
 impl Changes {
-    /// Stores the rows that wait, once they take more than a statement may hold. To be called now and then.
+    /// Spills the queued trigger events if they exceed `work_mem`. The caller must call this periodically.
     pub async fn relieve(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
-        // Half of a small `work_mem` is not worth a file.
+        // Less than 1 MiB of events is not worth a file, however small `work_mem` is.
         const LEAST: usize = 1 << 20;
         let limit = ctx.session().memory("work_mem").map_or(4 << 20, |kb| kb << 10).max(LEAST);
         if self.waiting.held <= limit {
@@ -64,7 +64,7 @@ impl Changes {
     }
 }
 
-/// Table, event, how long the old row is, the columns that were set, both rows.
+/// Encodes a trigger event as one row: table OID, event, width of the old row, assigned columns, old values, new values.
 fn record(row: ChangedRow) -> Vec<Datum> {
     let old = row.old.as_ref().map_or(-1, |old| old.len() as i32);
     let set = |set: &[usize]| {
@@ -77,12 +77,12 @@ fn record(row: ChangedRow) -> Vec<Datum> {
     all
 }
 
-/// What was stored, being read.
+/// A reader of spilled trigger events.
 pub(super) struct Read(Option<StoredRows>);
 
 impl Read {
     pub(super) async fn next(&mut self, referential: &Referential) -> SqlResult<ChangedRow> {
-        let lost = || SqlError::internal("a row that waited for a trigger is gone");
+        let lost = || SqlError::internal("could not read a spilled AFTER trigger event");
         let mut row = match &mut self.0 {
             Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
             None => return Err(lost()),

@@ -1,4 +1,4 @@
-//! What one session sees of another, version by version.
+//! Tests of which row versions one session sees of another's changes.
 
 use super::*;
 
@@ -82,12 +82,12 @@ async fn what_is_rolled_back_never_happened() {
     txn.rollback();
     assert_eq!(bed.get(&bed.now(), id).await, Some(b"kept".to_vec()));
     assert_eq!(bed.get(&bed.now(), other).await, None);
-    // Dropped without a word, and by a deletion.
+    // Also roll back a deletion, by dropping its transaction.
     let mut txn = bed.begin();
     bed.delete(&mut txn, id).await.unwrap();
     drop(txn);
     assert_eq!(bed.scan(&bed.now()).await, vec![(id, b"kept".to_vec())]);
-    // The next writer builds on what was committed.
+    // The next writer starts from the committed version.
     let mut txn = bed.begin();
     assert_eq!(bed.lock(&mut txn, id).await.unwrap(), (LockOutcome::Locked, b"kept".to_vec()));
     bed.table.update(&mut txn, id, b"new").await.unwrap();
@@ -120,7 +120,7 @@ async fn rolled_back_heads_are_repaired_and_their_undo_pages_used_again() {
     let report = bed.system.tidy().await.unwrap();
     assert!(report.reclaimed >= 10, "{report:?}");
     let pages = bed.system.undo.counts();
-    // The same again finds the pages it needs.
+    // Repeating the workload reuses the reclaimed undo pages.
     for _ in 0..40u8 {
         let mut txn = bed.begin();
         for id in &ids {
@@ -186,7 +186,7 @@ async fn nothing_is_repaired_in_a_tree_that_was_dropped() {
     let report = bed.system.tidy().await.unwrap();
     assert_eq!(report.repaired, 0);
     assert!(report.reclaimed > 0);
-    // The page is another tree's by now, with rows of the same ids.
+    // The page now belongs to another tree, which has rows with the same ids.
     let again = new_tree(&bed.system).await;
     assert_eq!(again.root, tree.root);
     let table = bed.system.table(8, again);

@@ -1,4 +1,4 @@
-//! Keys that move about while the cleaner and vacuum remove what is left behind.
+//! Tests in which index keys keep changing while the cleaner and vacuum remove dead entries.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -13,7 +13,7 @@ use crate::table::{Cleanable, IndexScan, Tables};
 
 const KEYS: usize = 60;
 
-/// One random transaction: moves a row to another key, deletes it, or inserts one.
+/// Runs one random transaction, which changes a row's key, deletes a row or inserts one.
 async fn step(bed: &Bed, index: &Index, dice: &mut Dice) -> Result<(), TxnError> {
     let mut txn = bed.begin();
     let rows = bed.scan(&txn.snapshot()).await;
@@ -42,7 +42,7 @@ async fn step(bed: &Bed, index: &Index, dice: &mut Dice) -> Result<(), TxnError>
     Ok(())
 }
 
-/// Every live row has an entry, and no key has two live rows.
+/// Checks that every live row has an index entry, and that no key has two live rows.
 async fn check(bed: &Bed, index: &Index) {
     let snapshot = bed.now();
     let rows = bed.scan(&snapshot).await;

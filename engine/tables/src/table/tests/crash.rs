@@ -1,4 +1,4 @@
-//! Held logs and killed engines.
+//! Tests with a stalled log and with engine crashes.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ async fn a_commit_waits_for_the_vdl_and_nobody_else_does() {
     tokio::time::sleep(Duration::from_millis(30)).await;
     assert!(!held.is_finished());
     assert_eq!(bed.get(&bed.now(), id).await, Some(b"old".to_vec()), "not durable: not visible");
-    // Its locks are free already, and the next writer builds on it.
+    // The commit's locks are already released, so the next writer can update the row.
     let next = {
         let bed = bed.clone();
         tokio::spawn(async move {
@@ -38,7 +38,7 @@ async fn a_commit_waits_for_the_vdl_and_nobody_else_does() {
             txn.commit().await.unwrap()
         })
     };
-    // A transaction that writes nothing, but showed what is not durable, is not answered before either.
+    // A read-only transaction that saw data which is not yet durable must also wait before it commits.
     let shown = {
         let bed = bed.clone();
         tokio::spawn(async move {
@@ -149,7 +149,8 @@ async fn undo_of_a_killed_engine_is_repaired_and_used_again() {
     }
 }
 
-/// Runs transactions against a log whose VDL moves only now and then, kills the engine, and compares.
+/// Runs transactions against a log whose VDL advances only occasionally, kills the engine, and checks that exactly the durable
+/// commits survive.
 async fn random_crash(steps: Vec<(u8, u8, bool)>) {
     let bed = Bed::new().await;
     let mut ids = Vec::new();
@@ -157,7 +158,7 @@ async fn random_crash(steps: Vec<(u8, u8, bool)>) {
         ids.push(bed.committed(&[n, 0]).await);
     }
     bed.store.hold_vdl(true);
-    // (commit LSN, row, value), in the order of the log.
+    // Entries are (commit LSN, row, value), in log order.
     let mut history = Vec::new();
     for (n, (row, action, durable)) in steps.into_iter().enumerate() {
         let (at, value) = (usize::from(row % 4), vec![row % 4, n as u8, action]);
@@ -170,7 +171,7 @@ async fn random_crash(steps: Vec<(u8, u8, bool)>) {
             txn.rollback();
         } else {
             let mut commit = Box::pin(txn.commit());
-            // Appended at once; durable when the log says so.
+            // The commit record is appended at once, but becomes durable only when the test advances the log.
             let polled = futures_poll(&mut commit);
             assert!(!polled);
             drop(commit);
@@ -197,13 +198,13 @@ async fn random_crash(steps: Vec<(u8, u8, bool)>) {
     assert_eq!(scan.len(), 4);
 }
 
-/// Polls once; true when ready.
+/// Polls a future once, and returns true if it is ready.
 fn futures_poll<T>(future: &mut std::pin::Pin<Box<impl Future<Output = T>>>) -> bool {
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     future.as_mut().poll(&mut context).is_ready()
 }
 
-/// LSN of the commit that made the row's newest version.
+/// Returns the commit LSN of the row's newest version.
 async fn last_commit(bed: &Bed, id: RowId) -> Lsn {
     let value = bed.table.stored(id).await.unwrap().unwrap();
     let (header, _) = crate::txn::version::Header::split(&value).unwrap();

@@ -1,4 +1,4 @@
-//! A large table is dropped while others commit: what that costs them.
+//! Tests that freeing a large dropped table does not delay concurrent commits much.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +13,7 @@ use super::*;
 const CLIENTS: usize = 4;
 const ROWS: usize = 12_000;
 
-/// Clients that insert a row and commit, again and again until they are told to stop; how long each commit took.
+/// Runs clients that insert a row and commit until `stop` is set. Returns the latency of each commit.
 async fn commit_until(bed: &Arc<Bed>, stop: &Arc<AtomicBool>) -> Vec<Duration> {
     let client = || {
         let (bed, stop) = (bed.clone(), stop.clone());
@@ -21,7 +21,7 @@ async fn commit_until(bed: &Arc<Bed>, stop: &Arc<AtomicBool>) -> Vec<Duration> {
             let mut took = Vec::new();
             while !stop.load(Ordering::Relaxed) {
                 let begun = Instant::now();
-                // Every other one takes a page.
+                // Every second row allocates a page.
                 bed.committed(&[1; 3500]).await;
                 took.push(begun.elapsed());
                 tokio::task::yield_now().await;
@@ -42,7 +42,7 @@ fn p99(sorted: &[Duration]) -> Duration {
     sorted[sorted.len() * 99 / 100]
 }
 
-/// Inner nodes of a tree: every mini-transaction that frees some of it changes one of them.
+/// Returns the inner nodes of a tree. Every mini-transaction that frees part of the tree changes one of them.
 async fn inner_nodes(bed: &Bed, tree: Tree) -> (BTreeSet<PageId>, usize) {
     let (pool, mut inner) = (bed.system.pool(), BTreeSet::new());
     let pages = check(pool, tree).await.pages;
@@ -95,10 +95,10 @@ async fn commits_go_on_while_a_large_table_is_freed() {
         p99(&during),
         during.len()
     );
-    // Generous: the machine may be busy with something else.
+    // The limit is generous, because the machine may be busy with other work.
     assert!(p99(&during) < 20 * p99(&before) + Duration::from_millis(20));
 
-    // What no machine changes: the pieces are small, and others come between them.
+    // This check is independent of the machine: freeing proceeds in small pieces, with other commits between them.
     let batches = bed.store.batches();
     let mut inner = inner;
     let (mut pieces, mut alone, mut others) = (0, 0, 0);
@@ -110,7 +110,7 @@ async fn commits_go_on_while_a_large_table_is_freed() {
             others += 1;
             continue;
         }
-        // A node that leaves its parent may be somebody's next; the root goes alone.
+        // A freed inner node may be reused by another writer, so stop tracking it. The root is freed on its own.
         if touched.contains(&tree.root) {
             inner.retain(|page| !touched.contains(page) || (*page == tree.root && touched.len() > 1));
         }
@@ -120,6 +120,6 @@ async fn commits_go_on_while_a_large_table_is_freed() {
         others = 0;
     }
     assert!(pieces >= pages / sextant_pages::btree::FREED_AT_ONCE, "{pieces} pieces of {pages} pages");
-    // Hardly any on a quiet machine; nearly all if freeing never gave way.
+    // On an idle machine, few pieces directly follow another. Nearly all would if freeing never yielded.
     assert!(alone * 2 < pieces, "{alone} of {pieces} came right behind another");
 }

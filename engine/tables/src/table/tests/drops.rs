@@ -1,4 +1,4 @@
-//! Trees that transactions make and drop: freed once, whenever the engine is killed.
+//! Tests that created and dropped trees are freed exactly once, wherever the engine crashes.
 
 use std::collections::BTreeSet;
 
@@ -8,10 +8,10 @@ use sextant_redo::PageId;
 use super::*;
 use crate::testing::account;
 
-/// Rows of which a leaf holds two.
+/// A row so wide that a leaf holds only two.
 const WIDE: [u8; 3500] = [7; 3500];
 
-/// A table with so many rows in a tree of its own, committed.
+/// Creates and commits a new tree with the given number of rows.
 pub(super) async fn filled(bed: &Bed, rows: usize) -> Tree {
     let mut txn = bed.begin();
     let tree = txn.create_tree().await.unwrap();
@@ -42,8 +42,8 @@ async fn usage(bed: &Bed) -> sextant_pages::space::Usage {
     pool.run(|| sextant_pages::space::usage(pool)).await.unwrap()
 }
 
-/// Every page is free, the engine's own, or in one of `trees` or the bed's table; nothing is lost and nothing has two
-/// uses. How many drops are listed.
+/// Checks that every page has exactly one use: free, internal to the engine, or part of `trees` or the test table. Returns the
+/// number of pending drops.
 pub(super) async fn sound(bed: &Bed, trees: &[Tree]) -> usize {
     let all: Vec<Tree> = trees.iter().copied().chain([bed.table.tree]).collect();
     account(bed.system.pool(), &all).await
@@ -100,7 +100,7 @@ async fn rolled_back_creations_are_freed_and_rolled_back_drops_are_forgotten() {
     txn.rollback();
     bed.system.free_dropped().await.unwrap();
     assert_eq!(sound(&bed, &[tree]).await, 0);
-    // Made and dropped by one transaction, whatever becomes of that.
+    // A tree created and dropped in one transaction is freed whether it commits or not.
     for commits in [true, false] {
         let mut txn = bed.begin();
         let made = txn.create_tree().await.unwrap();
@@ -144,14 +144,14 @@ async fn a_savepoint_takes_its_trees_back() {
     assert_eq!(sound(&after, &[tree, first, third]).await, 0);
 }
 
-/// Kills the engine behind every mini-transaction of a table's life, one after the other.
+/// Kills the engine after each mini-transaction of a table's life in turn.
 #[tokio::test]
 async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
     let bed = Bed::new().await;
     let old = filled(&bed, 150).await;
     bed.system.free_dropped().await.unwrap();
     let before = bed.store.batches().len();
-    // TRUNCATE, in short: a new tree for an old one.
+    // This imitates TRUNCATE, which replaces the old tree with a new one.
     let mut txn = bed.begin();
     let new = txn.create_tree().await.unwrap();
     fill(&bed, &mut txn, new, 150).await;
@@ -160,7 +160,7 @@ async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
     txn.commit().await.unwrap();
     let committed = bed.store.batches().len();
     bed.system.free_dropped().await.unwrap();
-    // What was freed serves others by now.
+    // Another table reuses the freed pages.
     let other = filled(&bed, 30).await;
     let all = bed.store.batches().len();
     assert!(all > committed + 5, "freeing takes some mini-transactions");
@@ -170,7 +170,7 @@ async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
         after.system.free_dropped().await.unwrap();
         let stays = if count < committed { old } else { new };
         rolled_back += usize::from(count < committed);
-        // The last of the log made another table, of which only the commit counts.
+        // The end of the log creates the other table, which exists only if its commit survived.
         let trees = if count == all { vec![stays, other] } else { vec![stays] };
         assert_eq!(sound(&after, &trees).await, 0, "killed behind {count} of {all}");
         if count <= undecided {

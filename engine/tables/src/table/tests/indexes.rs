@@ -1,4 +1,4 @@
-//! Unique keys, index scans, building an index, vacuum.
+//! Tests of unique keys, index scans, index builds and vacuum.
 
 use std::ops::Bound;
 use std::time::Duration;
@@ -28,7 +28,7 @@ async fn range(
     found
 }
 
-/// Updates row and index as an executor does.
+/// Updates a row and its index entry as the executor would.
 async fn update_indexed(bed: &Bed, index: &Index, row: RowId, new: &[u8]) -> Result<(), TxnError> {
     let mut txn = bed.begin();
     bed.update(&mut txn, row, new).await?;
@@ -48,25 +48,25 @@ async fn a_live_key_is_refused_and_a_dead_one_is_not() {
     assert!(matches!(again, TxnError::UniqueViolation { index: 2, row } if row == first.0));
     assert_eq!(again.sqlstate(), "23505");
     txn.rollback();
-    // Rolled back: the key is free.
+    // The insert was rolled back, so the key is free.
     let mut txn = bed.begin();
     let second = bed.insert_indexed(&mut txn, &index, &[5, 3]).await.unwrap();
     txn.commit().await.unwrap();
     let mut txn = bed.begin();
     assert!(bed.insert_indexed(&mut txn, &index, &[5, 4]).await.is_err());
     txn.rollback();
-    // Deleted by the same transaction, then by one that committed.
+    // A key is also free after its row is deleted, whether by the same transaction or by a committed one.
     let mut txn = bed.begin();
     bed.delete(&mut txn, second).await.unwrap();
     let third = bed.insert_indexed(&mut txn, &index, &[5, 5]).await.unwrap();
     txn.commit().await.unwrap();
-    // Moved to another key: 5 is free, 6 is not.
+    // After the row's key changes from 5 to 6, key 5 is free and key 6 is taken.
     update_indexed(&bed, &index, third, &[6, 5]).await.unwrap();
     let mut txn = bed.begin();
     bed.insert_indexed(&mut txn, &index, &[5, 6]).await.unwrap();
     assert!(bed.insert_indexed(&mut txn, &index, &[6, 6]).await.is_err());
     txn.rollback();
-    // NULLs differ from each other.
+    // NULL keys do not conflict with each other.
     let mut txn = bed.begin();
     bed.insert_indexed(&mut txn, &index, &[0, 1]).await.unwrap();
     bed.insert_indexed(&mut txn, &index, &[0, 2]).await.unwrap();

@@ -1,4 +1,4 @@
-//! Rows whose values are too large for them: a number, and bytes that lie elsewhere when there are many.
+//! Tests of out-of-line values. Each row has a number and a byte string, which is stored out of line if it is long.
 
 use sextant_pages::buffer::StorageError;
 use sextant_values::row::{RowLayout, has_large};
@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlType, large};
 use super::*;
 use crate::table::Cleanable;
 
-/// A value that is longer goes elsewhere.
+/// Values longer than this many bytes are stored out of line.
 const INSIDE: usize = 100;
 
 fn layout() -> RowLayout {
@@ -24,7 +24,7 @@ fn number_of(value: &[u8]) -> i64 {
     i64::from_le_bytes(*value.first_chunk().unwrap())
 }
 
-/// A row as it is written: eight bytes of number, the rest is the value.
+/// Encodes a row whose first eight bytes are the number and whose remaining bytes are the value.
 pub(super) async fn encode(
     bed: &Bed,
     txn: &mut Transaction,
@@ -39,7 +39,7 @@ pub(super) async fn encode(
     Ok(bytes_of(number_of(value), datum))
 }
 
-/// The same row with another number.
+/// Returns a copy of an encoded row with a different number.
 pub(super) fn beside(row: &[u8], number: &[u8]) -> Vec<u8> {
     let value = layout().read(row).unwrap().get(1).unwrap();
     bytes_of(number_of(number), value)
@@ -64,7 +64,7 @@ pub(super) async fn value_of(bed: &Bed, id: RowId, bytes: &[u8]) -> Vec<u8> {
     decoded(&whole)
 }
 
-/// What was encoded, of a row that has all its values.
+/// Reverses `encode` for a row whose large values have been fetched.
 pub(super) fn decoded(whole: &[u8]) -> Vec<u8> {
     match layout().decode(whole).unwrap().as_slice() {
         [Datum::Int8(number), Datum::Bytea(rest)] => [&number.to_le_bytes(), &rest[..]].concat(),
@@ -85,7 +85,7 @@ pub(super) async fn scan(bed: &Bed, snapshot: &Snapshot) -> Vec<(RowId, Vec<u8>)
     rows
 }
 
-/// Values in the tree, by row.
+/// Returns the number of large values in the tree for each row.
 async fn values(bed: &Bed) -> Vec<(RowId, usize)> {
     use std::ops::Bound;
     let (mut found, mut from) = (Vec::new(), Bound::Included(crate::table::values::end_of_rows().to_vec()));
@@ -96,7 +96,7 @@ async fn values(bed: &Bed) -> Vec<(RowId, usize)> {
     found
 }
 
-/// After a vacuum each value belongs to a row, and each row has its values.
+/// Vacuums, then checks that every large value belongs to a row and that no row lacks a value.
 pub(super) async fn nothing_is_left_over(bed: &Bed) {
     bed.table.vacuum(&[]).await.unwrap();
     let mut wanted = Vec::new();
@@ -152,7 +152,7 @@ async fn an_update_beside_a_large_value_logs_tens_of_bytes() {
     let id = insert(&bed, &mut txn, &long(1, 1_000_000)).await;
     let insert = bed.store.log_bytes() - before;
     txn.commit().await.unwrap();
-    // The first one makes an undo page.
+    // The first update also allocates an undo page.
     let mut update = 0;
     for number in [2i64, 3] {
         let mut txn = bed.begin();
@@ -210,7 +210,7 @@ async fn what_is_rolled_back_is_freed_by_the_cleaner_and_by_a_vacuum_after_a_cra
     bed.lock(&mut txn, id).await.unwrap();
     let bytes = encode(&bed, &mut txn, id, &long(2, 30_000)).await.unwrap();
     bed.table.update(&mut txn, id, row(&bytes)).await.unwrap();
-    // The writer is in progress: nothing is touched.
+    // Nothing is removed while the writer is in progress.
     clean(&bed).await;
     bed.table.vacuum(&[]).await.unwrap();
     assert_eq!(values(&bed).await.iter().map(|(_, n)| n).sum::<usize>(), 3);

@@ -1,4 +1,4 @@
-//! Large values whose pages cannot be read now and then: an error, never a shorter value, and nothing is left half done.
+//! Tests of large values under page read failures. A failure must produce an error, never a truncated value or a partial change.
 
 use sextant_pages::buffer::StorageError;
 use sextant_pages::testing::{Failing, TestStore};
@@ -7,7 +7,7 @@ use sextant_volume::VolumeError;
 use super::large::{decoded, encode, nothing_is_left_over, row, value_of};
 use super::*;
 
-/// Of one chunk, of several, of many leaves.
+/// Value lengths that range from about one chunk to many leaves.
 const LENGTHS: [usize; 4] = [3601, 8000, 20_000, 150_000];
 
 fn long(number: u64, len: usize) -> Vec<u8> {
@@ -20,7 +20,7 @@ fn is_planted(error: &TxnError) -> bool {
     matches!(error, TxnError::Storage(StorageError::Volume(VolumeError::Unreadable { .. })))
 }
 
-/// An engine that has just come to the volume; from now on the read behind `n` others fails.
+/// Opens the volume with a cold cache, and makes the read that follows `n` successful reads fail.
 async fn cold(volume: &Arc<MemoryStore>, n: u64) -> (Arc<TestStore>, Bed) {
     let failing = TestStore::over(volume.crash());
     let bed = Bed::over(failing.memory.clone(), failing.clone(), 512 << 10).await;
@@ -75,7 +75,7 @@ async fn a_value_is_whole_or_an_error_whichever_read_fails() {
     }
 }
 
-/// One life of a row's value: replaced, replaced and rolled back, deleted, and what is left over removed.
+/// Runs a value through its life cycle: an update, a rolled-back update, a deletion and cleanup.
 async fn life(bed: &Bed, rows: &[(RowId, Vec<u8>)]) -> Result<(), TxnError> {
     let (id, other) = (rows[2].0, rows[3].0);
     let mut txn = bed.begin();
@@ -101,7 +101,7 @@ async fn a_statement_that_meets_a_failing_read_leaves_every_value_with_its_row()
     let mut refused = 0;
     for n in 0.. {
         let (store, bed) = cold(&volume, n).await;
-        // A transaction that is refused rolls back by being dropped; it may have got as far as the deletion.
+        // A failed transaction rolls back when it is dropped. The failure may come as late as the deletion.
         match life(&bed, &rows).await {
             Ok(()) => {}
             Err(error) => {

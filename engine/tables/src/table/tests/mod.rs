@@ -1,4 +1,4 @@
-//! The transaction and table layers over a volume in memory.
+//! Tests of the transaction and table layers over an in-memory volume.
 
 mod basics;
 mod churn;
@@ -27,7 +27,7 @@ use sextant_volume::memory::MemoryStore;
 use super::{Index, IndexKey, KeyOf, LockOutcome, RowBatch, RowBytes, RowId, Table, TableScan};
 use crate::txn::{Isolation, LockWait, RowLock, Snapshot, Transaction, TransactionSystem, TxnError};
 
-/// A database of one table, whose root is kept where the catalog's would be.
+/// A test database with one table, whose root is stored in the catalog's root slot.
 struct Bed {
     store: Arc<MemoryStore>,
     system: Arc<TransactionSystem>,
@@ -49,7 +49,7 @@ impl Bed {
         Bed::over(store.clone(), store, bytes).await
     }
 
-    /// Reached through `log`, which lies over `store`.
+    /// Opens the database through `log`, which wraps `store`.
     async fn over(store: Arc<MemoryStore>, log: Arc<dyn LogStore>, bytes: usize) -> Bed {
         let pool = BufferPool::new(log, bytes).unwrap();
         let new = format_if_new(&pool).await.unwrap();
@@ -67,7 +67,7 @@ impl Bed {
         Bed { store, system, table }
     }
 
-    /// What a fresh engine finds after this one was killed now.
+    /// Simulates a crash, and reopens the database with a fresh engine.
     async fn crash(&self) -> Bed {
         Bed::open(self.store.crash()).await
     }
@@ -102,7 +102,7 @@ impl Bed {
         (0..rows.len() as u64).map(|n| RowId(first.0 + n)).collect()
     }
 
-    /// Inserts with an index entry; on error the transaction must be rolled back.
+    /// Inserts a row and its index entry. On error, the transaction must be rolled back.
     async fn insert_indexed(
         &self,
         txn: &mut Transaction,
@@ -161,7 +161,7 @@ impl Bed {
     }
 }
 
-/// A tree that is there to stay.
+/// Creates a tree and commits it.
 async fn new_tree(system: &Arc<TransactionSystem>) -> Tree {
     let mut txn = system.begin(Isolation::ReadCommitted);
     let tree = txn.create_tree().await.unwrap();
@@ -169,7 +169,7 @@ async fn new_tree(system: &Arc<TransactionSystem>) -> Tree {
     tree
 }
 
-/// The first byte of a row is its key; 0 stands for NULL, 255 is not indexed.
+/// Uses a row's first byte as its key. The byte 0 represents NULL, and rows with 255 are not indexed.
 fn key_of(row: &[u8]) -> Option<IndexKey> {
     let first = *row.first()?;
     (first != 255).then(|| IndexKey { bytes: vec![first], distinct: first != 0 })

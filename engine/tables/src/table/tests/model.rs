@@ -1,5 +1,5 @@
-//! Random schedules of transactions, step by step against a model that keeps every version in a list. Half of the rows have
-//! a large value; the cache is small, so its pages come and go.
+//! Checks random schedules of transactions step by step against a model that lists every version. Half of the rows have a large
+//! value, and the cache is small enough that pages are evicted.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ enum Step {
         row: usize,
         len: usize,
     },
-    /// Changes the row beside its value.
+    /// Updates the row without changing its large value.
     Touch {
         slot: usize,
         row: usize,
@@ -82,7 +82,7 @@ struct ModelTxn {
     repeatable: bool,
     seen: usize,
     command: u32,
-    /// (command, row, value), in order.
+    /// The transaction's writes in order, as (command, row, value).
     writes: Vec<(u32, RowId, Value)>,
     locked: Vec<RowId>,
 }
@@ -90,7 +90,7 @@ struct ModelTxn {
 #[derive(Default)]
 struct Model {
     commits: usize,
-    /// Versions of each row: (commit number, value), in order.
+    /// The versions of each row in order, as (commit number, value).
     rows: BTreeMap<RowId, Vec<(usize, Value)>>,
     known: Vec<RowId>,
     remembered: Vec<(Snapshot, BTreeMap<RowId, Vec<u8>>)>,
@@ -122,12 +122,12 @@ impl Model {
         row
     }
 
-    /// What locking the row says.
+    /// Returns the expected result of locking the row.
     fn lock(&self, slots: &[Option<ModelTxn>], slot: usize, id: RowId) -> Result<LockOutcome, &'static str> {
         let others = || slots.iter().enumerate().filter(|(n, _)| *n != slot).filter_map(|(_, t)| t.as_ref());
         let txn = slots[slot].as_ref().unwrap();
         if others().any(|t| t.locked.contains(&id)) {
-            // Whoever keeps a snapshot does not wait for a row that is another one already.
+            // REPEATABLE READ fails without waiting if the row has already changed since its snapshot.
             let newest = self.rows.get(&id).and_then(|versions| versions.last());
             let changed = newest.is_some_and(|(commit, _)| *commit > txn.seen);
             return Err(if txn.repeatable && changed { "40001" } else { "55P03" });
@@ -157,10 +157,10 @@ impl Model {
     }
 }
 
-/// What becomes of a row.
+/// The change to apply to a row.
 enum New {
     Value(usize),
-    /// The same value beside another number.
+    /// Keeps the large value and changes only the number.
     Beside,
     Nothing,
 }
@@ -176,7 +176,7 @@ impl Run {
         let Some(id) = self.model.known.get(row % self.model.known.len().max(1)).copied() else {
             return;
         };
-        // An executor locks what its snapshot sees.
+        // The executor locks only rows that its snapshot sees.
         let sees = |txn: &ModelTxn| self.model.seen_by(txn).contains_key(&id);
         if !self.slots[slot].as_ref().is_some_and(sees) {
             return;
@@ -224,7 +224,7 @@ impl Run {
                     txn.real.rollback();
                 }
             }
-            // Not taken; what was held before stays.
+            // The lock was not acquired, and earlier locks are still held.
             Err(_) => {}
         }
     }
@@ -317,7 +317,7 @@ impl Run {
         let after = self.bed.crash().await;
         assert_eq!(rows::scan(&after, &after.now()).await, wanted);
         rows::nothing_is_left_over(&after).await;
-        // Without a crash, too, once nobody looks back any more.
+        // Without a crash, too, vacuum leaves no garbage once all snapshots are released.
         self.slots.clear();
         self.model.remembered.clear();
         rows::nothing_is_left_over(&self.bed).await;

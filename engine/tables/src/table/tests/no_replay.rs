@@ -1,24 +1,24 @@
-//! Opening after a crash costs the same however much was written before: the log is in the pages already, and transactions that
-//! were in flight are only seen to be without an outcome. Counted in pages that an engine asks for, which no busy machine
-//! changes; `sextant bench restart` takes the time of real processes.
+//! Tests that opening after a crash costs the same however much log was written. There is no log to replay, and in-flight
+//! transactions simply have no commit record. The cost is counted in page reads, which machine load does not affect; `sextant
+//! bench restart` times real processes.
 
 use std::time::{Duration, Instant};
 
 use super::*;
 
-/// Transactions in flight when the engine is killed, each with a changed row.
+/// The number of transactions in flight when the engine is killed. Each has changed one row.
 const IN_FLIGHT: usize = 3000;
-/// Bytes of a row that is changed as often as it takes.
+/// The size in bytes of the row that is updated repeatedly to generate log.
 const LARGE: usize = 2000;
 
-/// What opening took.
+/// The measured cost of opening after a crash.
 struct Opened {
     log_bytes: u64,
     pages: u64,
     time: Duration,
 }
 
-/// Kills an engine after `log_bytes` of log with transactions in flight, and opens again.
+/// Kills an engine with transactions in flight after `log_bytes` of log, and reopens the volume.
 async fn killed_after(log_bytes: u64) -> Opened {
     let bed = Bed::new().await;
     let mut txn = bed.begin();
@@ -50,7 +50,7 @@ async fn killed_after(log_bytes: u64) -> Opened {
     let again = Bed::open(store.clone()).await;
     let mut txn = again.begin();
     assert_eq!(again.get(&txn.snapshot(), held[7]).await, Some(b"as it was".to_vec()));
-    // Nobody waits for a lock of a transaction that is not there any more.
+    // Locks of transactions lost in the crash do not block new ones.
     assert_eq!(again.update(&mut txn, held[7], b"goes on").await.unwrap(), LockOutcome::Locked);
     txn.commit().await.unwrap();
     let opened = Opened { log_bytes, pages: store.page_reads(), time: start.elapsed() };

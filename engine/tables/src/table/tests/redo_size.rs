@@ -1,11 +1,11 @@
-//! How much log a row costs: tens of bytes, not pages.
+//! Tests that a row change logs tens of bytes rather than whole pages.
 
 use super::*;
 
 #[tokio::test]
 async fn redo_bytes_per_statement_are_small() {
     let bed = Bed::new().await;
-    // As pgbench's accounts: about a hundred bytes, of which four change.
+    // The rows resemble pgbench's accounts: about a hundred bytes, of which four change.
     let mut ids = Vec::new();
     let before = bed.store.log_bytes();
     let mut txn = bed.begin();

@@ -1,4 +1,4 @@
-//! Savepoints below the session: versions, the commit table, locks, crashes.
+//! Tests of how savepoints interact with row versions, the commit table, locks and crashes.
 
 use super::*;
 use crate::txn::{Outcome, TxId};
@@ -44,14 +44,14 @@ async fn a_row_outlives_the_undo_of_versions_that_were_rolled_back_on_top_of_eac
     };
     let mut txn = bed.begin();
     bed.update(&mut txn, row, b"one").await.unwrap();
-    // What leads from the second version back to the first lies in another page than what leads further.
+    // Put the undo records of the two versions on different pages.
     fill(&mut txn).await;
     txn.set_savepoint();
     txn.begin_statement();
     bed.update(&mut txn, row, b"two").await.unwrap();
     txn.rollback();
     assert!(bed.system.tidy().await.unwrap().reclaimed > 0);
-    // The pages serve others now.
+    // Other transactions now reuse the undo pages.
     for _ in 0..3 {
         let mut txn = bed.begin();
         fill(&mut txn).await;
@@ -60,7 +60,7 @@ async fn a_row_outlives_the_undo_of_versions_that_were_rolled_back_on_top_of_eac
     assert_eq!(bed.get(&bed.now(), row).await.as_deref(), Some(&b"zero"[..]));
 }
 
-/// So many that their links do not fit one mini-transaction, nor one page of the commit table.
+/// Enough subtransactions that their links fit in neither one mini-transaction nor one page of the commit table.
 const MANY: usize = 2500;
 
 #[tokio::test]

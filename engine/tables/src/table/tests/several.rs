@@ -1,11 +1,11 @@
-//! Indexes with several entries for a row: here one for each byte that it has.
+//! Tests of multi-key indexes, using an index with one entry for each byte of a row.
 
 use std::collections::BTreeMap;
 
 use super::*;
 use crate::table::{Cleanable, Posted, Postings};
 
-/// 255 stands for a row that is too long.
+/// Creates the test index. Key 255 represents a row that is too long to index.
 async fn index(bed: &Bed) -> Index {
     let keys_of = |row: Option<&[u8]>| {
         let Some(row) = row else { return vec![vec![255]] };
@@ -64,7 +64,7 @@ async fn each_key_leads_to_all_of_its_rows_in_order() {
         assert_eq!(rows_with(&bed, &index, *key).await, *ids, "{key}");
     }
     assert!(rows_with(&bed, &index, 99).await.is_empty());
-    // From anywhere on.
+    // A seek can start at any row id.
     let mut postings = Postings::new(vec![1]);
     for from in [ids[&1][17], ids[&1][18], ids[&1][2900] - 1] {
         let from = RowId(from);
@@ -96,7 +96,7 @@ async fn what_no_version_has_goes_and_nothing_else() {
 
     let indexes = [index.clone()];
     let all = [kept.0, changed.0, deleted.0];
-    // Somebody still sees what was.
+    // A snapshot still sees the old versions.
     let report = bed.table.vacuum(&indexes).await.unwrap();
     assert_eq!((report.entries_seen, report.entries_removed), (11, 1), "5 was never anybody's");
     assert_eq!(rows_with(&bed, &index, 2).await, all);
@@ -117,7 +117,7 @@ async fn the_cleaner_removes_what_an_update_left() {
     txn.commit().await.unwrap();
     let mut txn = bed.begin();
     update(&bed, &index, &mut txn, row, (&[1, 2, 3], &[3, 4])).await;
-    // Back again before it ends: the entry stays.
+    // The same transaction restores the key, so its entry must stay.
     txn.begin_statement();
     update(&bed, &index, &mut txn, row, (&[3, 4], &[2, 3])).await;
     txn.commit().await.unwrap();

@@ -1,4 +1,4 @@
-//! Many threads at once: sums stay, nobody hangs.
+//! Multi-threaded stress tests, which check that sums are preserved and that no transaction hangs.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,7 +16,7 @@ fn row(balance: i64) -> Vec<u8> {
     [&balance.to_le_bytes()[..], &[b'.'; 50]].concat()
 }
 
-/// A small generator: tests need variety, not quality.
+/// A simple pseudo-random generator. The tests need variety, not statistical quality.
 pub(super) struct Dice(pub(super) u64);
 
 impl Dice {
@@ -26,7 +26,7 @@ impl Dice {
     }
 }
 
-/// Moves money; false when the transaction has to be tried again.
+/// Transfers money between two accounts. Returns false if the transaction must be retried.
 async fn transfer(bed: &Bed, isolation: Isolation, from: RowId, to: RowId, amount: i64) -> bool {
     let mut txn = bed.begin_at(isolation);
     for (id, change) in [(from, -amount), (to, amount)] {
@@ -87,7 +87,7 @@ async fn bank(isolation: Isolation, cache: usize) {
                 last = snapshot.lsn;
                 assert_eq!(sum(&bed, &snapshot).await, START * ACCOUNTS as i64);
                 if reader == 0 {
-                    // An old snapshot goes on telling the same.
+                    // An old snapshot keeps returning the same sum.
                     tokio::time::sleep(Duration::from_millis(3)).await;
                     assert_eq!(sum(&bed, &snapshot).await, START * ACCOUNTS as i64);
                 } else {
@@ -107,7 +107,7 @@ async fn bank(isolation: Isolation, cache: usize) {
         }));
     }
     {
-        // Kills the engine again and again, at moments of the log's choosing.
+        // Repeatedly simulate a crash at whatever point the log has reached.
         let (bed, over) = (bed.clone(), over.clone());
         others.push(tokio::spawn(async move {
             while !over.load(Ordering::Relaxed) {

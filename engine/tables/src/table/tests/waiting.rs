@@ -1,10 +1,10 @@
-//! Locks that wait, at each level of isolation.
+//! Tests of lock waits at each isolation level.
 
 use std::time::Duration;
 
 use super::*;
 
-/// Long enough for a task that is not blocked to get through.
+/// Sleeps long enough for an unblocked task to finish.
 async fn a_while() {
     tokio::time::sleep(Duration::from_millis(30)).await;
 }
@@ -47,7 +47,7 @@ async fn repeatable_read_refuses_to_lose_an_update() {
     assert_eq!(refused.sqlstate(), "40001");
     assert!(refused.is_retryable());
     reader.rollback();
-    // The same for a row that was deleted.
+    // A concurrently deleted row fails in the same way.
     let mut reader = bed.begin_at(Isolation::RepeatableRead);
     reader.snapshot();
     let mut writer = bed.begin();

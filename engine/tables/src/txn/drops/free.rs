@@ -1,4 +1,4 @@
-//! Freeing what is listed, beside everything else that goes on.
+//! Frees the trees on the pending drop list in the background.
 
 use std::ops::Bound;
 
@@ -12,7 +12,7 @@ use super::pace::Pace;
 use crate::txn::{METRICS, TransactionSystem};
 
 impl TransactionSystem {
-    /// One pass over the list. It takes as long as what is to be freed is large; nobody waits for it.
+    /// Runs one pass over the pending drop list. Its duration depends on the size of the trees, but no statement waits for it.
     pub async fn free_dropped(&self) -> Result<(), StorageError> {
         let _one = self.drops.freeing.lock().await;
         let horizon = self.horizon();
@@ -29,7 +29,7 @@ impl TransactionSystem {
         Ok(())
     }
 
-    /// True when the tree is to be freed, but was not yet.
+    /// Processes one entry of the list. Returns true if its tree is due to be freed but has not been freed yet.
     async fn settle_drop(&self, entry: &Entry, horizon: Lsn) -> Result<bool, StorageError> {
         let fate = self.pool().run(|| Ok(entry.fate(self.outcome(entry.by)?, horizon))).await?;
         match fate {
@@ -54,8 +54,8 @@ impl TransactionSystem {
         }
     }
 
-    /// Frees the tree piece by piece; the entry goes with the root. After a crash or an error half-way it is done again
-    /// with what is left.
+    /// Frees a tree in small steps, and removes its list entry together with the root. After a crash or an error, a later pass
+    /// frees the rest.
     async fn free_tree(&self, entry: &Entry) -> Result<(), StorageError> {
         let tree = Tree { root: entry.root };
         self.forget_table(tree);

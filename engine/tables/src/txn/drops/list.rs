@@ -1,7 +1,7 @@
-//! The list of pending drops: a tree in root slot [`Roots::PENDING_DROPS`], with an entry for each tree whose pages may
-//! have to be freed, and under which condition.
+//! The pending drop list: a tree in root slot [`Roots::PENDING_DROPS`]. Each entry names a tree whose pages may have to be freed,
+//! and the condition for freeing them.
 //!
-//! Key: root page (u64 BE), transaction id (u64 BE), reason (one byte). No value.
+//! Key: root page (u64 BE), transaction id (u64 BE), reason (one byte). The value is empty.
 
 use std::ops::{Bound, ControlFlow};
 
@@ -18,34 +18,34 @@ const KEY_LEN: usize = 17;
 const CREATED: u8 = 0;
 const DROPPED: u8 = 1;
 
-/// Why a tree is listed.
+/// The reason why a tree is on the pending drop list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reason {
-    /// Made under this id: it goes unless that commits.
+    /// The transaction created the tree, which is freed unless the transaction commits.
     Created,
-    /// Dropped under this id: it goes once that has committed.
+    /// The transaction dropped the tree, which is freed if the transaction commits.
     Dropped,
 }
 
-/// One of the list.
+/// An entry of the pending drop list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Entry {
     pub(super) root: PageId,
-    /// A transaction or subtransaction.
+    /// The transaction or subtransaction that created or dropped the tree.
     pub(super) by: TxId,
     pub(super) reason: Reason,
 }
 
-/// What is to be done about an entry.
+/// The action to take for an entry of the pending drop list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// Nobody can find the tree any more: it is freed.
+    /// The tree is unreachable, so free it.
     Free,
-    /// The entry says nothing any more: the tree is in use, or its drop never happened.
+    /// Remove the entry and keep the tree, because its creation committed or its drop was rolled back.
     Forget,
-    /// The transaction has not ended.
+    /// The transaction is still in progress.
     Undecided,
-    /// It is dropped, but a snapshot may still read it.
+    /// The drop has committed, but a snapshot may still read the tree.
     InUse,
 }
 
@@ -76,13 +76,13 @@ impl Entry {
         Some(Entry { root: PageId(number(0)), by: TxId(number(8)), reason })
     }
 
-    /// What its transaction's outcome makes of it, when nobody reads below `horizon`. Once it is [`Fate::Free`] or
-    /// [`Fate::Forget`] it stays that.
+    /// Decides the action from the transaction's outcome, given that no snapshot is older than `horizon`. [`Fate::Free`] and
+    /// [`Fate::Forget`] are final.
     pub(super) fn fate(&self, outcome: Outcome, horizon: Lsn) -> Fate {
         match (self.reason, outcome) {
             (_, Outcome::InProgress) => Fate::Undecided,
             (Reason::Created, Outcome::Committed(_)) | (Reason::Dropped, Outcome::Aborted) => Fate::Forget,
-            // Only its own transaction ever knew of it.
+            // No other transaction could ever see the tree.
             (Reason::Created, Outcome::Aborted) => Fate::Free,
             (Reason::Dropped, Outcome::Committed(lsn)) if lsn <= horizon => Fate::Free,
             (Reason::Dropped, Outcome::Committed(_)) => Fate::InUse,
@@ -90,15 +90,15 @@ impl Entry {
     }
 }
 
-/// Entries of one leaf of the list, and where to go on.
+/// The entries of one leaf of the list, and the bound at which the next leaf starts.
 type Part = (Vec<Entry>, Option<Bound<Vec<u8>>>);
 
-/// The list. Its entries change in the mini-transactions of what they speak of.
+/// The pending drop list. Entries are changed in the same mini-transactions as the trees that they describe.
 #[derive(Debug)]
 pub(super) struct List(Tree);
 
 impl List {
-    /// Opens it without reading it; makes it in a volume that is older than it.
+    /// Opens the list without reading it, and creates it if the volume has none yet.
     pub(super) async fn open(pool: &BufferPool) -> Result<List, StorageError> {
         Ok(List(rooted_tree(pool, Roots::PENDING_DROPS).await?))
     }
@@ -111,7 +111,7 @@ impl List {
         self.0.edit(mtr, &entry.key(), |_, _| Ok((Edit::Remove, ())))
     }
 
-    /// The entries of the leaf that `from` leads to.
+    /// Reads the entries of one leaf, starting at `from`.
     pub(super) async fn read(&self, pool: &BufferPool, from: Bound<Vec<u8>>) -> Result<Part, StorageError> {
         let from = from.as_ref().map(Vec::as_slice);
         let step = || {
@@ -124,7 +124,7 @@ impl List {
                 ControlFlow::Continue(())
             })?;
             if !sound {
-                let what = "the list of pending drops has an entry that is none";
+                let what = "the pending drop list has an invalid entry";
                 return Err(StorageError::Corrupt { page: self.0.root, what }.into());
             }
             Ok::<_, Stop>((entries, resume))

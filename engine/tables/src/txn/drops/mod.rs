@@ -1,15 +1,15 @@
-//! Trees come and go with transactions; what nobody can find any more is freed in the background, also after a crash.
+//! Transactional creation and dropping of trees. Unreachable trees are freed in the background, also after a crash.
 //!
-//! Whoever makes or drops a tree notes it in a durable list (`list`) under the id that it writes under: "free it unless
-//! this commits", "free it once this has committed". So the commit record decides about trees as it does about rows: nothing is
-//! written at the end of a transaction, and a crash or a rollback needs no undoing
-//! ([decision 20](../../../../../docs/decisions/0020-pending-drop-list.md)).
+//! A transaction that creates or drops a tree records that in a durable list (`list`) under its id, meaning "free the tree unless
+//! this commits" or "free the tree if this commits". The commit record thus decides the fate of trees as it does for rows. Nothing
+//! else is written at the end of a transaction, and neither a crash nor a rollback needs any undo ([decision
+//! 20](../../../../../docs/decisions/0020-pending-drop-list.md)).
 //!
-//! What must hold:
-//! - An entry is written in the mini-transaction that makes its tree, or before the commit record of the transaction that
-//!   drops it. It is removed in the mini-transaction that frees the root, or when it can say nothing any more.
-//! - So at every VDL a tree that nobody can find is listed, and a root page that was freed is not: the list never speaks of
-//!   another tree that came to lie there.
+//! Invariants:
+//! - An entry is written in the mini-transaction that creates its tree, or before the commit record of the transaction that drops
+//!   the tree. It is removed in the mini-transaction that frees the root, or once it can no longer cause the tree to be freed.
+//! - Therefore, at every VDL, each unreachable tree is listed and no freed root page is. An entry never refers to a later tree
+//!   that reuses the page.
 
 mod free;
 mod list;
@@ -26,18 +26,18 @@ use sextant_redo::PageId;
 use self::list::{Entry, List, Reason};
 use super::{Transaction, TxnError};
 
-/// What the transaction system has of it.
+/// The pending drop list and the state of its background pass.
 #[derive(Debug)]
 pub(super) struct PendingDrops {
     list: List,
-    /// One pass at a time.
+    /// Allows only one freeing pass at a time.
     freeing: tokio::sync::Mutex<()>,
-    /// Trees that could not be freed. They stay listed, and are tried again by the next engine.
+    /// The trees that could not be freed. They stay on the list, and are retried after the next engine start.
     given_up: Mutex<HashSet<PageId>>,
 }
 
 impl PendingDrops {
-    /// Opens it without reading the list.
+    /// Opens the list without reading it.
     pub(super) async fn open(pool: &BufferPool) -> Result<PendingDrops, StorageError> {
         let list = List::open(pool).await?;
         Ok(PendingDrops { list, freeing: tokio::sync::Mutex::default(), given_up: Mutex::default() })
@@ -45,7 +45,7 @@ impl PendingDrops {
 }
 
 impl Transaction {
-    /// A new, empty tree for a table or an index. Its pages are freed if this does not commit (CREATE, TRUNCATE).
+    /// Creates an empty tree for a table or an index (CREATE, TRUNCATE). Its pages are freed if the transaction does not commit.
     pub async fn create_tree(&mut self) -> Result<Tree, TxnError> {
         let by = self.write_id().await?;
         let system = self.system.clone();
@@ -59,7 +59,7 @@ impl Transaction {
         Ok(tree)
     }
 
-    /// Frees the tree's pages once this has committed and no snapshot needs them (DROP, TRUNCATE).
+    /// Schedules a tree's pages to be freed once the transaction has committed and no snapshot needs them (DROP, TRUNCATE).
     pub async fn drop_tree(&mut self, tree: Tree) -> Result<(), TxnError> {
         let entry = Entry { root: tree.root, by: self.write_id().await?, reason: Reason::Dropped };
         let system = self.system.clone();
@@ -70,7 +70,7 @@ impl Transaction {
 
 #[cfg(test)]
 impl super::TransactionSystem {
-    /// Nothing is freed while this is held.
+    /// Returns a guard that prevents dropped trees from being freed.
     pub(crate) async fn hold_drops(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.drops.freeing.lock().await
     }

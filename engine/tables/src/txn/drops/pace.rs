@@ -1,14 +1,14 @@
-//! How fast pages are freed. Nobody waits for it, so it gives way: while others write, there is a pause after every
-//! mini-transaction; while nobody does, after some of them.
+//! Throttles the freeing of dropped trees, which is never urgent. It pauses after every mini-transaction while other transactions
+//! are writing, and after every few otherwise.
 
 use std::time::Duration;
 
-/// Mini-transactions in a row while nobody else writes.
+/// The number of mini-transactions between pauses while no other transaction is writing.
 const RUN: u32 = 8;
 const PAUSE: Duration = Duration::from_millis(1);
 const PAUSE_BESIDE_WRITERS: Duration = Duration::from_millis(2);
 
-/// See the module.
+/// The throttling state for freeing one tree.
 #[derive(Debug)]
 pub(super) struct Pace {
     run: u32,
@@ -16,12 +16,12 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    /// `begun`: how many transactions have begun to write so far.
+    /// Creates the throttle. `begun` is the number of transaction ids assigned so far.
     pub(super) fn new(begun: u64) -> Pace {
         Pace { run: 0, begun }
     }
 
-    /// How long to pause after a mini-transaction.
+    /// Returns how long to pause after a mini-transaction, if at all.
     pub(super) fn after(&mut self, begun: u64) -> Option<Duration> {
         let beside_writers = begun != self.begun;
         self.begun = begun;

@@ -1,8 +1,8 @@
-//! The lock table: shards of queues, the graph of who waits for whom, and the wait itself.
+//! The lock table: sharded lock queues, the waits-for graph, and lock waits.
 //!
-//! Deadlocks are found when a wait begins: under the graph's mutex the waiter is entered and the graph searched from
-//! it, so of several waits that close a cycle together exactly the last one entered sees it whole. Edges are read from
-//! the queues as they are at that moment. Order of mutexes: graph, then one shard.
+//! Deadlocks are detected when a wait begins. The waiter is added to the graph and the graph is searched from it, both under the
+//! graph's mutex. If several waits close a cycle together, exactly the last one to be added therefore sees the cycle. Edges are
+//! read from the queues during the search. Mutex order: the graph, then one shard.
 
 use std::collections::BTreeSet;
 use std::hash::BuildHasher;
@@ -21,39 +21,38 @@ use crate::txn::{Owner, TxId, TxnError};
 
 const SHARDS: usize = 64;
 
-/// A mode that an owner gained on a lock.
+/// A record that an owner acquired an additional mode on a lock.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Taken {
-    /// The lock.
     pub(crate) key: LockKey,
-    /// The modes that it held there before.
+    /// The modes that the owner held on the lock before.
     pub(crate) before: u8,
 }
 
-/// What an owner waits for.
+/// The event for which a lock owner is waiting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WaitsFor {
-    /// A lock.
+    /// The grant of a lock.
     Lock(LockKey),
-    /// The end of another's transaction, or subtransaction, that has this id.
+    /// The end of another owner's transaction or subtransaction with this id.
     End(Owner, TxId),
-    /// That another lets go of a lock, which is not taken then.
+    /// Another owner's release of a lock, which the waiter does not then acquire.
     Release(Owner, LockKey, Mode),
 }
 
-/// See the module.
+/// The lock table, with deadlock detection.
 pub(crate) struct LockManager {
     shards: Vec<Mutex<HashMap<LockKey, Queue>>>,
     hasher: RandomState,
     graph: Mutex<HashMap<Owner, WaitsFor>>,
 }
 
-/// Takes a waiter out of graph and queue however its wait ends, a dropped future included.
+/// A guard that removes a waiter from the graph and the queue however its wait ends, including by a dropped future.
 struct Waiting<'a> {
     manager: &'a LockManager,
     owner: Owner,
     lock: Option<(LockKey, Mode, u8)>,
-    /// Counts for the session that waits.
+    /// Attributes the wait to the session.
     _waits: Wait,
 }
 
@@ -97,7 +96,7 @@ impl LockManager {
         result
     }
 
-    /// Takes the lock, waiting if need be. The modes held before; `None` when nothing was gained.
+    /// Acquires a lock, waiting if `wait` allows it. Returns the modes held before, or `None` if those already covered `mode`.
     pub(crate) async fn acquire(
         &self,
         owner: Owner,
@@ -117,14 +116,14 @@ impl LockManager {
         match attempt {
             Ok(before) => Ok(before),
             Err(None) => Err(TxnError::LockNotAvailable),
-            // In a box: most locks are free, and what takes one is copied with its state.
+            // The wait is boxed because most locks are free, and it would enlarge the future of every caller.
             Err(Some((woken, held))) => {
                 Box::pin(self.wait_for_grant(owner, (key, mode, held), woken, timeout)).await
             }
         }
     }
 
-    /// Waits for a lock whose queue `owner` stands in. The modes that it held before.
+    /// Waits for a lock for which `owner` is already queued. Returns the modes that it held before.
     async fn wait_for_grant(
         &self,
         owner: Owner,
@@ -135,20 +134,20 @@ impl LockManager {
         let (key, _, held) = lock;
         let mut waiting = Waiting { manager: self, owner, lock: Some(lock), _waits: Wait::for_lock() };
         self.enter(owner, WaitsFor::Lock(key))?;
-        // The sender lives in the queue until the lock is granted or given up by us.
+        // The sender stays in the queue until the lock is granted or this waiter gives up.
         within(timeout, woken).await?.map_err(|_| TxnError::LockNotAvailable)?;
         waiting.lock = None;
         Ok(Some(held))
     }
 
-    /// Takes the lock if nobody is in the way; true when it is held now.
+    /// Acquires a lock if that is possible without waiting. Returns whether it is now held.
     pub(crate) fn try_acquire(&self, owner: Owner, key: LockKey, mode: Mode) -> bool {
         self.with_queue(key, |queue| {
             queue.acquire(owner, mode, turns(key, LockWait::NoWait)) != Acquired::Blocked
         })
     }
 
-    /// Waits for another's end, which `ended` tells, with the same care for deadlocks.
+    /// Waits for `ended`, which signals the end of another transaction, with deadlock detection.
     pub(crate) async fn wait_for_end(
         &self,
         owner: Owner,
@@ -165,8 +164,8 @@ impl LockManager {
         self.shard(key).lock().get(&key).map(|queue| queue.holders_against(owner, mode)).unwrap_or_default()
     }
 
-    /// Waits until everybody who holds now what `mode` conflicts with has let go of it, and keeps nobody from taking the
-    /// lock meanwhile. It is looked for now and then: this is for work that takes long anyway.
+    /// Waits until every current holder of a mode that conflicts with `mode` has released it, without blocking new acquisitions.
+    /// It polls, because its callers are long-running operations.
     pub(crate) async fn wait_for_holders(
         &self,
         owner: Owner,
@@ -187,8 +186,8 @@ impl LockManager {
         Ok(())
     }
 
-    /// Enters a wait into the graph unless it closes a cycle: nobody else ever sees the edge of one that is refused, and finds
-    /// a cycle through it too.
+    /// Adds a wait to the graph, or fails with a deadlock if it would close a cycle. A rejected edge is removed under the same
+    /// mutex, so no other waiter finds a cycle through it.
     fn enter(&self, owner: Owner, what: WaitsFor) -> Result<(), TxnError> {
         METRICS.lock_waits.inc();
         let mut graph = self.graph.lock();
@@ -219,7 +218,7 @@ impl LockManager {
         }
     }
 
-    /// How many wait for something that is not over; who was woken and has not run yet does not count.
+    /// Returns the number of owners that are still blocked. A waiter that was woken but has not run yet does not count.
     pub(crate) fn waiting(&self, runs: impl Fn(TxId) -> bool) -> usize {
         let graph = self.graph.lock();
         let waits = |(owner, what): &(&Owner, &WaitsFor)| match what {
@@ -230,13 +229,13 @@ impl LockManager {
         graph.iter().filter(waits).count()
     }
 
-    /// Whom an owner waits for.
+    /// Returns the owners for which `owner` is waiting.
     pub(crate) fn blocking(&self, owner: Owner) -> Vec<Owner> {
         let graph = self.graph.lock();
         graph.get(&owner).map(|what| self.blockers(owner, *what)).unwrap_or_default()
     }
 
-    /// Every lock that is held or waited for: whose, the modes, and whether they are held.
+    /// Returns every held or awaited lock as (key, owner, modes, granted).
     pub(crate) fn all(&self) -> Vec<(LockKey, Owner, u8, bool)> {
         let mut all = Vec::new();
         for shard in &self.shards {
@@ -247,21 +246,21 @@ impl LockManager {
         all
     }
 
-    /// Gives back every mode that `owner` holds on these keys.
+    /// Releases every mode that `owner` holds on these keys.
     pub(crate) fn release(&self, owner: Owner, keys: impl IntoIterator<Item = LockKey>) {
         for key in keys {
             self.with_held(key, |queue| queue.remove(owner));
         }
     }
 
-    /// Takes back what `owner` gained, the last first.
+    /// Undoes the given acquisitions in reverse order, restoring the modes that `owner` held before.
     pub(crate) fn retract(&self, owner: Owner, taken: &[Taken]) {
         for Taken { key, before } in taken.iter().rev() {
             self.with_held(*key, |queue| queue.reduce(owner, *before));
         }
     }
 
-    /// On the lock's queue, if it has one.
+    /// Calls `f` on the lock's queue if it exists, and removes the queue if it becomes empty.
     fn with_held(&self, key: LockKey, f: impl FnOnce(&mut Queue)) {
         let mut shard = self.shard(key).lock();
         if let Some(queue) = shard.get_mut(&key) {

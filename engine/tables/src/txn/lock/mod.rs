@@ -1,4 +1,4 @@
-//! Locks that wait: rows and tables, in memory only. After a crash no lock exists, and no transaction that held one.
+//! Blocking locks on rows and tables. They exist only in memory, because no transaction that holds one survives a crash.
 
 mod manager;
 mod mode;

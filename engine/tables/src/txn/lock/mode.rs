@@ -1,108 +1,109 @@
-//! What can be locked, how strongly, and what conflicts with what: PostgreSQL's tables 13.2 and 13.3.
+//! Lock keys, lock modes and their conflicts, following tables 13.2 and 13.3 of the PostgreSQL manual.
 
 use crate::txn::FIRST_USER_OID;
 
-/// What an open database is called in the lock table: OIDs mean something else in each.
+/// The number that identifies an open database in the lock table. It is needed because table OIDs are unique only within a
+/// database.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct DatabaseNumber(u16);
 
 impl DatabaseNumber {
-    /// What all databases share.
+    /// The number for catalogs that all databases share.
     pub(crate) const SHARED: DatabaseNumber = DatabaseNumber(0);
-    /// The one that an engine begins with.
+    /// The number of the first database that an engine opens.
     pub(crate) const FIRST: DatabaseNumber = DatabaseNumber(1);
 
-    /// The first one that is not taken.
+    /// Returns the lowest number that is not in use.
     pub(crate) fn first_free(is_taken: impl Fn(DatabaseNumber) -> bool) -> Option<DatabaseNumber> {
         (DatabaseNumber::FIRST.0..=u16::MAX).map(DatabaseNumber).find(|number| !is_taken(*number))
     }
 }
 
-/// The catalog's tables that all databases share: databases, roles, memberships, their settings and comments.
+/// The OIDs of the catalogs that all databases share: databases, roles, memberships, and their settings and comments.
 const SHARED: [u32; 5] = [1260, 1261, 1262, 2396, 2964];
 
-/// What is locked.
+/// The identity of a lockable object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum LockKey {
-    /// A table by oid.
+    /// A table, identified by its OID.
     Table(DatabaseNumber, u32),
-    /// A row: table oid, row id.
+    /// A row, identified by its table's OID and its row id.
     Row(DatabaseNumber, u32, u64),
-    /// A number of the application's; true for one made of two.
+    /// An advisory lock key. The flag is true for a pair of 32-bit keys.
     Advisory(DatabaseNumber, bool, u64),
 }
 
 impl LockKey {
-    /// A table of a database.
+    /// Returns the lock key of a table. A shared catalog has the same key in every database.
     pub(crate) fn table(database: DatabaseNumber, oid: u32) -> LockKey {
         LockKey::Table(if SHARED.contains(&oid) { DatabaseNumber::SHARED } else { database }, oid)
     }
 
-    /// A row of such a table.
+    /// Returns the lock key of a row. A row of a shared catalog has the same key in every database.
     pub(crate) fn row(database: DatabaseNumber, table: u32, row: u64) -> LockKey {
-        // The catalog's tables come first.
+        // Only catalog tables can be shared, so user tables skip the list lookup.
         let is_shared = table < FIRST_USER_OID && SHARED.contains(&table);
         LockKey::Row(if is_shared { DatabaseNumber::SHARED } else { database }, table, row)
     }
 }
 
-/// How a row is locked, from weakest to strongest.
+/// A row lock mode, from weakest to strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RowLock {
-    /// FOR KEY SHARE: the key stays (a foreign key points at it).
+    /// FOR KEY SHARE, which prevents deletion and key changes. Foreign key checks take it.
     KeyShare,
-    /// FOR SHARE: the row stays.
+    /// FOR SHARE, which prevents any change to the row.
     Share,
-    /// FOR NO KEY UPDATE, and an UPDATE that leaves the key columns alone.
+    /// Taken by FOR NO KEY UPDATE, and by an UPDATE that changes no key column.
     NoKeyUpdate,
-    /// FOR UPDATE, DELETE, and an UPDATE of a key column.
+    /// Taken by FOR UPDATE, by DELETE, and by an UPDATE of a key column.
     Update,
 }
 
-/// How a table is locked, from weakest to strongest.
+/// A table lock mode, from weakest to strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum TableLock {
-    /// SELECT.
+    /// Taken by SELECT.
     AccessShare,
-    /// SELECT FOR ...
+    /// Taken by SELECT FOR UPDATE and the other locking clauses.
     RowShare,
-    /// INSERT, UPDATE, DELETE.
+    /// Taken by INSERT, UPDATE and DELETE.
     RowExclusive,
-    /// VACUUM, CREATE INDEX CONCURRENTLY.
+    /// Taken by VACUUM and CREATE INDEX CONCURRENTLY.
     ShareUpdateExclusive,
-    /// CREATE INDEX.
+    /// Taken by CREATE INDEX.
     Share,
-    /// CREATE TRIGGER.
+    /// Taken by CREATE TRIGGER.
     ShareRowExclusive,
-    /// REFRESH MATERIALIZED VIEW CONCURRENTLY.
+    /// Taken by REFRESH MATERIALIZED VIEW CONCURRENTLY.
     Exclusive,
-    /// ALTER TABLE, DROP, TRUNCATE.
+    /// Taken by ALTER TABLE, DROP and TRUNCATE.
     AccessExclusive,
 }
 
-/// What to do when somebody else has it.
+/// The behavior when a lock is not immediately available.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum LockWait {
-    /// Wait, at most for the transaction's lock timeout.
+    /// Wait, up to the transaction's lock timeout.
     #[default]
     Block,
-    /// Fail at once with [`crate::txn::TxnError::LockNotAvailable`] (NOWAIT; SKIP LOCKED takes the error as "skip").
+    /// Fail at once with [`crate::txn::TxnError::LockNotAvailable`]. NOWAIT reports this error, and SKIP LOCKED skips the row.
     NoWait,
 }
 
-/// A mode of either kind: its bit, and the bits that it conflicts with.
+/// A lock mode of any kind, represented as bit masks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Mode {
-    /// One bit.
+    /// The single bit that represents this mode.
     pub(crate) bit: u8,
-    /// Modes of others that it cannot stand beside.
+    /// The modes that conflict with this one when another owner holds them.
     pub(crate) conflicts: u8,
-    /// Modes that give at least as much.
+    /// The modes whose holder need not acquire this one.
     pub(crate) implied_by: u8,
 }
 
 impl Mode {
-    /// An advisory lock. One mode does not stand for the other: each is given back by itself.
+    /// Returns an advisory lock mode. Neither mode implies the other, because each is released separately.
     pub(crate) fn advisory(shared: bool) -> Mode {
         match shared {
             true => Mode { bit: 0b01, conflicts: 0b10, implied_by: 0b01 },
@@ -140,7 +141,7 @@ impl From<TableLock> for Mode {
         Mode {
             bit: 1 << n,
             conflicts,
-            // The strongest holds everything; elsewhere a mode stands for itself.
+            // ACCESS EXCLUSIVE implies every mode. Other table lock modes imply only themselves.
             implied_by: 1 << n | 0b1000_0000,
         }
     }

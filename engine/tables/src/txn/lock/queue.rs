@@ -1,4 +1,4 @@
-//! One lock: who holds it, who waits for it. Pure: waking is handed back to the caller as a list.
+//! The holders and waiters of a single lock. This code never blocks; it wakes waiters through their channels.
 
 use std::collections::VecDeque;
 
@@ -20,31 +20,32 @@ struct Waiter {
     wake: oneshot::Sender<()>,
 }
 
-/// See the module.
+/// The holders and the wait queue of one lock.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     holders: Vec<Holder>,
     waiters: VecDeque<Waiter>,
 }
 
-/// Whether a newcomer waits behind those whom it would block.
+/// Whether a new request queues behind earlier waiters that it conflicts with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Turns {
-    /// But for those who wait for what it holds already: they could never go first.
+    /// It queues behind them, except behind those that wait for a mode it already holds, since they could never go first.
     Kept,
-    /// Behind all of them, also those: PostgreSQL refuses NOWAIT on a table or an advisory lock as soon as somebody waits.
+    /// It queues behind all of them. PostgreSQL likewise rejects NOWAIT on a table or advisory lock as soon as a conflicting
+    /// request is waiting.
     KeptByAll,
-    /// It shares with who holds the lock, and those who wait, wait longer: what PostgreSQL does with rows. So who inserts what
-    /// refers to a row never waits for one who only waits to take it away.
+    /// It bypasses all waiters if it is compatible with the holders, as PostgreSQL does for rows. An insert that references a row
+    /// therefore never waits behind a delete that is itself waiting.
     Passed,
 }
 
-/// What [`Queue::acquire`] says.
+/// The result of [`Queue::acquire`].
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Acquired {
-    /// Granted, and what was held before; `None` when that was as much already.
+    /// The lock was granted. Holds the owner's previous modes, or `None` if those already covered the request.
     Granted(Option<u8>),
-    /// Somebody is in the way.
+    /// A conflicting holder or waiter blocks the request.
     Blocked,
 }
 
@@ -64,7 +65,7 @@ impl Queue {
         }
     }
 
-    /// Takes the lock if nobody is in the way: holders, and where `turns` are kept those that wait before it, too.
+    /// Grants the lock unless a holder conflicts or, depending on `turns`, an earlier waiter does.
     pub(super) fn acquire(&mut self, owner: Owner, mode: Mode, turns: Turns) -> Acquired {
         let held = self.modes_of(owner);
         if held & mode.implied_by != 0 {
@@ -84,24 +85,25 @@ impl Queue {
         Acquired::Granted(Some(held))
     }
 
-    /// Where one who holds these modes waits: at the end, but before the first one that waits for what it holds.
+    /// Returns the queue position for an owner that holds the modes `held`: before the first waiter that these modes block, or
+    /// else at the end.
     fn place(&self, held: u8) -> usize {
         self.waiters.iter().position(|w| w.mode.conflicts & held != 0).unwrap_or(self.waiters.len())
     }
 
-    /// Joins the queue.
+    /// Adds `owner` to the wait queue.
     pub(super) fn wait(&mut self, owner: Owner, mode: Mode, wake: oneshot::Sender<()>) {
         let at = self.place(self.modes_of(owner));
         self.waiters.insert(at, Waiter { owner, mode, wake });
     }
 
-    /// Who else holds what `mode` conflicts with.
+    /// Returns the other owners that hold a mode that conflicts with `mode`.
     pub(super) fn holders_against(&self, owner: Owner, mode: Mode) -> Vec<Owner> {
         let conflicting = self.holders.iter().filter(|h| h.owner != owner && h.modes & mode.conflicts != 0);
         conflicting.map(|h| h.owner).collect()
     }
 
-    /// Whom `owner` waits for here.
+    /// Returns the holders and earlier waiters that block `owner`.
     pub(super) fn blockers(&self, owner: Owner) -> Vec<Owner> {
         let Some(at) = self.waiters.iter().position(|w| w.owner == owner) else {
             return Vec::new();
@@ -112,14 +114,14 @@ impl Queue {
         holders.chain(ahead).filter(|o| *o != owner).collect()
     }
 
-    /// Takes `owner` out, as holder and as waiter.
+    /// Removes `owner` as both holder and waiter.
     pub(super) fn remove(&mut self, owner: Owner) {
         self.holders.retain(|h| h.owner != owner);
         self.waiters.retain(|w| w.owner != owner);
         self.wake();
     }
 
-    /// `owner` goes back to what it held before it gained more.
+    /// Reduces the modes that `owner` holds to `before`.
     pub(super) fn reduce(&mut self, owner: Owner, before: u8) {
         if let Some(at) = self.holders.iter().position(|h| h.owner == owner) {
             self.holders[at].modes &= before;
@@ -130,7 +132,8 @@ impl Queue {
         self.wake();
     }
 
-    /// `owner` no longer waits for `mode`. When it was granted in the meantime, it is taken back, unless `held` before.
+    /// Cancels `owner`'s wait for `mode`. If the mode was granted in the meantime, it is released, unless it is in the previously
+    /// `held` modes.
     pub(super) fn give_up(&mut self, owner: Owner, mode: Mode, held: u8) {
         let waiting = self.waiters.len();
         self.waiters.retain(|w| w.owner != owner);
@@ -145,18 +148,18 @@ impl Queue {
         self.wake();
     }
 
-    /// Who holds which modes, and who waits for which.
+    /// Iterates over the holders and waiters as (owner, modes, granted).
     pub(super) fn entries(&self) -> impl Iterator<Item = (Owner, u8, bool)> {
         let held = self.holders.iter().map(|holder| (holder.owner, holder.modes, true));
         held.chain(self.waiters.iter().map(|waiter| (waiter.owner, waiter.mode.bit, false)))
     }
 
-    /// What `owner` holds here.
+    /// Returns the modes that `owner` holds.
     pub(super) fn held(&self, owner: Owner) -> u8 {
         self.modes_of(owner)
     }
 
-    /// Grants what can be granted, in order: nobody passes one that it conflicts with.
+    /// Grants the lock to every eligible waiter in queue order. No waiter overtakes an earlier one that it conflicts with.
     fn wake(&mut self) {
         let mut blocked = 0u8;
         let mut at = 0;
@@ -169,13 +172,13 @@ impl Queue {
             }
             self.grant(owner, mode);
             if let Some(waiter) = self.waiters.remove(at) {
-                // A receiver that is gone gives the lock up by itself (`give_up`).
+                // If the receiver was dropped, its guard releases the lock through `give_up`.
                 let _ = waiter.wake.send(());
             }
         }
     }
 
-    /// True when it can be forgotten.
+    /// Whether the lock has no holders or waiters, so that the queue can be removed.
     pub(super) fn is_empty(&self) -> bool {
         self.holders.is_empty() && self.waiters.is_empty()
     }
@@ -271,7 +274,7 @@ mod tests {
         }
         let (wake, mut c) = oneshot::channel();
         queue.wait(C, table(TableLock::Share), wake);
-        // C does not wait for A, but for B.
+        // C waits for B, not for A.
         assert_eq!(queue.acquire(A, table(TableLock::RowExclusive), Turns::Kept), Acquired::Blocked);
         let mode = table(TableLock::ShareRowExclusive);
         assert_eq!(queue.acquire(B, mode, Turns::KeptByAll), Acquired::Blocked);

@@ -1,4 +1,4 @@
-//! Waiting for a safe snapshot.
+//! Waits for a safe snapshot, for SERIALIZABLE READ ONLY DEFERRABLE transactions.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use sextant_redo::Lsn;
 use super::core::{Deferred, Safety};
 use super::tracked::Serializable;
 
-/// A snapshot that is being judged, until dropped.
+/// A guard for a snapshot that awaits the safe-snapshot check. Dropping it ends the check.
 struct Judging {
     all: Arc<Serializable>,
     id: Deferred,
@@ -20,8 +20,8 @@ impl Drop for Judging {
 }
 
 impl Serializable {
-    /// The snapshot that `take` gives, once it is known to be safe. The error: it is not, and the next one is taken when
-    /// this LSN is durable.
+    /// Takes a snapshot with `take` and waits until it is known to be safe. If it is unsafe, returns the LSN that must be durable
+    /// before the next attempt.
     pub(crate) async fn judge<P>(self: &Arc<Self>, take: impl FnOnce() -> (Lsn, P)) -> Result<P, Lsn> {
         let (judging, pin) = {
             let mut core = self.core.lock();
@@ -29,7 +29,7 @@ impl Serializable {
             (Judging { all: self.clone(), id: core.defer(snapshot) }, pin)
         };
         loop {
-            // Under the core's mutex, so that an end right after the look is not missed.
+            // Subscribe under the core's mutex, so that a transaction ending right after this check is not missed.
             let (ended, round, safety) = {
                 let core = self.core.lock();
                 (self.ended.notified(), Arc::downgrade(&self.round.lock()), core.safety(judging.id))
@@ -45,7 +45,7 @@ impl Serializable {
         }
     }
 
-    /// How many wait for a safe snapshot now. One that was woken does not count, even before it runs.
+    /// Returns the number of transactions waiting for a safe snapshot. A woken waiter does not count, even before it runs.
     pub(crate) fn waiting(&self) -> usize {
         Arc::strong_count(&self.round.lock()) - 1
     }

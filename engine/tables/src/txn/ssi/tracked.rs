@@ -1,4 +1,4 @@
-//! The mutex around the core, and a transaction's hold on it.
+//! Wraps the SSI core in a mutex, and provides each transaction's handle to it.
 
 use std::sync::Arc;
 
@@ -9,17 +9,17 @@ use tokio::sync::Notify;
 use super::core::{KeyRange, Limits, Refused, Ssi, Sxact};
 use crate::txn::{FIRST_USER_OID, METRICS, TxId, TxnError};
 
-/// All serializable transactions of an engine.
+/// The shared SSI state of a database's serializable transactions.
 #[derive(Debug)]
 pub(crate) struct Serializable {
     pub(super) core: Mutex<Ssi>,
-    /// Told when one ends while a snapshot is judged.
+    /// Notified when a transaction ends while a safe-snapshot check is pending.
     pub(super) ended: Notify,
-    /// Everybody who waits for a safe snapshot holds a clone. It is replaced when they are woken.
+    /// Counts the waiters for a safe snapshot, each of which holds a clone. It is replaced when they are woken.
     pub(super) round: Mutex<Arc<()>>,
 }
 
-/// One of them, known to the transaction and to its snapshots.
+/// The SSI handle of one serializable transaction, shared with its snapshots.
 #[derive(Debug)]
 pub(crate) struct Tracked {
     all: Arc<Serializable>,
@@ -35,7 +35,8 @@ impl Serializable {
         })
     }
 
-    /// Begins one with the snapshot that `take` gives. No [`Tracked`]: nothing can come of it.
+    /// Starts a serializable transaction with the snapshot from `take`. Returns no [`Tracked`] if the transaction needs no
+    /// tracking.
     pub(crate) fn begin<P>(
         self: &Arc<Self>,
         read_only: bool,
@@ -48,7 +49,7 @@ impl Serializable {
         (pin, begun.map(|id| Arc::new(Tracked { all: self.clone(), id })))
     }
 
-    /// An index goes; what was read in it counts as read in its table.
+    /// Promotes all reads of a dropped index to reads of its whole table.
     pub(crate) fn index_goes(&self, index: u32, table: u32) {
         self.core.lock().index_goes(index, table);
     }
@@ -62,12 +63,13 @@ impl Tracked {
         })
     }
 
-    /// Before anything is written under `id`.
+    /// Registers a transaction id. Call this before writing anything with it.
     pub(crate) fn writes_as(&self, id: TxId) {
         self.all.core.lock().writes_as(self.id, id);
     }
 
-    /// Before the range of a table or an index is read. The catalog's own tables are left out, as in PostgreSQL.
+    /// Takes a SIREAD lock on a range of a table or index. Call this before reading. As in PostgreSQL, system catalogs are not
+    /// tracked.
     pub(crate) fn reads(&self, relation: u32, range: &KeyRange) -> Result<(), TxnError> {
         if relation < FIRST_USER_OID {
             return Ok(());
@@ -75,7 +77,7 @@ impl Tracked {
         self.ask(|core, me| core.read(me, relation, range))
     }
 
-    /// A version newer than the snapshot was passed over; `by` wrote it.
+    /// Records that the reader skipped a version, written by `by`, that is newer than its snapshot.
     pub(crate) fn missed(&self, relation: u32, by: TxId) -> Result<(), TxnError> {
         if relation < FIRST_USER_OID {
             return Ok(());
@@ -83,17 +85,17 @@ impl Tracked {
         self.ask(|core, me| core.missed(me, by))
     }
 
-    /// After something was written in the range of a table or an index.
+    /// Checks a written range of a table or index for conflicts with readers. Call this after writing.
     pub(crate) fn wrote(&self, relation: u32, range: &KeyRange) -> Result<(), TxnError> {
         self.ask(|core, me| core.wrote(me, relation, range))
     }
 
-    /// Before the commit record is appended.
+    /// Runs the pre-commit check. Call this before appending the commit record.
     pub(crate) fn prepare(&self) -> Result<(), TxnError> {
         self.ask(Ssi::prepare)
     }
 
-    /// The commit record has this LSN; `None`: nothing was written.
+    /// Records the commit. `lsn` is the commit record's LSN, or `None` if nothing was written.
     pub(crate) fn committed(&self, lsn: Option<Lsn>) {
         self.end(|core, me| core.committed(me, lsn));
     }

@@ -1,4 +1,4 @@
-//! Older versions: undo records in pages of their own, appended by one transaction at a time.
+//! Undo storage. Older row versions are stored as undo records in dedicated pages, to which one transaction at a time appends.
 
 mod page;
 mod reclaim;

@@ -1,13 +1,13 @@
-//! An undo page: records one behind the other.
+//! The layout of an undo page, which holds consecutive undo records.
 //!
 //! ```text
 //! 24..28  mark: page type 17, "UND"
-//! 28..30  offset behind the last record, u16 LE
+//! 28..30  end offset of the last record, u16 LE
 //! 30..32  zero
 //! 32..    records (see [`super::record`])
 //! ```
 //!
-//! Records are never changed. The page as a whole is used anew once nobody can need any of them.
+//! Records are immutable. The whole page is reused once no snapshot can need any of its records.
 
 use sextant_pages::buffer::{BufferPool, Step, Stop, StorageError};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
@@ -21,33 +21,33 @@ use crate::txn::version::UndoRef;
 const MARK_AT: usize = PAGE_TYPE;
 const END_AT: usize = 28;
 const START: usize = 32;
-/// Begins with the page's type.
+/// The marker of an undo page. Its first byte is the page type.
 const MARK: [u8; 4] = [page_type::FIRST_TXN + 1, b'U', b'N', b'D'];
 
 fn corrupt(page: PageId, what: &'static str) -> Stop {
     Stop::Failed(StorageError::Corrupt { page, what })
 }
 
-/// Offset behind the last record.
+/// Validates an undo page and returns the end offset of its last record.
 fn end_of(page: PageId, bytes: &[u8; PAGE_SIZE]) -> Step<usize> {
     if bytes[MARK_AT..END_AT] != MARK {
         return Err(corrupt(page, "not an undo page"));
     }
     let end = usize::from(u16::from_le_bytes([bytes[END_AT], bytes[END_AT + 1]]));
     if !(START..=PAGE_SIZE).contains(&end) {
-        return Err(corrupt(page, "an undo page ends outside itself"));
+        return Err(corrupt(page, "an undo page has an invalid end offset"));
     }
     Ok(end)
 }
 
-/// Formats a page just allocated.
+/// Formats a newly allocated page as an empty undo page.
 pub(super) fn format(mtr: &mut MiniTxn<'_>, handle: PageHandle) {
     let mut body = MARK.to_vec();
     body.extend_from_slice(&(START as u16).to_le_bytes());
     mtr.image(handle, &body);
 }
 
-/// Appends a record; `None` when the page has no room.
+/// Appends a record and returns its location, or `None` if the page is full.
 pub(crate) fn append(mtr: &mut MiniTxn<'_>, slot: &Slot, record: &[u8]) -> Step<Option<UndoRef>> {
     let handle = mtr.latch(slot.page)?;
     let at = if slot.is_reused() { START } else { end_of(slot.page, mtr.bytes(handle))? };
@@ -60,7 +60,7 @@ pub(crate) fn append(mtr: &mut MiniTxn<'_>, slot: &Slot, record: &[u8]) -> Step<
     Ok(Some(UndoRef { page: slot.page, offset: at as u16 }))
 }
 
-/// Hands the record at `at` to `f`. Takes a shared latch for that long.
+/// Calls `f` with the undo record at `at`, while holding a shared latch on its page.
 pub(crate) fn read_record<R>(
     pool: &BufferPool,
     at: UndoRef,

@@ -1,13 +1,13 @@
-//! Reclaiming undo pages, and repairing what rolled-back transactions left in tables.
+//! Reclaims undo pages, and repairs rows whose newest version (their head) was rolled back.
 //!
-//! A sealed page is reusable once (1) all transactions that wrote records into it have ended, (2) every snapshot in use
-//! sees those of them that committed, so nobody goes back behind their versions, and (3) of those that rolled back no
-//! version can be reached any more, and every reader that may have reached one has gone. For (3) a head that is rolled
-//! back is overwritten here with the version that it hides. Redoing any of this after a crash changes nothing more.
+//! A sealed page is reusable once (1) all transactions that wrote records into it have ended, (2) every snapshot in use sees those
+//! that committed, so no reader needs the versions they replaced, and (3) no version of those that rolled back is reachable, and
+//! every reader that may have reached one has finished. For (3), a rolled-back head is overwritten here with the version that it
+//! hides. Repeating any of this after a crash has no further effect.
 //!
-//! What must hold for (3): a version that is rolled back is only reached through a head that is, for whoever writes links
-//! past them; but that head may be another's, a subtransaction's over its transaction's. A transaction ends after its
-//! subtransactions, so behind the end of a version's writer no head above it is still in progress.
+//! Invariant for (3): a rolled-back version is reachable only through a rolled-back head, because writers link past such versions.
+//! That head may have another id, such as a subtransaction's version on top of its transaction's. A transaction ends after its
+//! subtransactions, so once a version's writer has ended, no head above it is still in progress.
 
 use std::collections::BTreeSet;
 use std::ops::{Bound, ControlFlow};
@@ -22,22 +22,22 @@ use crate::table::row_key;
 use crate::txn::version::Header;
 use crate::txn::{Outcome, TransactionSystem};
 
-/// Sealed pages looked at in one pass.
+/// The maximum number of sealed pages examined in one pass.
 const PAGES_PER_PASS: usize = 512;
 
-/// What a pass did.
+/// The counts from one undo reclamation pass.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ReclaimReport {
-    /// Pages made reusable.
+    /// The number of pages made reusable.
     pub(crate) reclaimed: usize,
-    /// Rows whose rolled-back head was overwritten.
+    /// The number of rows whose rolled-back newest version was overwritten.
     pub(crate) repaired: usize,
 }
 
-/// A row at whose head a rolled-back transaction may have left a version: its tree's root, its id.
+/// A row whose newest version may have been rolled back, given as its tree's root and its row id.
 type Suspect = (PageId, u64);
 
-/// What the records of a page say.
+/// A summary of the transactions that wrote an undo page's records.
 #[derive(Default)]
 struct Survey {
     in_progress: bool,
@@ -46,7 +46,7 @@ struct Survey {
 }
 
 impl TransactionSystem {
-    /// One pass over the oldest sealed pages.
+    /// Runs one reclamation pass over the oldest sealed pages.
     pub(crate) async fn reclaim_undo(&self) -> Result<ReclaimReport, StorageError> {
         let loaded = self.undo.state.lock().loaded;
         if !loaded {
@@ -78,7 +78,7 @@ impl TransactionSystem {
         Ok(report)
     }
 
-    /// `None` when the page is reusable.
+    /// Tries to reclaim a sealed page. Returns `None` if it is now reusable, or the entry to retry later.
     async fn reclaim_page(
         &self,
         sealed: Sealed,
@@ -94,8 +94,8 @@ impl TransactionSystem {
         Ok((self.horizon() < until).then_some(Sealed { page: sealed.page, until: Some(until) }))
     }
 
-    /// Repairs what the page's rolled-back writers left, and says how far the horizon must get; `None` while one of its
-    /// writers is in progress.
+    /// Repairs the rows of the page's rolled-back writers, and returns the LSN that the horizon must reach before the page is
+    /// reused. Returns `None` while any writer is in progress.
     async fn settle(&self, page: PageId, report: &mut ReclaimReport) -> Result<Option<Lsn>, StorageError> {
         let survey = self.pool().run(|| self.survey(page)).await?;
         if survey.in_progress {
@@ -104,7 +104,7 @@ impl TransactionSystem {
         for suspect in &survey.suspects {
             report.repaired += usize::from(self.repair(*suspect).await?);
         }
-        // Who took a snapshot before now, here or on a replica, may have come by a head that was rolled back.
+        // Any existing snapshot, here or on a replica, may have read a rolled-back version before the repair.
         let now = if survey.suspects.is_empty() { Lsn::ZERO } else { self.pool().store().last() };
         Ok(Some(survey.newest_commit.max(now)))
     }
@@ -133,7 +133,7 @@ impl TransactionSystem {
         Ok(survey)
     }
 
-    /// Overwrites the head of the row if it is rolled back. True when it was.
+    /// Restores a row's previous version if its newest one was rolled back. Returns whether it did.
     async fn repair(&self, (root, row_id): Suspect) -> Result<bool, StorageError> {
         let tree = Tree { root };
         let key = row_key(row_id);
@@ -145,7 +145,7 @@ impl TransactionSystem {
                     let Some((header, bytes)) = head else {
                         return Ok((Edit::Keep, false));
                     };
-                    // A head without an older version hides nothing; vacuum removes such rows.
+                    // A rolled-back insert has no older version to restore. Vacuum removes such rows.
                     if header.undo.is_none() || self.outcome(header.txid)? != Outcome::Aborted {
                         return Ok((Edit::Keep, false));
                     }
@@ -157,13 +157,13 @@ impl TransactionSystem {
             .await;
         match done {
             Ok((repaired, _)) => Ok(repaired),
-            // The table was dropped and its pages serve something else: nothing is left to repair.
+            // The table was dropped and its pages were reused, so nothing is left to repair.
             Err(StorageError::Corrupt { .. }) => Ok(false),
             Err(error) => Err(error),
         }
     }
 
-    /// The first version behind a rolled-back one that is not rolled back itself, or the oldest.
+    /// Follows the undo chain to the first version that is not rolled back, or else to the oldest version.
     fn unhide(&self, tree: &Tree, row: u64, head: Header, bytes: &mut Vec<u8>) -> Step<Header> {
         let mut header = head;
         while self.outcome(header.txid)? == Outcome::Aborted {

@@ -1,15 +1,15 @@
-//! An undo record: how to get from a version to the one before.
+//! The undo record format, a delta that turns a row version into its predecessor.
 //!
 //! ```text
 //! u16 LE  bytes that follow
 //! varint  transaction that wrote the newer version
-//! varint  root page of the table's tree      } where the newer version is, for the repair of
-//! varint  row id                             } what a rolled-back transaction left behind
+//! varint  root page of the table's tree      } location of the newer version, used to
+//! varint  row id                             } repair the row after a rollback
 //! varint  flags of the older version: bit 0 deleted, bit 1 has an undo record itself, bit 2 large values
 //! varint  its command, varint its transaction, [varint undo page, varint offset]
-//! varint  bytes that both versions begin with
-//! varint  bytes that both versions end with
-//! varint  length of what lies between in the older one, and those bytes
+//! varint  length of the common prefix of both versions
+//! varint  length of the common suffix of both versions
+//! varint  length of the older version's bytes in between, followed by those bytes
 //! ```
 
 use sextant_redo::codec::{DecodeError, Reader, put_varint};
@@ -22,32 +22,31 @@ const DELETED: u64 = 1;
 const HAS_UNDO: u64 = 2;
 const LARGE: u64 = 4;
 
-/// A decoded record.
+/// A decoded undo record.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct UndoRecord<'a> {
-    /// Who wrote the newer version.
+    /// The transaction that wrote the newer version.
     pub(crate) writer: TxId,
-    /// Root of the tree that the row is in.
+    /// The root page of the row's tree.
     pub(crate) root: PageId,
-    /// The row.
+    /// The row id.
     pub(crate) row: u64,
-    /// Header of the older version.
+    /// The header of the older version.
     pub(crate) old: Header,
     prefix: usize,
     suffix: usize,
     middle: &'a [u8],
 }
 
-/// What the newer version is, for [`encode`].
+/// The newer row version, as input to [`encode`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Newer<'a> {
-    /// Who writes it.
+    /// The transaction that writes the version.
     pub(crate) writer: TxId,
-    /// Root of the tree.
+    /// The root page of the row's tree.
     pub(crate) root: PageId,
-    /// The row's id.
     pub(crate) row: u64,
-    /// Its bytes.
+    /// The contents of the new version.
     pub(crate) bytes: &'a [u8],
 }
 
@@ -55,7 +54,7 @@ fn common(a: impl Iterator<Item = u8>, b: impl Iterator<Item = u8>) -> usize {
     a.zip(b).take_while(|(x, y)| x == y).count()
 }
 
-/// Appends the record that leads from `newer` back to `old` with `old_bytes`.
+/// Appends the undo record that restores the version `old`, with contents `old_bytes`, from `newer`.
 pub(crate) fn encode(newer: Newer<'_>, old: &Header, old_bytes: &[u8], out: &mut Vec<u8>) {
     let start = out.len();
     out.extend_from_slice(&[0, 0]);
@@ -85,7 +84,7 @@ pub(crate) fn encode(newer: Newer<'_>, old: &Header, old_bytes: &[u8], out: &mut
 }
 
 impl<'a> UndoRecord<'a> {
-    /// Reads the record at the start of `bytes`, and how long it is.
+    /// Decodes the record at the start of `bytes`, and returns it with its encoded length.
     pub(crate) fn decode(bytes: &'a [u8]) -> Result<(UndoRecord<'a>, usize), DecodeError> {
         let mut outer = Reader::new(bytes);
         let len = usize::from(outer.u16()?);
@@ -114,8 +113,8 @@ impl<'a> UndoRecord<'a> {
         Ok((record, len + 2))
     }
 
-    /// Turns the newer version's bytes into the older one's. False, and nothing changed, when the record does not fit
-    /// these bytes.
+    /// Converts the newer version's bytes to the older version's in place. Returns false and changes nothing if the record does
+    /// not match them.
     #[must_use]
     pub(crate) fn rebuild(&self, row: &mut Vec<u8>) -> bool {
         if self.prefix + self.suffix > row.len() {

@@ -1,8 +1,8 @@
-//! Which undo pages there are and who appends to which.
+//! Allocates undo pages and assigns them to transactions.
 //!
-//! A directory of all undo pages, a tree in root slot [`Roots::UNDO`] (page id u64 BE -> nothing), is durable; the rest
-//! is in memory. Pages circulate: reusable -> held by a transaction -> open (given back with room) or sealed (full)
-//! -> reusable once nobody needs their records. In steady state no page is allocated and the directory stands still.
+//! Only the directory of all undo pages is durable; it is a tree in root slot [`Roots::UNDO`], with the page id (u64 BE) as key
+//! and an empty value. Pages circulate: reusable -> held by a transaction -> open (returned with free space) or sealed (full) ->
+//! reusable once no snapshot needs their records. In steady state, no page is allocated and the directory does not change.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,15 +17,14 @@ use super::page;
 use crate::txn::commit_table::rooted_tree;
 use crate::txn::metrics::METRICS;
 
-/// Pages kept for reuse; more are given back to the volume.
+/// The maximum number of pages retained for reuse. Any others are freed.
 const REUSABLE_MAX: usize = 512;
 
-/// An undo page and the right to append to it.
+/// The exclusive right to append to one undo page.
 #[derive(Debug)]
 pub(crate) struct Slot {
-    /// The page.
     pub(crate) page: PageId,
-    /// What it holds is of no use to anybody: the first append starts at its beginning.
+    /// Whether the page's old records are obsolete, so that the first append starts at its beginning.
     reused: AtomicBool,
 }
 
@@ -40,41 +39,42 @@ impl Slot {
         self.reused.load(Ordering::Relaxed)
     }
 
-    /// An append went to the log. Said when its LSN is known, so that no cancelled future can lose it.
+    /// Records that an append was logged. It is called as soon as the LSN is assigned, so that a cancelled future cannot lose the
+    /// fact.
     pub(crate) fn appended(&self) {
         self.reused.store(false, Ordering::Relaxed);
     }
 }
 
-/// A page that waits until its records are no longer needed.
+/// A full undo page that waits until its records are no longer needed.
 #[derive(Debug)]
 pub(super) struct Sealed {
     pub(super) page: PageId,
-    /// What has to pass before, once all of its writers have ended.
+    /// The LSN that the horizon must reach before reuse. It is known once all the page's writers have ended.
     pub(super) until: Option<Lsn>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct State {
-    /// Given back with room; the last one first, its page is the likeliest to be cached.
+    /// Pages returned with free space. The last one is reused first, because it is the most likely to be cached.
     open: Vec<PageId>,
     pub(super) reusable: Vec<PageId>,
     pub(super) sealed: VecDeque<Sealed>,
-    /// Pages known to this engine while the directory of the engines before it has not been read.
+    /// The pages that this engine allocated before it read the directory.
     known: HashSet<PageId>,
     pub(super) loaded: bool,
 }
 
-/// See the module.
+/// The pool of undo pages.
 pub(crate) struct UndoSpace {
     pub(super) directory: Tree,
     pub(super) state: Mutex<State>,
-    /// Held while the directory is read and taken over, and while a page enters it before that.
+    /// Held while the directory is being loaded, and while a page is added to it before it has been loaded.
     pub(super) loading: tokio::sync::Mutex<()>,
 }
 
 impl UndoSpace {
-    /// Opens it without reading the directory: that is left to the first background pass.
+    /// Opens the undo space. The first background pass reads the directory.
     pub(crate) async fn open(pool: &BufferPool) -> Result<UndoSpace, StorageError> {
         Ok(UndoSpace {
             directory: rooted_tree(pool, Roots::UNDO).await?,
@@ -83,7 +83,7 @@ impl UndoSpace {
         })
     }
 
-    /// A page to append to.
+    /// Acquires a page to append to, and allocates one if none is available.
     pub(crate) async fn take(&self, pool: &BufferPool) -> Result<Slot, StorageError> {
         {
             let mut state = self.state.lock();
@@ -101,7 +101,7 @@ impl UndoSpace {
             self.directory.edit(mtr, &page.0.to_be_bytes(), |_, _| Ok((Edit::Put(Vec::new()), ())))?;
             Ok(page)
         };
-        // Not between the reading of the directory and the taking over of what it lists: see `adopt`.
+        // A new page must not be added between reading the directory and `adopt`.
         let loaded = self.state.lock().loaded;
         let _loading = match loaded {
             true => None,
@@ -116,7 +116,7 @@ impl UndoSpace {
         Ok(Slot::new(page, false))
     }
 
-    /// A transaction's page comes back at its end.
+    /// Returns a transaction's page to the pool when the transaction ends.
     pub(crate) fn give_back(&self, slot: Slot) {
         let mut state = self.state.lock();
         if slot.is_reused() {
@@ -126,12 +126,12 @@ impl UndoSpace {
         }
     }
 
-    /// A page is full.
+    /// Queues a full page for reclamation.
     pub(crate) fn seal(&self, slot: Slot) {
         self.state.lock().sealed.push_back(Sealed { page: slot.page, until: None });
     }
 
-    /// The pages of earlier engines, taken over as sealed.
+    /// Takes over the undo pages of earlier engines as sealed pages.
     pub(super) fn adopt(&self, pages: Vec<PageId>) {
         let mut state = self.state.lock();
         let known = std::mem::take(&mut state.known);
@@ -144,14 +144,14 @@ impl UndoSpace {
         state.loaded = true;
     }
 
-    /// Reusable pages beyond what is worth keeping.
+    /// Removes and returns the reusable pages that exceed `REUSABLE_MAX`.
     pub(super) fn surplus(&self) -> Vec<PageId> {
         let mut state = self.state.lock();
         let keep = state.reusable.len().min(REUSABLE_MAX);
         state.reusable.split_off(keep)
     }
 
-    /// Pages held neither by a transaction nor open: (sealed, reusable).
+    /// Returns the numbers of sealed and of reusable pages.
     #[cfg(test)]
     pub(crate) fn counts(&self) -> (usize, usize) {
         let state = self.state.lock();

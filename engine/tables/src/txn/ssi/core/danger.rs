@@ -1,18 +1,18 @@
-//! The dangerous structure `T1 -> T2 -> T3`, T3 committed first, and who gives way.
+//! Detects the dangerous structure `T1 -> T2 -> T3` in which T3 commits first, and chooses the transaction to abort.
 //!
-//! Ports and Grittner, section 3: no history is refused unless T3 has committed (or can no longer be refused) before T1 and
-//! T2; and where T1 only reads, unless T3 had committed before T1 took its snapshot. Who is refused, section 5.4: nobody
-//! before T3 has committed; then T2 if it still can be, so that a repetition of it does not meet T3 again; else T1.
+//! Following Ports and Grittner, section 3, nothing is aborted unless T3 has committed (or prepared) before T1 and T2. If T1 is
+//! read-only, T3 must also have committed before T1 took its snapshot. The victim follows section 5.4: none until T3 has
+//! committed; then T2 if it can still be aborted, so that its retry does not conflict with T3 again; otherwise T1.
 
 use super::entry::{Entry, Phase};
 use super::{Refused, Ssi, Sxact};
 
 impl Ssi {
-    /// `reader` missed a write of `writer`, and one of them is `me`: enters the edge, unless that makes a dangerous
-    /// structure in which `me` has to give way.
+    /// Records an rw-conflict from `reader` to `writer`, one of which is `me`. Fails instead if the edge completes a dangerous
+    /// structure in which `me` must abort.
     pub(super) fn conflict(&mut self, reader: Sxact, writer: Sxact, me: Sxact) -> Result<(), Refused> {
         let (Some(r), Some(w)) = (self.txns.get(&reader), self.txns.get(&writer)) else { return Ok(()) };
-        // What stands for several has to be judged for each of them.
+        // An edge that involves the summary is always rechecked, because it may concern another summarized transaction.
         if r.missed.contains(&writer) && ![reader, writer].contains(&Sxact::SUMMARY) {
             return Ok(());
         }
@@ -42,17 +42,17 @@ impl Ssi {
         }
     }
 
-    /// `reader -> writer -> T3`.
+    /// Whether the new edge completes the dangerous structure `reader -> writer -> T3`.
     fn writer_is_pivot(&self, reader: &Entry, writer: &Entry) -> bool {
         let first = |order: u64| order <= reader.committed() && order <= writer.committed();
-        // What is forgotten had committed before the snapshot of everybody who still reads.
+        // A discarded transaction committed before the snapshot of every running reader.
         writer.missed_before.is_some_and(first)
             || writer.missed.iter().filter_map(|id| self.txns.get(id)).any(|t3| {
                 t3.prepared().is_some_and(first) && (!reader.read_only || t3.may_be_seen_at(reader.snapshot))
             })
     }
 
-    /// `T1 -> reader -> writer`.
+    /// Whether the new edge completes the dangerous structure `T1 -> reader -> writer`.
     fn reader_is_pivot(&self, reader: &Entry, writer: &Entry) -> bool {
         let Some(order) = writer.prepared() else { return false };
         let in_danger = |t1: &Entry| {
@@ -63,8 +63,8 @@ impl Ssi {
         !reader.read_only && reader.missed_by.iter().filter_map(|id| self.txns.get(id)).any(in_danger)
     }
 
-    /// `me` is about to commit, as T3 of whatever structures there are: their pivots are refused, or `me` where one of
-    /// them can no longer be.
+    /// Dooms the pivot of every dangerous structure in which `me`, which is about to commit, is T3. If a pivot has already
+    /// prepared, `me` fails instead.
     pub(super) fn refuse_pivots(&mut self, me: Sxact) -> Result<(), Refused> {
         let Some(entry) = self.txns.get(&me) else { return Ok(()) };
         let mut pivots = Vec::new();
@@ -74,7 +74,7 @@ impl Ssi {
                 continue;
             }
             let in_danger = |id: &Sxact| {
-                // Who only reads took its snapshot before this commit.
+                // A read-only T1 took its snapshot before this commit, so it is not in danger.
                 let may = |t1: &Entry| !t1.is_committed() && !t1.read_only && !t1.is_doomed();
                 *id == me || self.txns.get(id).is_some_and(may)
             };

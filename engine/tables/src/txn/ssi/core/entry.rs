@@ -1,4 +1,4 @@
-//! What is known of one transaction.
+//! The SSI state of one transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,17 +8,17 @@ use super::Sxact;
 use super::ranges::RangeSet;
 use crate::txn::TxId;
 
-/// How far it is. Orders are numbers of one count, which prepares and commits take in turn.
+/// The phase of a serializable transaction. Prepares and commits draw their `order` from one shared counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
     Active,
-    /// It must not commit: it is told at its next step.
+    /// The transaction must abort, and fails at its next operation.
     Doomed,
-    /// Its commit can no longer be refused; its commit record has no LSN that is known here.
+    /// The transaction can no longer be aborted by SSI, but its commit LSN is not known here yet.
     Prepared {
         order: u64,
     },
-    /// What stands for several has the bounds of all of them.
+    /// The transaction has committed. For the summary, the fields are bounds over all summarized transactions.
     Committed {
         prepared: u64,
         order: u64,
@@ -27,22 +27,22 @@ pub(super) enum Phase {
     },
 }
 
-/// See the module.
+/// The snapshot, read set and rw-conflicts of one serializable transaction.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) snapshot: Lsn,
-    /// It was declared so, or has committed without a write. It is as if it had committed at its snapshot.
+    /// Whether the transaction was declared read-only or committed without writing. It then counts as committed at its snapshot.
     pub(super) read_only: bool,
     pub(super) phase: Phase,
-    /// What it has read, by relation.
+    /// The key ranges that the transaction has read (its SIREAD locks), by relation OID.
     pub(super) reads: BTreeMap<u32, RangeSet>,
-    /// What it writes under.
+    /// The transaction and subtransaction ids with which it writes.
     pub(super) ids: Vec<TxId>,
-    /// Whose writes it missed: its edges out.
+    /// The outgoing rw-conflicts: transactions whose writes this one did not see.
     pub(super) missed: BTreeSet<Sxact>,
-    /// Who missed its writes: its edges in.
+    /// The incoming rw-conflicts: transactions that did not see this one's writes.
     pub(super) missed_by: BTreeSet<Sxact>,
-    /// The order of the first prepare among those that it missed and that are forgotten.
+    /// The earliest prepare order among outgoing conflicts whose transactions have been discarded.
     pub(super) missed_before: Option<u64>,
 }
 
@@ -60,7 +60,7 @@ impl Entry {
         }
     }
 
-    /// When it was prepared, if it was.
+    /// Returns the transaction's prepare order, if it has prepared.
     pub(super) fn prepared(&self) -> Option<u64> {
         match self.phase {
             Phase::Active | Phase::Doomed => None,
@@ -69,7 +69,7 @@ impl Entry {
         }
     }
 
-    /// When it was known to have committed; above every order while it is not.
+    /// Returns the transaction's commit order, or `u64::MAX` if it has not committed.
     pub(super) fn committed(&self) -> u64 {
         match self.phase {
             Phase::Committed { order, .. } => order,
@@ -85,7 +85,8 @@ impl Entry {
         self.phase == Phase::Doomed
     }
 
-    /// Whether a snapshot at `lsn` may see its writes; a commit whose LSN is not known yet may have any.
+    /// Whether a snapshot at `lsn` may see the transaction's writes. A prepared transaction's commit LSN is unknown, so it may be
+    /// visible.
     pub(super) fn may_be_seen_at(&self, lsn: Lsn) -> bool {
         match self.phase {
             Phase::Active | Phase::Doomed => false,
@@ -94,7 +95,7 @@ impl Entry {
         }
     }
 
-    /// Whether it was over when a snapshot at `lsn` was taken.
+    /// Whether the transaction had finished when a snapshot at `lsn` was taken.
     pub(super) fn is_over_at(&self, lsn: Lsn) -> bool {
         match self.phase {
             Phase::Committed { last, .. } => last <= lsn,

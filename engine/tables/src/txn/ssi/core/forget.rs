@@ -1,8 +1,8 @@
-//! How long what has committed is kept, and how it is made smaller.
+//! Discards and summarizes the SSI state of committed transactions.
 //!
-//! A transaction matters as long as somebody runs who began before it was over. When very many are kept, because somebody
-//! runs for long, the oldest are summed up in one that stands for all of them: whoever meets it is judged as if by the
-//! worst of them.
+//! A committed transaction matters while any transaction that overlapped it is still running. If a long transaction causes too
+//! many to be retained, the oldest are merged into one summary entry. A conflict with the summary is treated as the worst case
+//! among them.
 
 use super::entry::{Entry, Phase};
 use super::ranges::KeyRange;
@@ -10,7 +10,8 @@ use super::{Ssi, Sxact, add_read};
 use sextant_redo::Lsn;
 
 impl Ssi {
-    /// Forgets whatever was over before the oldest snapshot in use, and before any that can still be taken.
+    /// Discards the transactions that finished before every current and future snapshot, and summarizes the oldest if too many
+    /// remain.
     pub(super) fn forget(&mut self) {
         let horizon = self.running.first().map_or(self.newest, |(snapshot, _)| *snapshot);
         while let Some((last, id)) = self.kept.first().copied()
@@ -30,7 +31,7 @@ impl Ssi {
         }
     }
 
-    /// Takes a transaction out, with its edges. Who missed it remembers when it was prepared.
+    /// Removes a transaction and its edges. Transactions with an outgoing conflict to it retain its prepare order.
     pub(super) fn drop_entry(&mut self, id: Sxact) -> Option<Entry> {
         let entry = self.txns.remove(&id)?;
         self.ranges -= entry.reads.values().map(|set| set.len()).sum::<usize>();
@@ -80,7 +81,7 @@ impl Ssi {
         if let Some(order) = one.missed_before {
             summary.note_missed_before(order);
         }
-        // An edge inside the summary can no longer be told from others.
+        // An edge between summarized transactions can no longer be represented, so record it as a discarded conflict.
         if missed.contains(&Sxact::SUMMARY) || missed_by.contains(&Sxact::SUMMARY) {
             summary.note_missed_before(first_prepare);
         }

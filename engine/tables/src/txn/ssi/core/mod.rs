@@ -1,10 +1,12 @@
-//! Who read what, who missed whose write, and who must give way. A function of its calls: no clock, lock or randomness.
+//! The SSI state machine, which tracks reads and rw-conflicts and decides which transactions must abort. It is deterministic: it
+//! uses no clock, lock or randomness.
 //!
-//! A read is a range of keys of a relation, of row ids in a table and of entries in an index: a row, a gap, all of it. Too
-//! many ranges are promoted to fewer that are wider ([`Limits`]), which can refuse more than is needed and never less.
+//! A read is a key range of a relation, in row ids for a table and in entries for an index. It can cover a row, a gap or the whole
+//! relation. Too many ranges are promoted to fewer, wider ones ([`Limits`]), which may cause unnecessary aborts but never misses a
+//! conflict.
 //!
-//! What must hold: `kept` has exactly the committed, but for the summary, and `running` all others; an edge is entered at
-//! both of its ends; `ranges` counts the ranges of all reads.
+//! Invariants: `kept` holds exactly the committed transactions other than the summary, and `running` holds the uncommitted ones.
+//! Every edge is recorded at both ends. `ranges` is the total number of read ranges.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -27,60 +29,60 @@ use self::safe::Judged;
 pub(crate) use self::safe::{Deferred, Safety};
 use crate::txn::TxId;
 
-/// A serializable transaction.
+/// The id of a serializable transaction, named after PostgreSQL's `SERIALIZABLEXACT`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Sxact(u64);
 
 impl Sxact {
-    /// What stands for those that committed long ago.
+    /// The entry that summarizes old committed transactions.
     const SUMMARY: Sxact = Sxact(0);
 }
 
-/// The transaction has to be rolled back (40001).
+/// A serialization failure: the transaction must be rolled back (40001).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Refused;
 
-/// What bounds memory.
+/// The limits on the memory that SSI uses.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
-    /// Ranges of one transaction in one relation; above it they are merged with their neighbours.
+    /// The maximum number of read ranges per transaction and relation. Beyond it, adjacent ranges are merged.
     pub(crate) ranges_of_relation: usize,
-    /// Ranges of everybody; above it whoever reads in ranges reads the whole relation instead.
+    /// The maximum total number of read ranges. Beyond it, a new range is promoted to the whole relation.
     pub(crate) ranges: usize,
-    /// Committed transactions; above it the oldest are summed up.
+    /// The maximum number of retained committed transactions. Beyond it, the oldest are summarized.
     pub(crate) kept: usize,
 }
 
 impl Default for Limits {
-    /// About 200 bytes a range: 20 MB.
+    /// At about 200 bytes per range, the defaults allow 20 MB.
     fn default() -> Limits {
         Limits { ranges_of_relation: 512, ranges: 100_000, kept: 1_000 }
     }
 }
 
-/// See the module.
+/// The reads and rw-conflicts of all tracked serializable transactions.
 #[derive(Debug, Default)]
 pub(crate) struct Ssi {
     limits: Limits,
     txns: BTreeMap<Sxact, Entry>,
-    /// Who writes, or wrote, under an id.
+    /// Maps each transaction or subtransaction id to its serializable transaction.
     ids: BTreeMap<TxId, Sxact>,
-    /// At least the ids of those that are summed up.
+    /// A superset of the ids of the summarized transactions.
     summed_ids: RangeSet,
-    /// Those that have not committed, by snapshot.
+    /// The uncommitted transactions, ordered by snapshot.
     running: BTreeSet<(Lsn, Sxact)>,
-    /// Those that have, by the LSN at which they were over.
+    /// The retained committed transactions, ordered by the LSN at which they finished.
     kept: BTreeSet<(Lsn, Sxact)>,
-    /// Snapshots that are being judged.
+    /// The snapshots that await the safe-snapshot check.
     deferred: BTreeMap<Deferred, Judged>,
-    /// The newest snapshot so far: none below will be taken.
+    /// The newest snapshot so far. No later snapshot is below it.
     newest: Lsn,
     last: u64,
     order: u64,
     ranges: usize,
 }
 
-/// Enters a read.
+/// Adds a range to a read set, and promotes ranges if a limit is exceeded.
 fn add_read(
     reads: &mut BTreeMap<u32, RangeSet>,
     relation: u32,
@@ -104,8 +106,8 @@ impl Ssi {
         Ssi { limits, ..Ssi::default() }
     }
 
-    /// A transaction begins, with a snapshot that is not below any before. `None` when nothing can come of it: it only
-    /// reads, and everybody who writes was over before.
+    /// Registers a transaction, whose snapshot must not be below any earlier one. Returns `None` if it needs no tracking, because
+    /// it is read-only and all writers finished before its snapshot.
     pub(crate) fn begin(&mut self, snapshot: Lsn, read_only: bool) -> Option<Sxact> {
         self.newest = self.newest.max(snapshot);
         self.forget();
@@ -120,7 +122,7 @@ impl Ssi {
         Some(id)
     }
 
-    /// `me` will write under `id`.
+    /// Records that `me` writes with the transaction id `id`.
     pub(crate) fn writes_as(&mut self, me: Sxact, id: TxId) {
         if let Some(entry) = self.txns.get_mut(&me) {
             entry.ids.push(id);
@@ -132,7 +134,7 @@ impl Ssi {
         if self.txns.get(&me).is_some_and(Entry::is_doomed) { Err(Refused) } else { Ok(()) }
     }
 
-    /// `me` is about to read what there is in a range of a relation.
+    /// Records that `me` is about to read a key range of a relation.
     pub(crate) fn read(&mut self, me: Sxact, relation: u32, range: &KeyRange) -> Result<(), Refused> {
         self.go_on(me)?;
         if let Some(entry) = self.txns.get_mut(&me) {
@@ -141,7 +143,7 @@ impl Ssi {
         Ok(())
     }
 
-    /// `me` passed over a version that was written under `by`, and which is newer than its snapshot.
+    /// Records that `me` skipped a row version that transaction `by` wrote and that is too new for its snapshot.
     pub(crate) fn missed(&mut self, me: Sxact, by: TxId) -> Result<(), Refused> {
         self.go_on(me)?;
         let summed =
@@ -150,7 +152,7 @@ impl Ssi {
             return Ok(());
         };
         let (Some(reader), Some(w)) = (self.txns.get(&me), self.txns.get(&writer)) else { return Ok(()) };
-        // Who only reads is over at its snapshot: who began no earlier comes behind it.
+        // A read-only transaction is serialized at its snapshot, so a writer that started no earlier follows it.
         let behind = reader.read_only && writer != Sxact::SUMMARY && w.snapshot >= reader.snapshot;
         if behind || w.is_doomed() || w.is_over_at(reader.snapshot) {
             return Ok(());
@@ -158,7 +160,7 @@ impl Ssi {
         self.conflict(me, writer, me)
     }
 
-    /// `me` has written something in a range of a relation.
+    /// Records that `me` has written in a key range of a relation, and adds a conflict for each concurrent reader of it.
     pub(crate) fn wrote(&mut self, me: Sxact, relation: u32, range: &KeyRange) -> Result<(), Refused> {
         self.go_on(me)?;
         let Some(snapshot) = self.txns.get(&me).map(|entry| entry.snapshot) else { return Ok(()) };
@@ -173,7 +175,7 @@ impl Ssi {
         readers.into_iter().try_for_each(|reader| self.conflict(reader, me, me))
     }
 
-    /// `me` is about to commit. If that may be, it will not be refused later.
+    /// Runs the pre-commit check for `me`. If it succeeds, SSI will not abort `me` later.
     pub(crate) fn prepare(&mut self, me: Sxact) -> Result<(), Refused> {
         self.go_on(me)?;
         self.refuse_pivots(me)?;
@@ -184,7 +186,7 @@ impl Ssi {
         Ok(())
     }
 
-    /// `me` has committed, what it wrote at this LSN; `None` when it wrote nothing.
+    /// Records that `me` has committed. `wrote` is its commit LSN, or `None` if it wrote nothing.
     pub(crate) fn committed(&mut self, me: Sxact, wrote: Option<Lsn>) {
         let Some(entry) = self.txns.get_mut(&me) else { return };
         self.order += 1;
@@ -198,10 +200,10 @@ impl Ssi {
         self.forget();
     }
 
-    /// `me` was rolled back: it is as if it had never been.
+    /// Removes `me` and all its conflicts after a rollback.
     pub(crate) fn rolled_back(&mut self, me: Sxact) {
         self.decide(me, None);
-        // Who missed its writes missed nothing.
+        // The writes were rolled back, so readers that did not see them have no conflict.
         for other in
             self.txns.get_mut(&me).map(|entry| std::mem::take(&mut entry.missed_by)).unwrap_or_default()
         {
@@ -215,7 +217,7 @@ impl Ssi {
         }
     }
 
-    /// An index goes: who read in it counts as having read the whole table.
+    /// Promotes all reads of a dropped index to reads of its whole table.
     pub(crate) fn index_goes(&mut self, index: u32, table: u32) {
         for entry in self.txns.values_mut() {
             if let Some(set) = entry.reads.remove(&index) {
@@ -225,7 +227,7 @@ impl Ssi {
         }
     }
 
-    /// Transactions that are known.
+    /// Returns the number of tracked transactions.
     pub(crate) fn len(&self) -> usize {
         self.txns.len()
     }

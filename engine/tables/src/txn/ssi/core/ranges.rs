@@ -1,26 +1,27 @@
-//! Ranges of keys, and bounded sets of them.
+//! Key ranges, and bounded sets of them, which serve as SIREAD locks.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
-/// Longer bounds are cut to this many bytes, outwards: what a lock may cost does not depend on how long keys are.
+/// Longer bounds are truncated to this many bytes, which widens the range. The size of a lock thus does not depend on the key
+/// length.
 const BOUND_BYTES_MAX: usize = 64;
 
-/// Keys of a tree from `low` on, those from `high` on excluded; without `high`, to the end.
+/// The half-open range of keys from `low` to `high`. Without `high`, it has no upper bound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct KeyRange {
     low: Vec<u8>,
     high: Option<Vec<u8>>,
 }
 
-/// The least key above `key`.
+/// Returns the smallest key greater than `key`.
 fn after(key: &[u8]) -> Vec<u8> {
     let mut next = key.to_vec();
     next.push(0);
     next
 }
 
-/// The least key of few bytes that is at or above `key`; `None` when there is none.
+/// Returns the smallest key of at most `BOUND_BYTES_MAX` bytes that is not below `key`, or `None` if there is none.
 fn cut_upwards(mut key: Vec<u8>) -> Option<Vec<u8>> {
     if key.len() <= BOUND_BYTES_MAX {
         return Some(key);
@@ -36,22 +37,22 @@ fn cut_upwards(mut key: Vec<u8>) -> Option<Vec<u8>> {
 }
 
 impl KeyRange {
-    /// Every key.
+    /// Returns the range of all keys.
     pub(crate) fn all() -> KeyRange {
         KeyRange { low: Vec::new(), high: None }
     }
 
-    /// One key.
+    /// Returns the range that covers a single key.
     pub(crate) fn key(key: &[u8]) -> KeyRange {
         KeyRange { low: key.to_vec(), high: Some(after(key)) }.cut()
     }
 
-    /// Numbers, as a table keys its rows.
+    /// Returns the key range for a range of row ids or other 64-bit numbers.
     pub(crate) fn numbers(numbers: Range<u64>) -> KeyRange {
         KeyRange { low: numbers.start.to_be_bytes().to_vec(), high: Some(numbers.end.to_be_bytes().to_vec()) }
     }
 
-    /// Keys between two bounds.
+    /// Returns the range between two bounds.
     pub(crate) fn between(low: Bound<&[u8]>, high: Bound<&[u8]>) -> KeyRange {
         let low = match low {
             Bound::Included(key) => key.to_vec(),
@@ -66,7 +67,7 @@ impl KeyRange {
         KeyRange { low, high }.cut()
     }
 
-    /// What both have.
+    /// Returns the intersection of two ranges.
     pub(crate) fn and(&self, other: &KeyRange) -> KeyRange {
         let low = self.low.clone().max(other.low.clone());
         let high = match (&self.high, &other.high) {
@@ -87,37 +88,37 @@ impl KeyRange {
     }
 }
 
-/// Whether a range that ends at `end` reaches `key`.
+/// Whether a range that ends at `end` extends at least to `key`.
 fn reaches(end: Option<&Vec<u8>>, key: &[u8]) -> bool {
     end.is_none_or(|end| end.as_slice() >= key)
 }
 
-/// A set of keys as ranges that neither overlap nor touch. When there are too many it takes in what lies between
-/// neighbours: it may grow beyond what was entered, and never loses any of it.
+/// A set of keys, stored as ranges that neither overlap nor touch. Coarsening adds the gaps between adjacent ranges, so the set
+/// may gain keys but never loses any.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RangeSet {
-    /// Low bound to high bound.
+    /// Maps each range's lower bound to its upper bound.
     ranges: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
 
 impl RangeSet {
-    /// How many ranges it is made of.
+    /// Returns the number of ranges.
     pub(crate) fn len(&self) -> usize {
         self.ranges.len()
     }
 
-    /// Whether it has a key of `range`.
+    /// Whether the set contains any key of `range`.
     pub(crate) fn overlaps(&self, range: &KeyRange) -> bool {
         let upper = match &range.high {
             Some(high) => Bound::Excluded(high.as_slice()),
             None => Bound::Unbounded,
         };
-        // Those before this one end before it begins.
+        // Only the last range that starts below the upper bound can overlap, because earlier ones end before it starts.
         let last = self.ranges.range::<[u8], _>((Bound::Unbounded, upper)).next_back();
         last.is_some_and(|(_, end)| end.as_ref().is_none_or(|end| *end > range.low))
     }
 
-    /// Takes a range in.
+    /// Adds a range, merging it with those that it overlaps or touches.
     pub(crate) fn insert(&mut self, range: &KeyRange) {
         if range.is_empty() {
             return;
@@ -149,7 +150,7 @@ impl RangeSet {
         self.ranges.insert(low, high);
     }
 
-    /// Half as many ranges, each with what lies between it and its neighbour.
+    /// Halves the number of ranges by merging adjacent pairs, including the gaps between them.
     pub(crate) fn coarsen(&mut self) {
         let before = std::mem::take(&mut self.ranges);
         let mut ranges = before.into_iter();
@@ -159,13 +160,13 @@ impl RangeSet {
         }
     }
 
-    /// All keys.
+    /// Replaces the set with the range of all keys.
     pub(crate) fn fill(&mut self) {
         self.ranges.clear();
         self.insert(&KeyRange::all());
     }
 
-    /// Its ranges.
+    /// Iterates over the ranges in key order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = KeyRange> {
         self.ranges.iter().map(|(low, high)| KeyRange { low: low.clone(), high: high.clone() })
     }
@@ -179,7 +180,7 @@ mod tests {
 
     use super::*;
 
-    /// Keys of the model: two bytes, and every one of them followed by a zero.
+    /// Returns the model's keys: all two-byte keys, each also with a zero byte appended.
     fn universe() -> Vec<Vec<u8>> {
         let pairs = (0..6u8).flat_map(|a| (0..6u8).map(move |b| vec![a, b]));
         pairs.flat_map(|key| [key.clone(), after(&key)]).collect()

@@ -1,9 +1,9 @@
-//! Safe snapshots (Ports and Grittner, section 4.2): whoever only reads, with such a snapshot, is part of no cycle,
-//! whatever it reads; so nothing of it has to be noted, and it is never refused.
+//! Safe snapshots (Ports and Grittner, section 4.2). A read-only transaction with a safe snapshot cannot be part of a cycle,
+//! whatever it reads, so it needs no tracking and never fails with 40001.
 //!
-//! A reader closes `T1 -> T2 -> T3` only as T1, and only when its snapshot sees T3 and misses T2. So a snapshot is safe when
-//! nobody whom it misses commits having missed somebody whom it sees. Whom it may miss is known when it is taken: those who
-//! write and are not over. Each of them is judged when it ends.
+//! A reader can complete `T1 -> T2 -> T3` only as T1, and only if its snapshot sees T3 but not T2. A snapshot is therefore safe if
+//! no concurrent transaction commits with an rw-conflict to a transaction that the snapshot sees. The concurrent transactions are
+//! the unfinished writers at the time of the snapshot, and each is checked when it ends.
 
 use std::collections::BTreeSet;
 
@@ -12,34 +12,34 @@ use sextant_redo::Lsn;
 use super::entry::{Entry, Phase};
 use super::{Ssi, Sxact};
 
-/// A snapshot that is to be judged.
+/// The id of a snapshot that awaits the safe-snapshot check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Deferred(u64);
 
-/// What is known of a snapshot.
+/// The result of the safe-snapshot check so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Safety {
-    /// Somebody who decides it has not ended.
+    /// A concurrent writer has not ended yet, so the result is unknown.
     Open,
     Safe,
-    /// It must not be used; another one sees what made it so when it is taken at this LSN or above.
+    /// The snapshot must not be used. A new snapshot at `until` or above sees the commit that made it unsafe.
     Unsafe {
         until: Lsn,
     },
 }
 
-/// See [`Deferred`].
+/// The state of the safe-snapshot check for one snapshot.
 #[derive(Debug)]
 pub(super) struct Judged {
     snapshot: Lsn,
-    /// Who may still commit and decide it.
+    /// The concurrent writers that may still commit and make the snapshot unsafe.
     undecided: BTreeSet<Sxact>,
-    /// The commit that made it unsafe.
+    /// The LSN of the commit that made the snapshot unsafe.
     spoiled: Option<Lsn>,
 }
 
 impl Ssi {
-    /// A snapshot of somebody who will only read, not below any before, is to be judged.
+    /// Starts the safe-snapshot check for a read-only transaction's snapshot, which must not be below any earlier one.
     pub(crate) fn defer(&mut self, snapshot: Lsn) -> Deferred {
         self.newest = self.newest.max(snapshot);
         self.forget();
@@ -52,7 +52,7 @@ impl Ssi {
                 Phase::Committed { last, .. } if self.spoils(entry, snapshot) => {
                     judged.spoiled = judged.spoiled.max(Some(last));
                 }
-                // It has read all that it ever will.
+                // A committed transaction reads nothing more, so it cannot gain a conflict that matters.
                 Phase::Committed { .. } => {}
             }
         }
@@ -62,7 +62,7 @@ impl Ssi {
         id
     }
 
-    /// What is known by now.
+    /// Returns the current result of a safe-snapshot check.
     pub(crate) fn safety(&self, id: Deferred) -> Safety {
         match self.deferred.get(&id) {
             Some(Judged { spoiled: Some(until), .. }) => Safety::Unsafe { until: *until },
@@ -71,17 +71,17 @@ impl Ssi {
         }
     }
 
-    /// Nobody asks any more.
+    /// Ends a safe-snapshot check and discards its state.
     pub(crate) fn judge_no_more(&mut self, id: Deferred) {
         self.deferred.remove(&id);
     }
 
-    /// Whether anybody asks.
+    /// Whether any safe-snapshot check is pending.
     pub(crate) fn is_judging(&self) -> bool {
         !self.deferred.is_empty()
     }
 
-    /// `me` has ended, at `lsn` if it has committed a write.
+    /// Updates the pending checks after `me` has ended. `lsn` is its commit LSN if it committed a write.
     pub(super) fn decide(&mut self, me: Sxact, lsn: Option<Lsn>) {
         if self.deferred.is_empty() {
             return;
@@ -96,8 +96,8 @@ impl Ssi {
         self.deferred = deferred;
     }
 
-    /// Whether one who is missed by `snapshot` has itself missed somebody whom `snapshot` sees. What it missed and is
-    /// forgotten is seen by every snapshot of now.
+    /// Whether `missed`, which `snapshot` does not see, has an rw-conflict to a transaction that `snapshot` sees. Discarded
+    /// transactions are visible to every current snapshot.
     fn spoils(&self, missed: &Entry, snapshot: Lsn) -> bool {
         let is_seen = |id: &Sxact| self.txns.get(id).is_some_and(|t3| t3.may_be_seen_at(snapshot));
         missed.missed_before.is_some() || missed.missed.iter().any(is_seen)

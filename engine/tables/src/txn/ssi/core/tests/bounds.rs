@@ -1,4 +1,4 @@
-//! What is remembered is bounded, and forgotten in time.
+//! Tests that SSI state is bounded and is discarded promptly.
 
 use sextant_redo::Lsn;
 
@@ -11,7 +11,7 @@ fn row(n: u64) -> KeyRange {
     KeyRange::numbers(n..n + 1)
 }
 
-/// A transaction that reads every other row of a table, writes something, and commits at `lsn`.
+/// Runs a transaction that reads every second row of a table, writes, and commits at `lsn`.
 fn passes(ssi: &mut Ssi, snapshot: u64, lsn: u64, table: u32) {
     let me = ssi.begin(Lsn(snapshot), false).expect("it writes");
     for n in 0..100 {
@@ -42,14 +42,14 @@ fn a_transaction_that_stays_costs_no_more_than_the_limits() {
     for n in 1..1_000 {
         passes(&mut ssi, n * 10, n * 10 + 5, 20_000 + (n % 3) as u32);
         assert!(ssi.len() <= LIMITS.kept + 2);
-        // One more for every relation of everybody that is known.
+        // Allow one extra range for each relation of each tracked transaction.
         assert!(ssi.ranges <= LIMITS.ranges + LIMITS.ranges_of_relation + 4 * ssi.len(), "{}", ssi.ranges);
         assert!(ssi.ids.len() <= LIMITS.kept + 1 && ssi.summed_ids.len() <= LIMITS.ranges_of_relation);
         let counted: usize =
             ssi.txns.values().flat_map(|entry| entry.reads.values()).map(|set| set.len()).sum();
         assert_eq!(counted, ssi.ranges);
     }
-    // What the oldest of them read is not forgotten: whoever misses a write of theirs is told.
+    // Summarized transactions still cause conflicts, through both their writes and their reads.
     ssi.missed(stays, TxId(15)).unwrap();
     ssi.wrote(stays, 20_001, &row(0)).unwrap_err();
     ssi.rolled_back(stays);

@@ -1,4 +1,4 @@
-//! Random small histories: whatever commits is serializable, and not because nothing does.
+//! Tests on small random histories that the committed transactions are serializable, and that not too many are aborted.
 
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
@@ -8,7 +8,7 @@ use super::super::Limits;
 use super::model::{KEYS, Step, World};
 
 const SESSIONS: usize = 4;
-/// So tight that everything is promoted, and all but one of the committed summed up.
+/// Limits so small that every read is promoted and all but one committed transaction is summarized.
 const TIGHT: Limits = Limits { ranges_of_relation: 1, ranges: 3, kept: 1 };
 
 fn step() -> impl Strategy<Value = Step> {
@@ -30,7 +30,7 @@ fn steps() -> impl Strategy<Value = Vec<(usize, Step)>> {
     prop::collection::vec((0..SESSIONS, step()), 10..70)
 }
 
-/// The same, with reports that wait for safe snapshots.
+/// Generates histories that also have read-only reports, which wait for safe snapshots.
 fn with_reports() -> impl Strategy<Value = Vec<(usize, Step)>> {
     let step = prop_oneof![8 => step(), 1 => Just(Step::Report)];
     prop::collection::vec((0..SESSIONS, step), 10..70)
@@ -64,7 +64,7 @@ proptest! {
     }
 }
 
-/// What reports would do with any snapshot, and how many snapshots are given up, among the same 2,000 histories.
+/// Counts, over 2,000 fixed histories, the anomalies that reports would see without waiting and the snapshots rejected as unsafe.
 #[test]
 fn reports_wait_for_a_reason() {
     let mut runner = TestRunner::deterministic();
@@ -86,7 +86,7 @@ fn reports_wait_for_a_reason() {
     assert!(reports > 10 * spoiled && spoiled > 0, "{reports} reports, {spoiled} snapshots given up");
 }
 
-/// What would be refused, or not be serializable, among the same 2,000 histories.
+/// Counts, over 2,000 fixed histories, how many have an abort and how many would not be serializable without SSI.
 #[test]
 fn refusals_are_needed_and_few() {
     let mut runner = TestRunner::deterministic();

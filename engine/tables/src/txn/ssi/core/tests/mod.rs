@@ -1,4 +1,4 @@
-//! The core beside a model of snapshot isolation, whose histories are judged by trying serial orders.
+//! Tests of the SSI core against a model of snapshot isolation, whose histories are checked by trying serial orders.
 
 mod bounds;
 mod histories;

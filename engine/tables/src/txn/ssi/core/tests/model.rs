@@ -1,5 +1,5 @@
-//! A few keys with versions under snapshot isolation, as the engine has it: a commit is seen once it is durable, which is
-//! later than its place in the log is known, which is later than it can be refused.
+//! A model of the engine's snapshot isolation over a few versioned keys. A commit first prepares, then gets its LSN, and becomes
+//! visible only when it is durable.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,13 +9,13 @@ use super::super::{Deferred, KeyRange, Limits, Refused, Safety, Ssi, Sxact};
 use super::serial::{Done, Key, State, is_serializable};
 use crate::txn::TxId;
 
-/// Keys go up to here.
+/// The number of keys in the model.
 pub(super) const KEYS: Key = 4;
 const RELATION: u32 = 20_000;
-/// Transactions of a history: orders of more would take long to try.
+/// The maximum number of transactions in a history. With more, trying all serial orders would be too slow.
 const TXNS_MAX: usize = 9;
 
-/// What a session does next, in a new transaction if it has none; what it cannot do now is left out.
+/// A session's next action, which starts a transaction if it has none. An action that is not currently possible is skipped.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
     Begin {
@@ -29,9 +29,9 @@ pub(super) enum Step {
     Finish,
     Commit,
     Rollback,
-    /// Everything in the log becomes durable.
+    /// Makes everything in the log durable.
     Durable,
-    /// Somebody who reads everything asks for a safe snapshot or, when there is one, uses it.
+    /// A report that reads all keys requests a safe snapshot, or uses it once it is available.
     Report,
 }
 
@@ -52,14 +52,14 @@ struct Txn {
 
 struct Version {
     by: usize,
-    /// 0: not committed.
+    /// The commit LSN, or 0 if the version is not committed.
     lsn: u64,
 }
 
-/// See the module.
+/// The state of the model and of the SSI core under test.
 pub(super) struct World {
     pub(super) ssi: Ssi,
-    /// Refusals are obeyed; without that the model is plain snapshot isolation.
+    /// Whether SSI's aborts are applied. If not, the model is plain snapshot isolation.
     obeys: bool,
     sessions: BTreeMap<usize, usize>,
     txns: BTreeMap<usize, Txn>,
@@ -67,9 +67,9 @@ pub(super) struct World {
     begun: usize,
     log_end: u64,
     durable: u64,
-    /// The snapshot of a report that waits.
+    /// The snapshot of a report that awaits the safe-snapshot check.
     waiting: Option<(Deferred, u64)>,
-    /// Reports do not wait: every snapshot is as good as any.
+    /// Whether reports use any snapshot without waiting for it to be safe.
     pub(super) trusts: bool,
     pub(super) reports: usize,
     pub(super) spoiled: usize,
@@ -144,7 +144,7 @@ impl World {
         }
     }
 
-    /// What is in the log is committed, whatever else is not; whether all of it is serializable.
+    /// Commits the transactions that are in the log and rolls back the others, then returns whether the history is serializable.
     pub(super) fn ends_serializable(&mut self) -> bool {
         let left: Vec<usize> = self.txns.keys().copied().collect();
         for me in left {
@@ -192,7 +192,7 @@ impl World {
                     let seen = all.iter().rfind(|version| version.lsn != 0 && version.lsn <= snapshot);
                     done.reads.push((*key, seen.map(|version| version.by)));
                 }
-                // No other has a number above all that may begin.
+                // Number reports above `TXNS_MAX`, so that they do not collide with other transactions.
                 self.committed.insert(TXNS_MAX + self.reports, done);
                 self.reports += 1;
             }
@@ -233,7 +233,7 @@ impl World {
         let all = self.versions.entry(key).or_default();
         match all.last() {
             Some(version) if version.by == me => return Ok(()),
-            // It would wait.
+            // The real engine would wait for the row lock, so skip the step.
             Some(version) if self.txns.contains_key(&version.by) => return Ok(()),
             Some(version) if version.lsn > self.txns[&me].snapshot => {
                 self.roll_back(me);

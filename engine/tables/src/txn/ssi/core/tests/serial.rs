@@ -1,21 +1,20 @@
-//! Whether a history is serializable, the plain way: by trying orders.
+//! Checks whether a history is serializable by brute force, trying every order.
 
 use std::collections::BTreeMap;
 
-/// A key of the model; its value is who wrote it last, `None` before anybody has.
+/// A key of the model. Its value is the transaction that last wrote it, or `None` initially.
 pub(super) type Key = u8;
 pub(super) type State = BTreeMap<Key, usize>;
 
-/// What a transaction did that others can tell.
+/// The reads and writes of a committed transaction.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Done {
-    /// What it read that it had not written itself.
+    /// The transaction's reads, except those of its own writes.
     pub(super) reads: Vec<(Key, Option<usize>)>,
     pub(super) writes: Vec<Key>,
 }
 
-/// Whether there is an order in which each transaction, alone with what those before it left, reads what it read, and
-/// all of them leave `last`.
+/// Whether some serial order of the transactions reproduces all their reads and ends in the state `last`.
 pub(super) fn is_serializable(txns: &BTreeMap<usize, Done>, last: &State) -> bool {
     let mut left: Vec<usize> = txns.keys().copied().collect();
     place(txns, &mut left, &State::new(), last)

@@ -1,4 +1,4 @@
-//! The stories that the rules were made for, one by one, and who has to give way.
+//! Tests of the classic serialization anomalies, and of which transaction each one aborts.
 
 use sextant_redo::Lsn;
 
@@ -9,7 +9,7 @@ use super::model::{Step, World};
 const RW: Step = Begin { read_only: false };
 const RO: Step = Begin { read_only: true };
 
-/// Plays the steps; who is refused at which of them.
+/// Runs the steps, and reports where serialization failures occur.
 fn refusals(steps: &[(usize, Step)]) -> Vec<usize> {
     let mut world = World::new(Limits::default(), true);
     let mut refused = Vec::new();
@@ -47,17 +47,17 @@ fn a_phantom_counts_as_a_write_that_was_missed() {
     assert_eq!(refusals(&[&steps[..], &[(1, Commit)]].concat()), [7]);
 }
 
-/// Fekete, O'Neil, O'Neil, "A read-only transaction anomaly under snapshot isolation" (2004): without the reader the other
-/// two are serializable, with it they are not.
+/// Fekete, O'Neil, O'Neil, "A read-only transaction anomaly under snapshot isolation" (2004). The two writers are serializable on
+/// their own, but not together with the reader.
 #[test]
 fn the_read_only_anomaly_is_refused_and_only_with_its_reader() {
-    // 1 is checking, 2 is savings: session 0 withdraws, session 1 deposits, session 2 reports.
+    // Key 1 is the checking account and key 2 is savings. Session 0 withdraws, session 1 deposits, and session 2 reports.
     let head = [(0, RW), (0, Read(1)), (0, Read(2)), (1, RW), (1, Read(2)), (1, Write(2)), (1, Commit)];
     let tail = [(0, Write(1)), (0, Commit)];
     for begin in [RW, RO] {
         let reader = [(2, begin), (2, Read(1)), (2, Read(2)), (2, Commit)];
         assert_eq!(refusals(&[&head[..], &reader, &tail].concat()), [11], "the withdrawal");
-        // It reported before the deposit was there: nothing is wrong.
+        // If the report runs before the deposit commits, there is no anomaly.
         let early = [&[(2, begin), (2, Read(1)), (2, Read(2))][..], &head, &[(2, Commit)], &tail].concat();
         let none: [usize; 0] = [];
         assert_eq!(refusals(&early), none);
@@ -71,7 +71,7 @@ fn one_edge_is_no_harm() {
     let none: [usize; 0] = [];
     let steps = [(0, RW), (1, RW), (0, Read(1)), (0, Write(2)), (1, Write(1)), (1, Commit), (0, Commit)];
     assert_eq!(refusals(&steps), none);
-    // A chain of two whose last one does not commit first.
+    // Two consecutive edges are harmless if the last transaction does not commit first.
     let chain =
         [(0, RW), (1, RW), (2, RW), (0, Read(1)), (1, Write(1)), (1, Read(2)), (2, Write(2)), (0, Write(0))];
     assert_eq!(refusals(&[&chain[..], &[(0, Commit), (1, Commit), (2, Commit)]].concat()), none);
@@ -88,7 +88,8 @@ fn who_only_reads_beside_nobody_is_not_tracked() {
     assert_eq!(world.ssi.len(), 2);
 }
 
-/// The read-only anomaly again, with a report that can wait: what becomes of its snapshot when the withdrawal ends so.
+/// Runs the read-only anomaly with a deferrable report, and returns the safety of its snapshot when the withdrawal ends with
+/// `end`.
 fn report_beside(end: Step) -> (Safety, Safety, Safety) {
     let mut world = World::new(Limits::default(), true);
     for step in [(0, RW), (0, Read(1)), (0, Read(2)), (1, RW), (1, Write(2)), (1, Commit), (1, Durable)] {
@@ -122,7 +123,7 @@ fn a_commit_that_is_not_durable_yet_is_missed_and_judged_at_once() {
     }
     world.step(0, Write(2));
     world.step(0, Commit);
-    // Another one has nothing to do with either.
+    // A third transaction conflicts with neither.
     world.step(2, RW);
     world.step(2, Write(3));
     let judged = world.ssi.defer(Lsn(10));
