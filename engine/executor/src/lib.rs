@@ -257,7 +257,9 @@ impl<'a> Cx<'a> {
                     let value = self.routines.call(&callee, &args, self).await?;
                     drawn.was_called((callee.routine.oid, bytes_of(&args)), value);
                 }
-                Attempt::Wait(_) => return Err(SqlError::internal("unexpected pending call during expression evaluation")),
+                Attempt::Wait(_) => {
+                    return Err(SqlError::internal("unexpected pending call during expression evaluation"));
+                }
             }
         }
     }
@@ -289,7 +291,9 @@ impl<'a> Cx<'a> {
                 Attempt::Wait(Wanted::Crypt(password, salt)) => {
                     let call = call_of_crypt(&password, &salt);
                     let work = tokio::task::spawn_blocking(move || crypt(&password, &salt));
-                    let hash = work.await.map_err(|_| SqlError::internal("the task running crypt() did not finish"))??;
+                    let hash = work
+                        .await
+                        .map_err(|_| SqlError::internal("the task running crypt() did not finish"))??;
                     drawn.was_called(call, Datum::text(hash));
                 }
                 Attempt::Wait(Wanted::Writer(table, row)) => {

@@ -77,7 +77,9 @@ impl QueryLayer for Builtins {
         match result.oid {
             oids::BOOL => Ok(Box::new(step.expr)),
             _ => {
-                let message = format!("operator {symbol} cannot be used in an exclusion constraint because it does not return boolean");
+                let message = format!(
+                    "operator {symbol} cannot be used in an exclusion constraint because it does not return boolean"
+                );
                 Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
             }
         }

@@ -47,7 +47,9 @@ pub(super) fn indexes(
             // dropped.
             continue;
         }
-        let damaged = || SqlError::corrupt(format!("index {oid} of table {table} does not match the table's definition"));
+        let damaged = || {
+            SqlError::corrupt(format!("index {oid} of table {table} does not match the table's definition"))
+        };
         let class = classes.get(&oid).ok_or_else(damaged)?;
         let of_table = columns.get(&table).ok_or_else(damaged)?;
         let of = classes.get(&table).map(name_of).ok_or_else(damaged)?;

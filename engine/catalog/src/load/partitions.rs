@@ -25,7 +25,11 @@ pub(super) fn partitionings(
     let mut found = HashMap::new();
     for row in loader.rows(&system_tables::PG_PARTITIONED_TABLE) {
         let oid = row.oid("partrelid");
-        let damaged = || SqlError::corrupt(format!("the partition key of table {oid} does not match the table's definition"));
+        let damaged = || {
+            SqlError::corrupt(format!(
+                "the partition key of table {oid} does not match the table's definition"
+            ))
+        };
         let class = loader
             .rows(&system_tables::PG_CLASS)
             .find(|class| class.oid("oid") == oid)

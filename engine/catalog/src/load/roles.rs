@@ -38,8 +38,7 @@ pub(super) fn ownership<'a>(loader: &'a Loader<'_>) -> impl Iterator<Item = SqlR
     });
     let later = loader.rows(&system_tables::PG_DEFAULT_ACL).map(move |row| {
         let kind = row.text("defaclobjtype");
-        let damaged =
-            || SqlError::corrupt(format!("pg_default_acl has an unknown object type \"{kind}\""));
+        let damaged = || SqlError::corrupt(format!("pg_default_acl has an unknown object type \"{kind}\""));
         let kind = Kind::of_letter(&kind).ok_or_else(damaged)?;
         let place = (row.oid("defaclrole"), row.oid("defaclnamespace"), kind);
         Ok(OwnershipChange::Default(place, acl(&row, "defaclacl")?))

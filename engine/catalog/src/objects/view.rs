@@ -115,7 +115,9 @@ impl ViewDefinition {
         let text = query.to_string();
         let again = stored_expr::query(&text)?;
         if again != *query {
-            return Err(SqlError::internal("the text of a view's query does not parse back to the same query"));
+            return Err(SqlError::internal(
+                "the text of a view's query does not parse back to the same query",
+            ));
         }
         Ok(ViewDefinition { text, query: Ok(again), meant })
     }

@@ -55,10 +55,7 @@ pub enum PartitionBound {
     /// The inclusive lower bound and exclusive upper bound of a range partition.
     Range(Vec<Limit>, Vec<Limit>),
     /// The modulus and remainder of a hash partition.
-    Hash {
-        modulus: u32,
-        remainder: u32,
-    },
+    Hash { modulus: u32, remainder: u32 },
     /// The default partition, which holds the rows that belong to no other.
     Default,
     /// The stored bound could not be read, so the partition may hold any row.

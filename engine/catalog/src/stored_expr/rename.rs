@@ -8,15 +8,9 @@ use sextant_values::SqlResult;
 #[derive(Debug, Clone, Copy)]
 pub enum Renaming<'a> {
     /// Renames a column of the expression's table.
-    Column {
-        from: &'a str,
-        to: &'a str,
-    },
+    Column { from: &'a str, to: &'a str },
     /// Renames the expression's table.
-    Table {
-        from: &'a str,
-        to: &'a str,
-    },
+    Table { from: &'a str, to: &'a str },
 }
 
 /// Returns the stored expression with the rename applied.

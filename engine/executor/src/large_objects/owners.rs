@@ -31,7 +31,8 @@ impl Object {
         let [Datum::Oid(oid), Datum::Oid(owner), acl] = values else {
             return Err(SqlError::corrupt("a large object without an owner"));
         };
-        let damaged = || SqlError::corrupt(format!("the stored privileges of large object {oid} are corrupt"));
+        let damaged =
+            || SqlError::corrupt(format!("the stored privileges of large object {oid} are corrupt"));
         let acl = acl.as_str().map(|text| Acl::of_stored(text).ok_or_else(damaged)).transpose()?;
         Ok(Object { oid: *oid, owner: *owner, acl, row: Some(row) })
     }

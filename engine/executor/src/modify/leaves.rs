@@ -134,7 +134,9 @@ impl Leaves {
     /// Returns the index of the leaf table with this OID.
     pub fn place(&self, oid: i64) -> SqlResult<usize> {
         let found = self.all.iter().position(|leaf| i64::from(leaf.table.oid) == oid);
-        found.ok_or_else(|| SqlError::internal("row belongs to a partition that is not among the statement's target tables"))
+        found.ok_or_else(|| {
+            SqlError::internal("row belongs to a partition that is not among the statement's target tables")
+        })
     }
 
     /// Routes a row of the target to a leaf table and returns its index. Fails with 23514 if no partition accepts the row.

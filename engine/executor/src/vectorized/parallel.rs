@@ -122,7 +122,11 @@ pub(crate) async fn fold(
     let others: Vec<_> = permits.into_iter().enumerate().map(other).collect();
     let mut done = vec![work(&shared, first_of(0), budget.part(workers)).await];
     for other in others {
-        done.push(other.await.map_err(|_| SqlError::internal("a parallel aggregation worker exited unexpectedly"))?);
+        done.push(
+            other
+                .await
+                .map_err(|_| SqlError::internal("a parallel aggregation worker exited unexpectedly"))?,
+        );
     }
     drop(stop);
     let (mut foldings, mut left) = (Vec::new(), Vec::new());
@@ -137,8 +141,8 @@ pub(crate) async fn fold(
         left.push((RowId(next), RowId(shared.end)));
     }
     left.sort_unstable();
-    let shared =
-        Arc::into_inner(shared).ok_or_else(|| SqlError::internal("a parallel aggregation worker is still running"))?;
+    let shared = Arc::into_inner(shared)
+        .ok_or_else(|| SqlError::internal("a parallel aggregation worker is still running"))?;
     Ok(Ok(Outcome { program: shared.program, foldings, left }))
 }
 

@@ -33,7 +33,9 @@ impl HeldRows {
     pub async fn next(&mut self, cx: &mut Cx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done < self.held.len() {
             let rows = self.held.rows(self.done, BATCH);
-            let rows = rows.map_err(|_| SqlError::internal("could not convert a row of a vectorized join for the row executor"))?;
+            let rows = rows.map_err(|_| {
+                SqlError::internal("could not convert a row of a vectorized join for the row executor")
+            })?;
             self.done += rows.len();
             return Ok(Some(rows));
         }

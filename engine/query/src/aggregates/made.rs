@@ -25,7 +25,9 @@ impl State for Folded {
     }
 
     fn result(&self, _: &StateCx<'_>) -> SqlResult<Datum> {
-        self.result.clone().ok_or_else(|| SqlError::internal("a user-defined aggregate was read before it was finalized"))
+        self.result
+            .clone()
+            .ok_or_else(|| SqlError::internal("a user-defined aggregate was read before it was finalized"))
     }
 
     fn folded(&mut self) -> Option<&mut Folded> {

@@ -226,10 +226,8 @@ fn formula(view: &Arc<CatalogView>, table: &TableInfo, text: &str, bound: &Expr)
     }
     let formula = Formula::of_text(text, &table.name, &table.columns, view)?;
     if tree_of(&formula) != bound {
-        return Err(SqlError::unsupported(
-            "an index on a literal whose value depends on the time zone",
-        )
-        .hint("Write the literal with its offset from UTC."));
+        return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
+            .hint("Write the literal with its offset from UTC."));
     }
     Ok(formula)
 }

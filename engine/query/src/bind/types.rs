@@ -62,7 +62,9 @@ impl Binder<'_> {
                 });
             }
             let user = self.view.type_info(oid).cloned();
-            let user = user.ok_or_else(|| SqlError::corrupt("a stored definition references a type that no longer exists"))?;
+            let user = user.ok_or_else(|| {
+                SqlError::corrupt("a stored definition references a type that no longer exists")
+            })?;
             return Ok(Declared { ty: identifiers::array_of(user.value_type(), name)?, user: Some(user) });
         }
         if let Some(ty) = identifiers::system_type(name)? {

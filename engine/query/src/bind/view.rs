@@ -522,9 +522,7 @@ impl Binder<'_> {
                 let condition = target.over_table(own);
                 let width = target.table.columns.len();
                 if condition.any(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
-                    return Err(SqlError::unsupported(
-                        "WITH CHECK OPTION on a view that filters by ctid",
-                    ));
+                    return Err(SqlError::unsupported("WITH CHECK OPTION on a view that filters by ctid"));
                 }
                 checks.push(Check { name: view.name.clone(), condition });
             }

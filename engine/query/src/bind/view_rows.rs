@@ -37,7 +37,8 @@ impl Binder<'_> {
         let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
         scope.columns.extend(ids);
         if rel.width() != scope.columns.len() {
-            let message = format!("view \"{}\" no longer matches the columns that its query returns", view.name);
+            let message =
+                format!("view \"{}\" no longer matches the columns that its query returns", view.name);
             let hint =
                 "A type or function that the view uses has changed. Recreate it with CREATE OR REPLACE VIEW.";
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message).hint(hint));

@@ -258,7 +258,9 @@ impl<'a> EvalCx<'a> {
     }
 
     pub fn db(&self) -> SqlResult<&'a OpenDatabase> {
-        self.db.ok_or_else(|| SqlError::internal("an expression needs the database but was evaluated without one"))
+        self.db.ok_or_else(|| {
+            SqlError::internal("an expression needs the database but was evaluated without one")
+        })
     }
 
     /// Returns the value set of the uncorrelated IN subquery number `n`.

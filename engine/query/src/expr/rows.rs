@@ -143,7 +143,9 @@ impl RowsItem {
     pub fn begin(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
         match &self.source {
             RowsSource::Call(call) => call.begin(row, cx),
-            RowsSource::Routine(..) => Err(SqlError::internal("a set-returning routine was called synchronously")),
+            RowsSource::Routine(..) => {
+                Err(SqlError::internal("a set-returning routine was called synchronously"))
+            }
             RowsSource::Value(value) => {
                 let value = value.eval(row, cx)?.into_owned();
                 Ok(Box::new(std::iter::once(Ok(vec![value]))))

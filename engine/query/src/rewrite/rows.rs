@@ -248,7 +248,9 @@ impl<'a> Change<'a> {
             .flat_map(|with| &with.queries)
             .any(|one| !matches!(*one.statement, Statement::Query(_)))
         {
-            return Err(SqlError::unsupported("a data-modifying WITH query in a statement on a relation with rules"));
+            return Err(SqlError::unsupported(
+                "a data-modifying WITH query in a statement on a relation with rules",
+            ));
         }
         rows.with = with;
         Ok(Some(rows))

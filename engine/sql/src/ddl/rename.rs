@@ -236,7 +236,9 @@ impl Ddl<'_> {
             let new = rename(text, what)?;
             let was = binder.over_row(&stored_expr::expression(text)?, &before)?;
             if new != *text && binder.over_row(&stored_expr::expression(&new)?, &after).ok() != Some(was) {
-                return Err(SqlError::unsupported(format!("renaming an object used in the expression {text}")));
+                return Err(SqlError::unsupported(format!(
+                    "renaming an object used in the expression {text}"
+                )));
             }
             *text = new;
             Ok(())

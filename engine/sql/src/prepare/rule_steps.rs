@@ -91,7 +91,9 @@ fn rewritten(
     }
     if let Statement::Explain(explain) = tree {
         return match rewrite(&binder, &explain.statement, None)? {
-            Some(_) => Err(SqlError::unsupported("EXPLAIN of a statement that modifies a relation with rules")),
+            Some(_) => {
+                Err(SqlError::unsupported("EXPLAIN of a statement that modifies a relation with rules"))
+            }
             None => Ok(None),
         };
     }

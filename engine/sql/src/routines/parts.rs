@@ -28,7 +28,8 @@ impl Runner<'_> {
                 self.bound_part(names, &settled, from)?
             }
         };
-        let (expr, used) = bound.ok_or_else(|| SqlError::internal("could not evaluate a subscript in an assignment target"))?;
+        let (expr, used) = bound
+            .ok_or_else(|| SqlError::internal("could not evaluate a subscript in an assignment target"))?;
         self.evaluate(&expr, &[value], &used).await
     }
 

@@ -122,8 +122,10 @@ impl SpillFile {
     /// Reads block `n` of a run synchronously, for a caller that cannot await. Data in the operating system's page cache is
     /// returned at once. Before a disk read, the thread's other tasks move to other threads, if the runtime has any.
     pub(super) fn read_now(&self, run: &Run, n: usize, into: &mut Vec<u8>) -> SqlResult<()> {
-        let block =
-            run.blocks.get(n).ok_or_else(|| SqlError::internal("block number out of range in a temporary file"))?;
+        let block = run
+            .blocks
+            .get(n)
+            .ok_or_else(|| SqlError::internal("block number out of range in a temporary file"))?;
         into.resize(block.len, 0);
         self.fill_now(into, block.at)?;
         self.inner.cipher.apply(block.at, into).map_err(|error| failed("read", &error))

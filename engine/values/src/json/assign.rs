@@ -102,7 +102,8 @@ fn made<'a>(path: &[&'a str], new: Json<'a>) -> SqlResult<Node<'a>> {
 fn put_behind<'a>(items: &mut Vec<Node<'a>>, place: usize, new: Node<'a>) -> SqlResult<()> {
     let gap = place.saturating_sub(items.len());
     if gap > GAP_MAX {
-        let message = format!("jsonb subscript {place} is more than {GAP_MAX} elements past the end of the array");
+        let message =
+            format!("jsonb subscript {place} is more than {GAP_MAX} elements past the end of the array");
         return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
     }
     items.extend((0..gap).map(|_| Node::from(Json::Null)));

@@ -176,7 +176,9 @@ fn opened(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<u8>)> {
         match (packet::take(&mut message).ok_or_else(corrupt)?, &cipher) {
             ((packet::MARKER, _), _) => {}
             ((packet::PASSWORD, body), None) => cipher = Some(cipher_of(&body, password)?),
-            ((packet::PUBLIC_KEY, _), _) => return Err(SqlError::unsupported("a public-key encrypted PGP message")),
+            ((packet::PUBLIC_KEY, _), _) => {
+                return Err(SqlError::unsupported("a public-key encrypted PGP message"));
+            }
             ((packet::UNPROTECTED, _), Some(_)) => {
                 return Err(SqlError::unsupported("a message with disable-mdc=1"));
             }

@@ -83,7 +83,9 @@ pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
                 kept.insert(0, compiled(pattern, flags)?);
             }
         }
-        kept.first().map(|one| one.regex.clone()).ok_or_else(|| SqlError::internal("regular expression cache is unexpectedly empty"))
+        kept.first()
+            .map(|one| one.regex.clone())
+            .ok_or_else(|| SqlError::internal("regular expression cache is unexpectedly empty"))
     })
 }
 

@@ -151,7 +151,9 @@ impl Ddl<'_> {
                 }
                 Ok((*kind, found))
             }
-            GrantTarget::Later(_) => Err(SqlError::internal("default privileges used as the target of GRANT or REVOKE")),
+            GrantTarget::Later(_) => {
+                Err(SqlError::internal("default privileges used as the target of GRANT or REVOKE"))
+            }
         }
     }
 

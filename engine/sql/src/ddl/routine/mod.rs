@@ -115,7 +115,9 @@ impl Said {
                     said.settings.push((set.name.clone(), value));
                 }
                 FunctionOption::ResetAll => said.resets = true,
-                FunctionOption::Window => return Err(SqlError::unsupported("a user-defined window function")),
+                FunctionOption::Window => {
+                    return Err(SqlError::unsupported("a user-defined window function"));
+                }
                 FunctionOption::Transform(_) => return Err(SqlError::unsupported("TRANSFORM")),
                 FunctionOption::Support(_) => return Err(SqlError::unsupported("SUPPORT")),
             }

@@ -90,7 +90,9 @@ impl Ddl<'_> {
             let part = KeyColumn::of(column)?;
             let key = self.index_column(table, &part, (AccessMethod::Btree, false));
             let key = key.and_then(|key| match key.recollated {
-                true => Err(SqlError::unsupported("a partition key whose collation differs from its column's")),
+                true => {
+                    Err(SqlError::unsupported("a partition key whose collation differs from its column's"))
+                }
                 false => Ok(key),
             });
             key.map_err(|error| match error.sqlstate {

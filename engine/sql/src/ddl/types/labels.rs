@@ -87,8 +87,7 @@ impl Ddl<'_> {
             policy.looks_at(info.oid, None) && queries.any(|query| query_has_literal(query, label))
         };
         if let Some(policy) = view.policies().find(has_it) {
-            let message =
-                format!("renaming an enum label used by {}", view.policy_shown(policy));
+            let message = format!("renaming an enum label used by {}", view.policy_shown(policy));
             return Err(SqlError::unsupported(message));
         }
         let mut views = view.views_on(info.oid, None).into_iter();
