@@ -225,7 +225,7 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &Formatting<'_>) -> SqlResult
         oids::TIMETZ => {
             let (time, west) = bytes.split_at_checked(8).ok_or_else(|| bad(ty))?;
             let west = i32::from_be_bytes(fixed(west, ty)?);
-            if west.abs() >= 16 * 3600 {
+            if west.unsigned_abs() >= 16 * 3600 {
                 return Err(SqlError::new("22009", "time zone displacement out of range"));
             }
             coerce_length(Datum::TimeTz(TimeTz { time: time_of_day(time, ty)?, west }), ty, false)?
