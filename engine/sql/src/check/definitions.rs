@@ -134,6 +134,29 @@ impl Checker<'_> {
             self.bind(object, repair, |mut binder| binder.link(table.clone(), key));
         }
         let view = self.view.clone();
+        // Release 0.2.0 marked an index as valid although ON ONLY had left the partitions without it.
+        let partitions = view.parts_of(table.oid);
+        for index in table.indexes.iter().filter(|index| index.valid) {
+            let Some(partition) = partitions.iter().find(|one| one.index_for(table, index).is_none()) else {
+                continue;
+            };
+            let index_name = view.qualified_name((table.namespace, &index.name));
+            let effect = if index.unique {
+                " The key is not enforced there; REINDEX names any duplicate."
+            } else {
+                ""
+            };
+            self.findings.push(Finding {
+                kind: "broken_definition",
+                object: format!("index {index_name}"),
+                row: None,
+                problem: format!(
+                    "is marked valid, but partition {} has no such index.{effect}",
+                    quoted(&partition.name)
+                ),
+                repair: format!("REINDEX INDEX {index_name};"),
+            });
+        }
         for policy in view.policies_on(table.oid) {
             let on = format!("{} ON {name}", quoted(&policy.name));
             self.bind(format!("policy {on}"), format!("DROP POLICY {on};"), |mut binder| {

@@ -184,3 +184,32 @@ async fn attributes_do_not_change_under_definitions_that_would_break() {
     }
     c.run(&["create table t (v pair)", add, rename]).await;
 }
+
+#[tokio::test]
+async fn a_valid_index_that_a_partition_lacks_is_found_and_built() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int) partition by range (id)",
+        "create table t1 partition of t for values from (0) to (10)",
+        "create unique index t_id on only t (id)",
+        "insert into t values (1), (1), (2)",
+    ])
+    .await;
+    let call = "sextant_check_definitions()";
+    c.repair(call, &[]).await;
+
+    // Release 0.2.0 marked such an index as valid.
+    let table = c.table("t");
+    let mut changed = TableInfo::clone(&table);
+    Arc::make_mut(&mut changed.indexes[0]).valid = true;
+    let mut txn = c.db.txns.begin(Isolation::ReadCommitted);
+    txn.begin_statement();
+    c.db.catalog.alter_table(&mut txn, &table, changed).await.unwrap();
+    txn.commit().await.unwrap();
+
+    assert_eq!(c.err("reindex index t_id").await.detail.as_deref(), Some("Key (id)=(1) is duplicated."));
+    c.rollback();
+    c.run(&["delete from t where id = 1"]).await;
+    c.repair(call, &["broken_definition"]).await;
+    assert_eq!(c.err("insert into t values (2)").await.sqlstate, sqlstate::UNIQUE_VIOLATION);
+}

@@ -41,6 +41,7 @@ async fn run(
             db.catalog.rebuild_indexes(txn, &table, &indexes, ctx.maintenance_memory()).await?;
         }
     }
+    Ddl::new(db, ctx, txn, &mut notices).add_missing_partition_indexes(spec).await?;
     Ok(notices)
 }
 
@@ -122,6 +123,24 @@ fn tables_of(
 }
 
 impl Ddl<'_> {
+    /// Creates the indexes that partitions lack although the index of their table is valid. Release 0.2.0 left that state after
+    /// CREATE INDEX ON ONLY. The caller has locked the target and its partitions.
+    async fn add_missing_partition_indexes(&mut self, spec: &ReindexSpec) -> SqlResult<()> {
+        let (view, (schema, name)) = (self.view(), &spec.name);
+        let (table, indexes) = match find_relation(&view, self.ctx, schema.as_deref(), name)? {
+            Some(Relation::Table(table)) => (table.oid, table.indexes.clone()),
+            Some(Relation::Index(index)) => (index.table, vec![index]),
+            _ => return Ok(()),
+        };
+        let Some(table) = view.table(table) else { return Ok(()) };
+        for index in indexes.iter().filter(|index| index.valid) {
+            for partition in self.view().parts_of(table.oid) {
+                self.index_like(table, index, partition).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Locks and returns the target tables, each with the OIDs of the indexes to rebuild. A partitioned table expands to its
     /// partitions.
     pub(crate) async fn what_to_reindex(
