@@ -156,7 +156,7 @@ async fn values_that_are_looked_up_in_an_index_are_those_of_postgresql() {
     let mut by_index = 0;
     for sql in LOOKED_UP {
         let plan = answer(&ours, &format!("explain {sql}")).await;
-        by_index += usize::from(plan.iter().any(|line| line.contains("Unless Few: ")));
+        by_index += usize::from(plan.iter().any(|line| line.contains("Fallback: ")));
         let (wanted, found) = (answer(&theirs, sql).await, answer(&ours, sql).await);
         assert!(found == wanted, "{sql}:\n{found:?}\nnot\n{wanted:?}");
     }

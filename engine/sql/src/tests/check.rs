@@ -211,5 +211,5 @@ async fn a_valid_index_that_a_partition_lacks_is_found_and_built() {
     c.rollback();
     c.run(&["delete from t where id = 1"]).await;
     c.repair(call, &["broken_definition"]).await;
-    assert_eq!(c.err("insert into t values (2)").await.sqlstate, sqlstate::UNIQUE_VIOLATION);
+    assert_eq!(c.err("insert into t values (2)").await.sqlstate, "23505");
 }

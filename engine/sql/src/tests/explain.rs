@@ -30,7 +30,7 @@ async fn it_says_what_each_part_gave() {
         (
             "select a.id from t a join t b on a.id = b.id where a.id < 0 limit 2",
             "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        \
-             Hash Cond: (a.id = b.id)\n        If Few: Nested Loop\n        \
+             Hash Cond: (a.id = b.id)\n        Adaptive: Nested Loop\n        \
              ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              \
              Index Cond: (id < 0)\n        ->  Index Scan using t_pkey on t b (never executed)\n              \
              Index Cond: (id = $outer1)\n        ->  Seq Scan on t b (never executed)",
@@ -38,7 +38,7 @@ async fn it_says_what_each_part_gave() {
         (
             "select a.id from t a join t b on a.id = b.k where a.id < 0 limit 2",
             "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        Hash Cond: (b.k = a.id)\n        \
-             If Few: Nested Loop\n        ->  Seq Scan on t b (actual rows=3000 loops=1)\n        \
+             Adaptive: Nested Loop\n        ->  Seq Scan on t b (actual rows=3000 loops=1)\n        \
              ->  Index Scan using t_pkey on t a (never executed)\n              Index Cond: (id = $outer1)\n              \
              Filter: (($outer1 = id) AND (id < 0))\n        ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              \
              Index Cond: (id < 0)",
@@ -196,7 +196,7 @@ async fn other_formats_say_the_same() {
           "Actual Rows": 2,
           "Actual Loops": 1,
           "Index Cond": "(id IN (SubPlan 0))",
-          "Unless Few": "Seq Scan",
+          "Fallback": "Seq Scan",
           "Filter": "((id IN (SubPlan 0)) AND (k < 3))"
         },
         {

@@ -45,7 +45,7 @@ async fn access_paths() {
         ("select count(*) from t group by k", "HashAggregate\n  Group Key: k\n  ->  Seq Scan on t"),
         (
             "select 1 from t a join t b on a.id = b.k where a.id = 3",
-            "Hash Join\n  Hash Cond: (a.id = b.k)\n  If Few: Nested Loop\n  ->  Index Scan using t_pkey on t a\n        Index Cond: (id = 3)\n  ->  Index Scan using t_k on t b\n        Index Cond: (k = $outer1)\n  ->  Seq Scan on t b",
+            "Hash Join\n  Hash Cond: (a.id = b.k)\n  Adaptive: Nested Loop\n  ->  Index Scan using t_pkey on t a\n        Index Cond: (id = 3)\n  ->  Index Scan using t_k on t b\n        Index Cond: (k = $outer1)\n  ->  Seq Scan on t b",
         ),
         (
             "update t set k = 1 where id = 2",
@@ -65,7 +65,7 @@ async fn access_paths() {
         ("select min(id) from t where c = 'x'", "Aggregate\n  ->  Seq Scan on t\n        Filter: (c = 'x')"),
         (
             "select * from t where id = any ($1)",
-            "Index Scan using t_pkey on t\n  Index Cond: (id = ANY ($1))\n  Unless Few: Seq Scan\n  Filter: (id = ANY ($1))",
+            "Index Scan using t_pkey on t\n  Index Cond: (id = ANY ($1))\n  Fallback: Seq Scan\n  Filter: (id = ANY ($1))",
         ),
     ] {
         assert_eq!(explain(&mut c, sql).await, wanted, "{sql}");
@@ -287,18 +287,18 @@ async fn few_values_of_a_sub_query_are_looked_up() {
     for (sql, wanted) in [
         (
             "select * from t where id in (select b from f)",
-            "Index Scan using t_pkey on t\n  Index Cond: (id IN (SubPlan 0))\n  Unless Few: Seq Scan\n  \
+            "Index Scan using t_pkey on t\n  Index Cond: (id IN (SubPlan 0))\n  Fallback: Seq Scan\n  \
              Filter: (id IN (SubPlan 0))\n  SubPlan 0\n    ->  Seq Scan on f",
         ),
         (
             "delete from t where k = 3 and id in (select b from f)",
             "Delete on t\n  ->  Index Scan using t_k on t\n        Index Cond: (k = 3 AND id IN (SubPlan 0))\n        \
-             Unless Few: Index Scan using t_k\n        Filter: ((k = 3) AND (id IN (SubPlan 0)))\n  SubPlan 0\n    ->  Seq Scan on f",
+             Fallback: Index Scan using t_k\n        Filter: ((k = 3) AND (id IN (SubPlan 0)))\n  SubPlan 0\n    ->  Seq Scan on f",
         ),
         (
             "select id from t where id in (select b from f) order by id limit 3",
             "Limit\n  ->  Index Scan using t_pkey on t\n        Index Cond: (id IN (SubPlan 0))\n        \
-             Unless Few: Index Scan using t_pkey\n        Filter: (id IN (SubPlan 0))\n  SubPlan 0\n    ->  Seq Scan on f",
+             Fallback: Index Scan using t_pkey\n        Filter: (id IN (SubPlan 0))\n  SubPlan 0\n    ->  Seq Scan on f",
         ),
         (
             "select * from t where id not in (select b from f)",

@@ -304,7 +304,7 @@ fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut Shown<'_>) 
         }
     }
     if let Access::Few(_, otherwise) = &scan.access {
-        shown.detail("Unless Few", Value::Text(self::way(otherwise)));
+        shown.detail("Fallback", Value::Text(self::way(otherwise)));
     }
     // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
     if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.answered) {
@@ -543,6 +543,6 @@ fn show_join((left, right): (&Plan, &Plan), join: &Join, place: usize, depth: us
         shown.detail("Join Filter", Value::Text(filter.show(&name)));
     }
     if join.lookup.is_some() {
-        shown.detail("If Few", Value::Text("Nested Loop".to_owned()));
+        shown.detail("Adaptive", Value::Text("Nested Loop".to_owned()));
     }
 }
