@@ -1,8 +1,8 @@
-# What is worth waking up for (critical) and what is worth a look in the morning (warning). Each runbook is a section of
+# Critical alerts need immediate action; warnings can wait for working hours. Each runbook is a section of
 # docs/operations.md.
 #
-# What is said of other processes comes from the metadata leader, whichever that is: hence `max by`. Without a leader nobody
-# says it, and SextantNotAnswering goes on naming who is silent.
+# Only the current metadata leader exports the state of other processes, so these rules use `max by`. Without a leader those
+# metrics are absent, but SextantNotAnswering still reports unreachable processes.
 groups:
   - name: sextant
     rules:
@@ -11,12 +11,11 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: Commits to protection group {{ $labels.pg }} wait
+          summary: Commits to protection group {{ $labels.pg }} are blocked because it has no write quorum
           runbook: docs/operations.md#commits-wait
 
-      # A volume that nobody has opened yet is no fault, nor one that a rewind left behind, nor one that within a week was opened only
-      # by the metadata leader, to repair it.
-      # By the metadata leader's word; by the engines' own while it has none to give, or an engine cannot open its volume.
+      # Ignores volumes that were never opened, that a rewind left behind, or that only the metadata leader opened (for repair) in
+      # the last week. The last clause uses the engines' own metrics, for when there is no leader or an engine cannot open its volume.
       - alert: SextantNoSql
         expr: |
           max by (volume) (sextant_meta_volume_epoch{volume!~".+[.]before-rewind-.+"} > 0)
@@ -50,7 +49,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: What {{ $labels.instance }} shows is {{ $value | humanizeDuration }} old
+          summary: Replica {{ $labels.instance }} lags by {{ $value | humanizeDuration }}
           runbook: docs/operations.md#a-replica-lags
 
       - alert: SextantRegionLags
@@ -58,7 +57,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: The region of {{ $labels.instance }} has what the other one had {{ $value | humanizeDuration }} ago. What came since would be lost with that
+          summary: Cross-region replication to {{ $labels.instance }} lags by {{ $value | humanizeDuration }}. Newer commits would be lost with the source region
           runbook: docs/operations.md#a-region-lags
 
       - alert: SextantZoneDown
@@ -66,7 +65,7 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: No storage node of zone {{ $labels.az }} answers. Should one more go, commits wait
+          summary: No storage node in zone {{ $labels.az }} responds. If one more node fails, commits will block
           runbook: docs/operations.md#a-storage-node-or-a-zone-is-silent
 
       - alert: SextantStorageNodeDown
@@ -74,7 +73,7 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: Storage node {{ $labels.node }} in zone {{ $labels.az }} is silent and has copies
+          summary: Storage node {{ $labels.node }} in zone {{ $labels.az }} holds copies and is not responding
           runbook: docs/operations.md#a-storage-node-or-a-zone-is-silent
 
       - alert: SextantMetadataMemberDown
@@ -82,7 +81,7 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: Metadata member {{ $labels.member }} is silent
+          summary: Metadata member {{ $labels.member }} is not responding
           runbook: docs/operations.md#a-metadata-member-is-silent
 
       - alert: SextantNotAnswering
@@ -90,7 +89,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: Prometheus does not reach {{ $labels.instance }}
+          summary: Prometheus cannot scrape {{ $labels.instance }}
           runbook: docs/operations.md#a-process-does-not-answer
 
       - alert: SextantDiskFull
@@ -98,7 +97,7 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: The disk of {{ $labels.instance }} is full, and soon it takes no log
+          summary: The disk of {{ $labels.instance }} is full, so the node will soon reject log writes
           runbook: docs/operations.md#a-disk-is-full-or-fills-up
 
       - alert: SextantDiskFillsUp
@@ -114,16 +113,16 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} holds log back: its device is too slow, or its memory too small"
+          summary: "{{ $labels.instance }} is throttling log writes: its disk is too slow or memory_bytes is too small"
           runbook: docs/operations.md#log-is-held-back
 
-      # Every copy says how far it knows the archive to be; the one that writes there knows best.
+      # Every copy reports the archive lag that it knows of. The copy that writes to the archive has the lowest, most accurate value.
       - alert: SextantArchiveBehind
         expr: min by (volume, pg) (sextant_segment_archive_lag_seconds) > 300
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: The archive lacks log of volume {{ $labels.volume }} for {{ $value | humanizeDuration }}
+          summary: Archiving of volume {{ $labels.volume }} is behind by {{ $value | humanizeDuration }}
           runbook: docs/operations.md#the-archive-is-behind
 
       - alert: SextantArchiveAway
@@ -137,7 +136,7 @@ groups:
         expr: sextant_segment_archive_damaged_groups > 0 or increase(sextant_segment_archive_lost_runs_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} found objects of the archive missing or damaged"
+          summary: "{{ $labels.instance }} found missing or damaged archive objects"
           runbook: docs/operations.md#the-archive-is-damaged
 
       - alert: SextantFailoversRepeat
@@ -169,12 +168,12 @@ groups:
           summary: "{{ $labels.instance }} found damage that is not repaired yet"
           runbook: docs/operations.md#damage-is-not-repaired
 
-      # One person who has forgotten a password stays below it.
+      # The threshold is high enough that one forgotten password does not trigger it.
       - alert: SextantLoginsFail
         expr: sum by (instance) (increase(sextant_sql_login_failures_total[5m])) > 20
         labels: {severity: warning}
         annotations:
-          summary: Many logins at {{ $labels.instance }} fail
+          summary: Many logins are failing on {{ $labels.instance }}
           runbook: docs/operations.md#logins-fail
 
       - alert: SextantFewFilesLeft
@@ -182,12 +181,12 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} may soon open no more files and connections"
+          summary: "{{ $labels.instance }} is close to its open file limit"
           runbook: docs/operations.md#few-files-left
 
       - alert: SextantCertificateEnds
         expr: sextant_cluster_certificate_end_seconds > 0 and sextant_cluster_certificate_end_seconds < time() + 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: The certificate that {{ $labels.instance }} shows to the cluster ends within two weeks
+          summary: The cluster certificate of {{ $labels.instance }} expires within two weeks
           runbook: docs/operations.md#a-certificate-ends-soon

@@ -1,4 +1,4 @@
-# Figures that one looks at over months, kept as series of their own.
+# Precomputed series for long-term trends.
 groups:
   - name: sextant
     interval: 15s

@@ -20,14 +20,14 @@ tests:
         exp_alerts:
           - exp_labels: {az: "1", severity: critical}
             exp_annotations:
-              summary: No storage node of zone 1 answers. Should one more go, commits wait
+              summary: No storage node in zone 1 responds. If one more node fails, commits will block
               runbook: docs/operations.md#a-storage-node-or-a-zone-is-silent
       - alertname: SextantStorageNodeDown
         eval_time: 2m
         exp_alerts:
           - exp_labels: {node: "5", az: "1", severity: warning}
             exp_annotations:
-              summary: Storage node 5 in zone 1 is silent and has copies
+              summary: Storage node 5 in zone 1 holds copies and is not responding
               runbook: docs/operations.md#a-storage-node-or-a-zone-is-silent
 
   - name: the metadata leader is gone, and another one comes
@@ -61,7 +61,7 @@ tests:
         exp_alerts:
           - exp_labels: {node: "5", az: "1", severity: warning}
             exp_annotations:
-              summary: Storage node 5 in zone 1 is silent and has copies
+              summary: Storage node 5 in zone 1 holds copies and is not responding
               runbook: docs/operations.md#a-storage-node-or-a-zone-is-silent
 
   - name: an engine dies, comes back, is stopped, and another one dies while there is no metadata leader
@@ -95,7 +95,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: sextant-engine, instance: engine-1, severity: warning}
             exp_annotations:
-              summary: Prometheus does not reach engine-1
+              summary: Prometheus cannot scrape engine-1
               runbook: docs/operations.md#a-process-does-not-answer
 
   - name: an engine takes over and cannot open the volume, because too few storage nodes are left
@@ -143,7 +143,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: segment-1, severity: critical}
             exp_annotations:
-              summary: The disk of segment-1 is full, and soon it takes no log
+              summary: The disk of segment-1 is full, so the node will soon reject log writes
               runbook: docs/operations.md#a-disk-is-full-or-fills-up
       - {alertname: SextantDiskFillsUp, eval_time: 5m30s, exp_alerts: []}
       - alertname: SextantDiskFillsUp
@@ -167,7 +167,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: engine-1, severity: warning}
             exp_annotations:
-              summary: Many logins at engine-1 fail
+              summary: Many logins are failing on engine-1
               runbook: docs/operations.md#logins-fail
 
   - name: a certificate ends soon
@@ -182,7 +182,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: old, severity: warning}
             exp_annotations:
-              summary: The certificate that old shows to the cluster ends within two weeks
+              summary: The cluster certificate of old expires within two weeks
               runbook: docs/operations.md#a-certificate-ends-soon
 
   - name: commits are measured
@@ -200,7 +200,7 @@ tests:
     input_series:
       - {series: 'sextant_segment_archive_lag_seconds{volume="9", pg="0", instance="segment-1"}', values: 0+30x30}
       - {series: 'sextant_segment_archive_lag_seconds{volume="9", pg="0", instance="segment-2"}', values: 60+30x30}
-      # The copy that writes to the archive is not behind.
+      # The copy that writes to the archive is up to date.
       - {series: 'sextant_segment_archive_lag_seconds{volume="10", pg="0", instance="segment-1"}', values: 30x30}
       - {series: 'sextant_segment_archive_lag_seconds{volume="10", pg="0", instance="segment-2"}', values: 0+30x30}
     alert_rule_test:
@@ -210,7 +210,7 @@ tests:
         exp_alerts:
           - exp_labels: {volume: "9", pg: "0", severity: warning}
             exp_annotations:
-              summary: The archive lacks log of volume 9 for 8m 0s
+              summary: Archiving of volume 9 is behind by 8m 0s
               runbook: docs/operations.md#the-archive-is-behind
 
   - name: volumes that no engine has open for a reason
@@ -247,7 +247,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: segment-2, severity: warning}
             exp_annotations:
-              summary: segment-2 found objects of the archive missing or damaged
+              summary: segment-2 found missing or damaged archive objects
               runbook: docs/operations.md#the-archive-is-damaged
       - alertname: SextantFailoversRepeat
         eval_time: 4m
