@@ -1,5 +1,5 @@
-//! How soon a clone and a restored volume answer, whatever their size: from the command to the first row. And how fast it is read while
-//! its pages are still in the archive, beside its source.
+//! Benchmarks clones and restores. Measures the time from the command to the first row, which should not depend on the volume's
+//! size, and read throughput relative to the source volume while the pages are still in the archive.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -12,7 +12,7 @@ use crate::workload::Workload;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::{BenchArgs, BenchError, sql};
 
-/// How long the first row may take.
+/// Timeout for the first row.
 const PATIENCE: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_millis(5);
 
@@ -34,7 +34,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
             command.args([verb, "main", "--to", &name, "--data"]).arg(&data).arg("--archive").arg(&archive);
             let began = Instant::now();
             let ended =
-                command.stdout(Stdio::null()).status().map_err(BenchError::io("cannot make a volume"))?;
+                command.stdout(Stdio::null()).status().map_err(BenchError::io("cannot create a volume"))?;
             if !ended.success() {
                 return Err(BenchError::Peer(format!("sextant {verb} ended with {ended}")));
             }
@@ -59,7 +59,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// Waits until the new volume's engine gives a row by primary key.
+/// Waits until the new volume's engine returns a row by primary key.
 fn first_row(engine: &EngineBeside) -> Result<(), BenchError> {
     let began = Instant::now();
     let target = engine.target();

@@ -1,5 +1,5 @@
-//! What engines take of their machine: one that follows its load beside one of a fixed size, one that rests until a client comes, and many
-//! that rest side by side.
+//! Benchmarks the memory and CPU use of engines: an autoscaling engine against a fixed-size one, the resume time of a paused
+//! engine, and the cost of many paused engines.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -13,21 +13,21 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Workload, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
-/// The engine that does not change, and the one that does: cache in bytes, processors.
+/// Command-line options of the fixed-size engine. `FOLLOWS` has those of the autoscaling engine.
 const FIXED: [&str; 2] = ["--cache-bytes", "268435456"];
 const FOLLOWS: [&str; 6] =
     ["--cache-bytes", "268435456", "--cache-bytes-min", "16777216", "--processors-min", "0.25"];
-/// Seconds that an engine has to follow a load that has changed.
+/// Seconds that an autoscaling engine is given to adapt to a change in load.
 const FOLLOWS_WITHIN: u32 = 3;
-/// An engine that rests as soon as it may.
+/// Options that make an engine pause after one idle second.
 const RESTS: [&str; 2] = ["--pause-after-s", "1"];
-/// How long an engine may take to come up, or to rest.
+/// Timeout for an engine to start or to pause.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks at an engine's memory.
+/// Interval between samples of an engine's memory use.
 const LOOK: Duration = Duration::from_millis(250);
-/// Engines that are started at a time.
+/// Number of engines started concurrently.
 const AT_ONCE: usize = 8;
-/// For so long the processor time of those that rest is counted.
+/// Period over which the CPU time of paused engines is measured.
 const IDLE: Duration = Duration::from_secs(20);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
@@ -40,13 +40,13 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// What an engine took while something ran.
+/// An engine's average memory and CPU use during a measurement.
 struct Took {
     mib: f64,
     processors: f64,
 }
 
-/// Runs `work` and looks at what `engine` takes meanwhile.
+/// Runs `work` and samples the resource use of `engine` meanwhile.
 fn watched<T>(engine: &EngineBeside, work: impl FnOnce() -> T) -> (T, Took) {
     let (pid, is_over) = (engine.pid(), AtomicBool::new(false));
     let used = || process::of(pid).map_or(0.0, |stat| stat.own / TICKS);
@@ -67,7 +67,7 @@ fn watched<T>(engine: &EngineBeside, work: impl FnOnce() -> T) -> (T, Took) {
     })
 }
 
-/// One client, then many, then one again; on both engines by turns.
+/// Runs one client, then many, then one again, alternating between the fixed-size and the autoscaling engine.
 fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
     let (rounds, seconds) = args.rounds();
     let ports = free_ports(4)?;
@@ -116,7 +116,7 @@ fn follow(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
     Ok(())
 }
 
-/// From a client's first word to its first row, of an engine that rests.
+/// Measures the time from connecting to a paused engine until the first row arrives.
 fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 5 } else { 100 }).max(1);
     let ports = free_ports(2)?;
@@ -138,7 +138,7 @@ fn resume(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> 
     Ok(())
 }
 
-/// Many databases of which nobody uses any.
+/// Measures the memory and CPU use of many paused engines.
 fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Result<(), BenchError> {
     let count = args.databases.unwrap_or(if args.quick { 10 } else { 200 }).clamp(1, 2000);
     let ports = free_ports(2 * count)?;
@@ -170,14 +170,14 @@ fn rest(args: &BenchArgs, on: (&SextantCluster, &Path), table: &mut Table) -> Re
     ));
     table.figure("paused_mib_each", mib / f64::from(count), "MiB");
     table.figure("paused_processor_percent", percent, "%");
-    // They are all there.
+    // Check that a paused engine still answers queries.
     let first = engines.first().map(select).transpose();
     first.map(drop)
 }
 
 fn select(engine: &EngineBeside) -> Result<(), BenchError> {
     sql::block_on(async {
-        let what = "an engine that rested does not answer";
+        let what = "a paused engine did not answer after resuming";
         let client = sql::connect(&engine.target()).await.map_err(sql::failed(what))?;
         client.query_one("SELECT 1", &[]).await.map(drop).map_err(sql::failed(what))
     })

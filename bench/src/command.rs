@@ -1,65 +1,62 @@
-//! Running other programs: each call is checked, and a failure says what was run and what it printed.
+//! Runs external programs. A failure reports the command and its output.
 
 use std::io;
 use std::process::{Command, Stdio};
 
-/// A benchmark that could not be run to its end.
+/// An error that stopped a benchmark before it finished.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BenchError {
     /// A program that the benchmark needs is not on this machine.
     #[error("{program} is not installed (Debian package {package}); nothing was measured")]
     Missing {
-        /// The program.
         program: String,
-        /// Where it comes from.
+        /// The Debian package that provides the program.
         package: &'static str,
     },
     /// A program failed.
     #[error("`{command}` failed ({status}):\n{output}")]
     Failed {
-        /// What was run.
+        /// The command line.
         command: String,
-        /// Its exit status.
         status: String,
-        /// What it printed, both streams.
+        /// The program's stdout, followed by its stderr.
         output: String,
     },
-    /// This machine cannot do what one of several measurements needs.
+    /// This machine lacks a capability that one of the measurements needs.
     #[error("{0}")]
     Unable(String),
-    /// A system under test did not come up or went away.
+    /// A system under test failed to start or stopped working.
     #[error("{0}")]
     Peer(String),
-    /// A program's output was not understood.
+    /// A program's output could not be parsed.
     #[error("cannot find {what} in the output of {program}:\n{output}")]
     Unreadable {
-        /// What was looked for.
+        /// The item that is missing from the output.
         what: &'static str,
-        /// Who printed it.
+        /// The program that printed the output.
         program: &'static str,
-        /// All of it.
+        /// The complete output.
         output: String,
     },
     /// A file or process operation failed.
     #[error("{what}: {source}")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: String,
-        /// Why it failed.
         source: io::Error,
     },
 }
 
 impl BenchError {
-    /// Adds what was tried to an I/O error.
+    /// Returns a closure that wraps an I/O error with a description of the failed operation.
     pub(crate) fn io(what: impl Into<String>) -> impl FnOnce(io::Error) -> BenchError {
         let what = what.into();
         move |source| BenchError::Io { what, source }
     }
 }
 
-/// What a program printed.
+/// The captured output of a program.
 #[derive(Debug, Clone)]
 pub(crate) struct Output {
     pub(crate) stdout: String,
@@ -67,13 +64,13 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// The error that `what` is not in it.
+    /// Returns an error reporting that `what` is missing from this output.
     pub(crate) fn lacks(&self, what: &'static str, program: &'static str) -> BenchError {
         BenchError::Unreadable { what, program, output: self.stdout.clone() }
     }
 }
 
-/// Runs `command` to its end and returns what it printed.
+/// Runs `command` to completion and returns its output.
 pub(crate) fn output(command: &mut Command) -> Result<Output, BenchError> {
     let shown = shown(command);
     let output =

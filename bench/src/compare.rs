@@ -1,5 +1,5 @@
-//! One load on all peers, round about: side A, side B, side C, A ... so that a change of the machine's speed meets all
-//! alike. What the servers wrote and which processes used the processor is read around every round.
+//! Runs one workload on all systems under test in round-robin order, so that changes in the machine's speed affect all of them
+//! equally. Log volume and per-process CPU time are sampled before and after each round.
 
 use std::path::Path;
 
@@ -11,17 +11,17 @@ use crate::run::Section;
 use crate::workload::{self, Workload};
 use crate::{BenchArgs, BenchError, BenchName};
 
-/// What the cluster of `--before` is called.
+/// Display name of the baseline cluster started by `--before`.
 const BEFORE: &str = "Sextant before";
 
-/// Puts the loads on the peers and prints each report when it is done.
+/// Runs the named workloads on all systems under test and prints each report as it completes.
 pub fn run(
     args: &BenchArgs,
     names: &[BenchName],
     sextant: &Path,
     sections: &mut Vec<Section>,
 ) -> Result<(), BenchError> {
-    // What is missing on this machine is said before anything is started.
+    // Report missing programs before starting any server.
     let load = |name: &BenchName| Ok((*name, workload::of(*name, args)?));
     let loads: Vec<(BenchName, Box<dyn Workload>)> =
         names.iter().map(load).collect::<Result<_, BenchError>>()?;
@@ -71,7 +71,7 @@ fn compare(
     Ok(Report { name: name.short(), title, sides, checks, figures })
 }
 
-/// Rounds of a load on all sides by turns.
+/// Runs `rounds` rounds of `load`, alternating between the systems under test.
 pub(crate) fn alternate(
     load: &dyn Workload,
     sides: &mut [(&dyn Peer, Side)],

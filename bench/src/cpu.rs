@@ -1,26 +1,25 @@
-//! Where the processor's time goes: the seconds that processes have used, by role, read from `/proc` around a run.
+//! Measures CPU time per process role by reading `/proc` before and after a run.
 
 use std::collections::BTreeMap;
 
 use crate::process::{self, Stat, TICKS};
 
-/// The load generators: this process and its children that have been waited for.
+/// Role name of the load generators: this process and its reaped children.
 pub(crate) const CLIENT: &str = "client";
 
-/// A process and what it is.
+/// A process and its role.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Process {
-    /// Its role in the system under test.
+    /// The process's role in the system under test.
     pub role: String,
-    /// Its id.
     pub pid: u32,
 }
 
-/// Processor seconds by role.
+/// CPU seconds by role.
 pub type Seconds = BTreeMap<String, f64>;
 
-/// What the processes, their descendants (PostgreSQL forks a backend a connection) and this process with its finished
-/// children have used so far.
+/// Returns the CPU time used so far by `processes`, by their descendants (PostgreSQL forks one backend per connection), and by
+/// this process and its finished children.
 #[must_use]
 pub fn used(processes: &[Process]) -> Seconds {
     let stats = process::all();
@@ -33,7 +32,7 @@ pub fn used(processes: &[Process]) -> Seconds {
     seconds
 }
 
-/// `after` less `before`.
+/// Returns `after` minus `before` for each role.
 #[must_use]
 pub fn between(before: &Seconds, after: &Seconds) -> Seconds {
     let less = |(role, used): (&String, &f64)| {

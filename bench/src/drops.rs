@@ -1,6 +1,5 @@
-//! A large table is dropped while clients commit: how long the statement takes, and what a commit costs them before it
-//! and while the space is given back, beside PostgreSQL with the same quorum, whose drop ends with the removal of its
-//! files.
+//! Benchmarks dropping a large table while clients commit. Measures the statement's duration, and commit latency before the drop
+//! and while space is reclaimed. The baseline is PostgreSQL with the same quorum, where DROP removes the files before it returns.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,16 +14,16 @@ use crate::table::Table;
 use crate::workload::{Target, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
-/// How long commits are timed before the drop, and after it at the least.
+/// How long commits are timed before the drop, and the minimum time after it.
 const WINDOW: Duration = Duration::from_secs(5);
-/// Nothing was given back for so long: all is.
+/// Reclamation is considered finished when no page has been freed for this long.
 const SILENCE: Duration = Duration::from_secs(2);
-/// How long giving space back may take.
+/// Timeout for reclaiming the table's space.
 const FREE_LIMIT: Duration = Duration::from_secs(600);
-/// Bytes of text in a row that a commit inserts.
+/// Bytes of text in the row that each transaction inserts.
 const WIDTH: usize = 1000;
 
-/// Milliseconds of several drops, and pages given back.
+/// Per-round timings in milliseconds, and the number of pages freed.
 #[derive(Default)]
 struct Times {
     statement: Series,
@@ -34,7 +33,7 @@ struct Times {
     freed: Series,
 }
 
-/// A commit that was answered.
+/// The completion time and latency of an acknowledged commit.
 struct Commit {
     at: Instant,
     took: Duration,
@@ -85,7 +84,7 @@ fn row(table: &mut Table, name: &str, times: &Times) {
     ));
 }
 
-/// Fills a table, drops it among commits and waits until its space is back.
+/// Fills a table, drops it under a commit load, and waits until its space is reclaimed.
 fn drop_beside(side: &dyn Peer, clients: u32, mib: u32, times: &mut Times) -> Result<(), BenchError> {
     let target = side.target();
     sql::block_on(async { fill(&target, mib).await.map_err(sql::failed("cannot load the table")) })?;
@@ -111,7 +110,7 @@ fn drop_beside(side: &dyn Peer, clients: u32, mib: u32, times: &mut Times) -> Re
     Ok(())
 }
 
-/// How long the statement took, and how long it was until the last page was given back.
+/// Drops the table. Returns the statement's duration and the time until the last page was freed.
 fn drop_and_wait(side: &dyn Peer, begun: Instant) -> Result<(Duration, Duration), BenchError> {
     let target = side.target();
     sql::block_on(async {
@@ -122,7 +121,7 @@ fn drop_and_wait(side: &dyn Peer, begun: Instant) -> Result<(Duration, Duration)
     let (mut seen, mut since) = (side.freed_pages()?, Instant::now());
     while seen.is_some() && since.elapsed() < SILENCE {
         if begun.elapsed() > FREE_LIMIT {
-            return Err(BenchError::Peer(format!("space was still given back after {FREE_LIMIT:?}")));
+            return Err(BenchError::Peer(format!("space was still being reclaimed after {FREE_LIMIT:?}")));
         }
         std::thread::sleep(Duration::from_millis(20));
         let freed = side.freed_pages()?;
@@ -148,7 +147,7 @@ async fn fill(target: &Target, mib: u32) -> Result<(), Error> {
     .await
 }
 
-/// Clients that commit again and again until they are told to stop.
+/// Runs clients that commit in a loop until `stop` is set.
 async fn commit_until(
     target: Target,
     clients: u32,

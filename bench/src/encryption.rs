@@ -1,4 +1,4 @@
-//! What encryption at rest costs the processor, by the transfers that a storage node makes. Nothing is written.
+//! Measures the CPU cost of encryption at rest for the I/O sizes that a storage node uses. Nothing is written to disk.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use sextant_node::encryption::{BlockCipher, DataKey, FileTweak};
 use crate::table::Table;
 use crate::{BenchArgs, BenchError};
 
-/// A page, a group of the log under a few clients and under many, a part of a long copy.
+/// I/O sizes: a page, a log group write with few clients, a log group write with many clients, and a chunk of a bulk copy.
 const SIZES: [(usize, &str); 4] = [(8 << 10, "8k"), (64 << 10, "64k"), (256 << 10, "256k"), (1 << 20, "1m")];
 const ROUNDS: usize = 9;
 const WAYS: [Way; 2] = [encrypt, decrypt];
@@ -51,12 +51,12 @@ fn encrypt(
     cipher.encrypt(file, 0, plain, hidden)
 }
 
-/// In place, as reads are: what it makes of the bytes does not matter.
+/// Decrypts in place, as reads do. The resulting bytes are irrelevant.
 fn decrypt(cipher: &mut BlockCipher, file: FileTweak, _: &[u8], hidden: &mut [u8]) -> std::io::Result<()> {
     cipher.decrypt(file, 0, hidden)
 }
 
-/// Seconds for a GiB, measured for a while.
+/// Repeats `work` on `len` bytes for `time` and returns the seconds per GiB.
 fn per_gib(
     time: Duration,
     len: usize,

@@ -1,5 +1,5 @@
-//! Do commits feel it when the volume grows? Clients insert into a volume whose protection groups are so small that every second or so
-//! needs a new one, by turns with one that stays within its first.
+//! Measures the effect of volume growth on commits. Clients insert alternately into a volume whose protection groups are so small
+//! that it needs a new one about every second, and into a volume that stays within its first group.
 
 use std::io::Write;
 use std::path::Path;
@@ -14,7 +14,7 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Measured, Target, Workload};
 use crate::{BenchArgs, BenchError, sql};
 
-/// Pages of a small group: 8 MiB.
+/// Pages in a small protection group (8 MiB).
 const PAGES: u64 = 1024;
 const INSERT: &str = "insert into grown (filler) values (repeat('x', 980));\n";
 
@@ -54,7 +54,7 @@ impl Workload for Inserts {
     fn load(&self, target: &Target) -> Result<(), BenchError> {
         let create = "create table grown (id bigserial primary key, filler text not null)";
         let made = async { sql::connect(target).await?.batch_execute(create).await };
-        sql::block_on(async { made.await.map_err(sql::failed("cannot make the table")) })
+        sql::block_on(async { made.await.map_err(sql::failed("cannot create the table")) })
     }
 
     fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError> {

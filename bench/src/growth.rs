@@ -1,6 +1,6 @@
-//! Does a transaction cost more when there is more data that it does not touch? One cluster for each size, all of them
-//! up at once so that rounds alternate; in each the same number of rows, one a page and spread over all of the table, is
-//! read and updated. Nothing but the size differs.
+//! Measures whether transactions slow down as the amount of untouched data grows. There is one cluster per data size, all running
+//! at once so that rounds can alternate. Each reads and updates the same number of rows, one per page, spread over the whole
+//! table.
 
 use std::io::Write;
 use std::path::Path;
@@ -16,11 +16,11 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Measured, Target, Workload};
 use crate::{BenchArgs, BenchError, sql};
 
-/// Rows that are used, at most.
+/// Maximum number of rows in the working set.
 const HOT_MAX: i64 = 4096;
-/// So many rows lie between two that are used, at least: more than a page holds.
+/// Minimum distance between two working-set rows, in rows. It is more than one page holds.
 const APART: i64 = 8;
-/// Seconds that each size runs before it is measured, so that what it uses is in memory.
+/// Warm-up time per cluster in seconds, to bring the working set into memory.
 const WARM_UP_S: u32 = 3;
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError> {
@@ -52,7 +52,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Report, BenchError
     Ok(Report { name: "growth", title, sides, checks: Vec::new(), figures })
 }
 
-/// What a transaction costs in the largest over what it costs in the smallest, and so for the sizes between.
+/// Returns the cost of a transaction at each larger data size relative to the smallest size.
 fn figures(sides: &[Side]) -> Vec<Figure> {
     let Some((smallest, larger)) = sides.split_first() else { return Vec::new() };
     let mut figures = Vec::new();
@@ -68,7 +68,7 @@ fn figures(sides: &[Side]) -> Vec<Figure> {
     figures
 }
 
-/// The load. Of a table's rows it uses every so many-th; `growth_hot` says which.
+/// The workload, which accesses evenly spaced rows. The table `growth_hot` lists their IDs.
 struct HotRows {
     pgbench: Pgbench,
     clients: u32,
@@ -100,7 +100,7 @@ impl HotRows {
     }
 }
 
-/// Makes a table of so many rows.
+/// Creates a table with `rows` rows, and the list of its `hot` working-set rows.
 async fn fill(target: &Target, rows: i64, hot: i64) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     for statement in [
@@ -136,7 +136,7 @@ impl Workload for HotRows {
     }
 }
 
-/// As many rows as the smallest table has on pages of their own.
+/// Returns the largest working set whose rows lie on separate pages even in the smallest table.
 fn hot_rows(smallest_mib: i64) -> i64 {
     (smallest_mib * sql::ROWS_PER_MIB / APART).clamp(1, HOT_MAX)
 }

@@ -1,5 +1,5 @@
-//! How long after its acknowledgement a commit is visible on a replica, beside pgbench's TPC-B, and what feeding a replica costs
-//! the writer. PostgreSQL's standbys are asked the same.
+//! Measures replica lag (from a commit's acknowledgement until it is visible on a replica) under pgbench's TPC-B, and the CPU cost
+//! of a replica to the writer. The lag of PostgreSQL's standbys is measured in the same way.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -14,13 +14,13 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Target, Workload, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
-/// Pause between two commits that are looked for.
+/// Pause between two probe commits.
 const PAUSE: Duration = Duration::from_millis(5);
-/// And between two looks at the replica.
+/// Interval between polls of the replica.
 const LOOK: Duration = Duration::from_millis(1);
-/// A load that leaves the machine some air, of the highest rate.
+/// The "usual" load as a fraction of the maximum rate. It leaves the machine some headroom.
 const USUAL: f64 = 0.7;
-/// How long an engine may take until it writes, with the replicas beside it.
+/// Timeout for the writer and its replicas to start.
 const START_LIMIT: Duration = Duration::from_secs(60);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
@@ -38,7 +38,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
         let name = "PostgreSQL, 5 standbys";
         table.configuration.push(format!("{}; {name}", postgres.configuration()));
         let writer = postgres.target();
-        // Standbys have the ports behind their writer's.
+        // The standbys listen on the ports that follow the primary's.
         let standby = Target { port: writer.port + 1, ..writer.clone() };
         lags(args, &load, [writer, standby], name, "pg", &mut table)?;
     }
@@ -46,7 +46,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// The engine that writes, and one that follows it. Where many start at once on few processors, the first one may have lost its lease.
+/// Returns the current writer and one replica. The writer need not be the first engine, which can lose its lease when many engines
+/// start on few CPUs.
 fn pair(cluster: &SextantCluster) -> Result<[Target; 2], BenchError> {
     let writer = cluster.settled(START_LIMIT)?;
     let replica = cluster.engines()?.into_iter().find(|engine| engine.pid != writer.pid);
@@ -54,7 +55,7 @@ fn pair(cluster: &SextantCluster) -> Result<[Target; 2], BenchError> {
     Ok([writer.target, replica.target])
 }
 
-/// One row for each load: none, the usual one, as much as there can be.
+/// Measures the lag at idle, usual and full load, and adds a report row for each.
 fn lags(
     args: &BenchArgs,
     load: &Pgbench,
@@ -94,14 +95,14 @@ fn lags(
     Ok(())
 }
 
-/// pgbench with so many transactions a second, or as many as it gets.
+/// Runs pgbench at `rate` transactions per second, or unthrottled if `share` is 1. Returns the rate achieved.
 fn at_rate(load: &Pgbench, target: &Target, seconds: u32, share: f64, rate: f64) -> Result<f64, BenchError> {
     let rate = format!("--rate={:.0}", rate.max(1.0));
     let options = [rate.as_ref()];
     load.run_script(target, seconds, if share < 1.0 { &options } else { &[] }).map(|measured| measured.tps)
 }
 
-/// Processor time that a transaction takes the writer, with a replica beside it and without one, at the same rate and by turns.
+/// Measures the writer's CPU time per transaction with and without a replica, at the same rate and in alternating rounds.
 fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> Result<(), BenchError> {
     let (rounds, seconds) = args.rounds();
     let alone = SextantCluster::start(sextant, args.segments)?;
@@ -138,7 +139,8 @@ fn cost(args: &BenchArgs, load: &Pgbench, sextant: &Path, table: &mut Table) -> 
     Ok(())
 }
 
-/// Commits one number after the other and asks the replica until it shows it. What an answer of the replica takes is part of the lag.
+/// Commits increasing numbers and polls the replica until each is visible. The returned lags include the latency of the replica's
+/// query.
 pub(crate) async fn measure(
     writer: &Target,
     replica: &Target,
@@ -156,7 +158,7 @@ pub(crate) async fn measure(
         let n = lags.len() as i64 + 1;
         writes.execute(&write, &[&n]).await?;
         let acknowledged = Instant::now();
-        // To the millisecond: a client that never paused would take the processor that the load needs.
+        // Poll once per millisecond, because a busy loop would take CPU time from the workload.
         while reads.query_one(&read, &[]).await?.get::<_, i64>(0) < n {
             tokio::time::sleep(LOOK).await;
         }
@@ -166,7 +168,7 @@ pub(crate) async fn measure(
     Ok(lags)
 }
 
-/// A connection to the replica, once it shows the new table.
+/// Returns a connection to the replica once the new table is visible there.
 async fn until_there(replica: &Target) -> Result<tokio_postgres::Client, Error> {
     let began = Instant::now();
     loop {

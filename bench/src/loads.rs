@@ -1,5 +1,5 @@
-//! Tables being filled, beside PostgreSQL with the same quorum and alone: COPY with and without keys, INSERT ... SELECT, and a key
-//! that is added to rows that are there, as a restore does it.
+//! Benchmarks bulk loading against PostgreSQL, both with the same quorum and standalone: COPY with and without keys, INSERT ...
+//! SELECT, and adding a primary key to a loaded table as a restore does.
 
 use std::path::Path;
 use std::pin::pin;
@@ -16,44 +16,44 @@ use crate::sql::{self, failed};
 use crate::table::Table;
 use crate::{BenchArgs, BenchError};
 
-/// Bytes of a message with rows: what psql sends at a time.
+/// Size of a CopyData message in bytes, the same as psql sends.
 const MESSAGE: usize = 8 << 10;
-/// Characters of text in a row that has some.
+/// Length of the text column in `Rows::Text` rows.
 const TEXT: usize = 84;
 
 const ACCOUNTS: &str = "(aid int not null, bid int, abalance int, filler char(84))";
 const KEYED: &str = "(aid int primary key, bid int, abalance int, filler char(84))";
 
-/// What a row has behind its key.
+/// The contents of a row's non-key columns.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Rows {
-    /// What pgbench gives its accounts: zero and an empty string.
+    /// Zero and an empty string, as in pgbench's accounts table.
     Accounts,
-    /// A random number and as much text as fits.
+    /// A random number and text that fills the column.
     Text,
 }
 
-/// How the table comes by its rows.
+/// The command that a step times: COPY of generated rows, or an SQL statement.
 #[derive(Clone, Copy)]
 enum Way {
     Copy(Rows),
     Statement(&'static str),
 }
 
-/// One way to fill a table.
+/// One bulk-load measurement.
 struct Step {
-    /// Part of its figures' names.
+    /// The prefix of the step's result names.
     name: &'static str,
     title: &'static str,
-    /// What is made ready before the clock runs.
+    /// Setup statements, which are not timed.
     before: &'static [&'static str],
     columns: &'static str,
-    /// A column with an index of its own.
+    /// A column that gets a secondary index.
     indexed: Option<&'static str>,
     way: Way,
 }
 
-/// In this order: some use what the one before has filled.
+/// The order matters: some steps use the table that the previous step filled.
 const STEPS: [Step; 6] = [
     Step {
         name: "load_no_key",
@@ -105,11 +105,11 @@ const STEPS: [Step; 6] = [
     },
 ];
 
-/// Seconds of a step on one side, one a round.
+/// The duration of a step on one system under test, in seconds per round.
 #[derive(Default)]
 struct Times {
     wall: Series,
-    /// Processor time of the servers.
+    /// CPU time of the server processes.
     cpu: Series,
 }
 
@@ -137,7 +137,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// Rows a second of ours over theirs, and what they took.
+/// Reports each system's times for `step`, and Sextant's throughput relative to PostgreSQL's.
 fn report(step: &Step, [ours, quorum, alone]: &[Times; 3], table: &mut Table) {
     let ratio = |theirs: &Times| paired_ratio(&theirs.wall, &ours.wall);
     let seconds = |of: &Times| format!("{:>6.1} s (cpu {:>6.1})", of.wall.median(), of.cpu.median());

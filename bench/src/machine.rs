@@ -1,28 +1,28 @@
-//! The machine that everything runs on, and how much of it others were using when the benchmark began.
+//! Describes the benchmark machine and its background load when the benchmark began.
 
 use std::fs;
 use std::time::Duration;
 
 use serde::Serialize;
 
-/// How long is looked.
+/// How long the background load is sampled.
 const LOOK: Duration = Duration::from_secs(1);
-/// Above this share of the processors in others' use figures are marked as taken on a noisy machine.
+/// Results are marked as noisy when other processes use more than this fraction of the CPUs.
 const NOISY: f64 = 0.10;
 
-/// See the module.
+/// The benchmark machine and its background load.
 #[derive(Debug, Clone, Serialize)]
 pub struct Machine {
-    /// Processors.
+    /// Number of CPUs available.
     pub cores: usize,
     /// The kernel's release.
     pub kernel: String,
-    /// Share of the processors that was in use, or taken away by the host, before anything of ours ran.
+    /// Fraction of CPU time that was in use, or stolen by the hypervisor, before the benchmark started.
     pub busy_before: f64,
 }
 
 impl Machine {
-    /// Looks for a second, in which nothing of ours runs.
+    /// Samples the machine's load for one second. Call this before starting any server.
     #[must_use]
     pub fn look() -> Machine {
         let before = times();
@@ -33,7 +33,7 @@ impl Machine {
         Machine { cores, kernel: kernel.trim().to_owned(), busy_before }
     }
 
-    /// One line, with a warning where there is reason for one.
+    /// Returns a one-line description, with a warning if the machine is noisy.
     #[must_use]
     pub fn line(&self) -> String {
         let Machine { cores, kernel, busy_before } = self;
@@ -43,12 +43,13 @@ impl Machine {
     }
 }
 
-/// Ticks of all processors since the machine started: idle ones, and all.
+/// Returns the idle and total clock ticks of all CPUs since boot.
 fn times() -> Option<(f64, f64)> {
     parse(&fs::read_to_string("/proc/stat").ok()?)
 }
 
-/// `cpu user nice system idle iowait irq softirq steal ...`; what comes after is contained in the first two.
+/// Parses the line `cpu user nice system idle iowait irq softirq steal ...`. Later fields are already included in `user` and
+/// `nice`.
 fn parse(stat: &str) -> Option<(f64, f64)> {
     let fields = stat.lines().next()?.strip_prefix("cpu ")?.split_whitespace();
     let ticks: Vec<f64> = fields.take(8).filter_map(|field| field.parse().ok()).collect();

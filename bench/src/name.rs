@@ -1,6 +1,6 @@
-//! The benchmarks there are.
+//! The list of benchmarks.
 
-/// A benchmark, by the name under which its load is known.
+/// The name of a benchmark, as given on the command line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 #[value(rename_all = "snake_case")]
 pub enum BenchName {
@@ -30,55 +30,55 @@ pub enum BenchName {
     SelectRandomRanges,
     /// The five transactions of TPC-C, without think time.
     Tpcc,
-    /// Everything, one after the other.
+    /// All benchmarks in sequence.
     All,
-    /// One storage node: log appends beside fio.
+    /// One storage node: log appends, compared with fio.
     Append,
-    /// One storage node: page reads beside fio, background work, amplification.
+    /// One storage node: page reads compared with fio, background work, write and space amplification.
     Pages,
-    /// One storage node: start after a kill.
+    /// One storage node: restart time after a kill.
     NodeRestart,
-    /// Crashes under load: time to the first commit.
+    /// Time from a crash under load to the first commit.
     Restart,
-    /// The same working set in more and more data.
+    /// A fixed working set in growing amounts of data.
     Growth,
-    /// Inserts that need one new protection group after the other.
+    /// Inserts that make the volume add protection groups continually.
     Groups,
-    /// A large table is dropped beside commits.
+    /// Dropping a large table while clients commit.
     Drop,
-    /// Another engine takes over under load: how long clients wait.
+    /// How long clients wait during a failover under load.
     Failover,
-    /// From commit to visible on a replica.
+    /// Replica lag: the time until a commit is visible on a replica.
     Lag,
-    /// A second region: how far behind it is, and what is lost when it takes the first one's place.
+    /// Cross-region replication: the lag, and the commits lost when the second region is promoted.
     Region,
-    /// Processor time of encryption at rest.
+    /// The CPU cost of encryption at rest.
     Encryption,
-    /// TPC-B with TLS, between the cluster's processes and to clients, beside the same without.
+    /// TPC-B with and without TLS, both inside the cluster and to clients.
     Tls,
-    /// TPC-B with a continuous backup, beside the same without.
+    /// TPC-B with and without continuous backup.
     Backup,
-    /// Clones and restores: from the command to the first row, and reads beside those of their source.
+    /// Clones and restores: time to the first row, and read throughput compared with the source volume.
     #[value(alias = "restore")]
     Clone,
-    /// Engines that follow their load, and rest while nobody uses them.
+    /// Autoscaling and auto-pause of engines.
     Capacity,
-    /// Reports over whole tables.
+    /// Analytical queries over whole tables.
     Scan,
-    /// Tables being filled: COPY, INSERT ... SELECT, keys.
+    /// Bulk loading: COPY, INSERT ... SELECT, and adding a primary key.
     Load,
     /// The 22 queries of TPC-H. Needs a build with `--features tpch`.
     Tpch,
 }
 
 impl BenchName {
-    /// True when it measures a storage node on its device, not SQL.
+    /// Whether the benchmark measures a single storage node rather than SQL.
     #[must_use]
     pub fn is_of_device(self) -> bool {
         matches!(self, BenchName::Append | BenchName::Pages | BenchName::NodeRestart)
     }
 
-    /// True when it puts a load on all peers.
+    /// Whether the benchmark is a standard workload that runs on all systems under test.
     #[must_use]
     pub fn is_load(self) -> bool {
         use BenchName::{
@@ -106,7 +106,7 @@ impl BenchName {
         !is_other && !self.is_of_device()
     }
 
-    /// The benchmarks that it stands for.
+    /// Returns the individual benchmarks that this name selects.
     #[must_use]
     pub fn parts(self) -> Vec<BenchName> {
         use clap::ValueEnum;
@@ -120,7 +120,7 @@ impl BenchName {
         }
     }
 
-    /// The script's name in sysbench; none for pgbench's loads.
+    /// Returns the name of the sysbench script, or `None` if this is not a sysbench workload.
     #[must_use]
     pub fn script(self) -> Option<&'static str> {
         Some(match self {
@@ -138,7 +138,7 @@ impl BenchName {
         })
     }
 
-    /// What its figures are called by.
+    /// Returns the prefix of the benchmark's result names.
     #[must_use]
     pub fn short(self) -> &'static str {
         match self.script() {

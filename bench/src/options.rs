@@ -1,4 +1,5 @@
-//! What an option of a cluster costs: TPC-B on two clusters of one build, one with it and one without, by turns.
+//! Measures the overhead of a cluster feature by running TPC-B alternately on two clusters of the same build, one with the feature
+//! and one without.
 
 use std::path::Path;
 
@@ -11,14 +12,14 @@ use crate::workload::Workload;
 use crate::workload::pgbench::{Pgbench, Script};
 use crate::{BenchArgs, BenchError};
 
-/// Seconds that each cluster runs before it is measured.
+/// Warm-up time per cluster, in seconds.
 const WARM_UP_S: u32 = 3;
 
-/// An option, and how figures of it are called.
+/// A cluster feature whose overhead is measured, with the names used to report it.
 pub(crate) struct Choice {
     name: &'static str,
     title: &'static str,
-    /// The clusters without it and with it.
+    /// Labels of the clusters without and with the feature.
     words: [&'static str; 2],
     with: fn(&Path, Segments) -> Result<SextantCluster, BenchError>,
 }
@@ -31,7 +32,7 @@ pub(crate) const TLS: Choice = Choice {
     with: SextantCluster::with_tls,
 };
 
-/// Storage nodes that write the volume's history to an archive.
+/// Continuous backup: storage nodes write the volume's log and pages to an archive.
 pub(crate) const BACKUP: Choice = Choice {
     name: "backup",
     title: "Continuous backup",

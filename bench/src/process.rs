@@ -1,39 +1,39 @@
-//! Processes as `/proc` shows them.
+//! Reads process statistics from `/proc`.
 
 use std::fs;
 use std::time::Duration;
 
-/// Clock ticks a second in `/proc`: fixed by the kernel's interface on every architecture that we run on.
+/// Clock ticks per second in `/proc`. The kernel ABI fixes this value on all supported architectures.
 pub(crate) const TICKS: f64 = 100.0;
 
-/// A process at one moment. Times are in ticks.
+/// A snapshot of `/proc/PID/stat`. Times are in clock ticks.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Stat {
     pub(crate) pid: u32,
     pub(crate) parent: u32,
-    /// False when it has ended and nobody has asked for its end yet.
+    /// False for a process that has exited but has not been reaped (a zombie).
     pub(crate) alive: bool,
-    /// Processor time of its own.
+    /// The process's own CPU time.
     pub(crate) own: f64,
-    /// Processor time of children that it has waited for.
+    /// CPU time of its reaped children.
     pub(crate) children: f64,
-    /// When it started, since the machine did.
+    /// Start time, measured from boot.
     started: f64,
 }
 
-/// All there are.
+/// Returns the statistics of all processes.
 pub(crate) fn all() -> Vec<Stat> {
     let Ok(folder) = fs::read_dir("/proc") else { return Vec::new() };
     let pids = folder.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
     pids.filter_map(of).collect()
 }
 
-/// One, while it is there.
+/// Returns the statistics of `pid`, or `None` if the process does not exist.
 pub(crate) fn of(pid: u32) -> Option<Stat> {
     parse(pid, &fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
 }
 
-/// Memory that nobody shares with it: what would be free without it. In bytes.
+/// Returns the process's private (unshared) memory in bytes.
 pub(crate) fn private_bytes(pid: u32) -> Option<u64> {
     let text = fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).ok()?;
     let kib = |line: &str| line.split_whitespace().nth(1)?.parse::<u64>().ok();
@@ -41,14 +41,14 @@ pub(crate) fn private_bytes(pid: u32) -> Option<u64> {
     Some(private.sum::<u64>() << 10)
 }
 
-/// How long ago it started, to a hundredth of a second.
+/// Returns the time since the process started, with a resolution of 10 ms.
 pub(crate) fn age(pid: u32) -> Option<Duration> {
     let stat = of(pid).filter(|stat| stat.alive)?;
     let uptime: f64 = fs::read_to_string("/proc/uptime").ok()?.split_whitespace().next()?.parse().ok()?;
     Some(Duration::from_secs_f64((uptime - stat.started / TICKS).max(0.0)))
 }
 
-/// A process and all below it.
+/// Returns `pid` and the PIDs of all its descendants.
 pub(crate) fn tree(pid: u32) -> Vec<u32> {
     let stats = all();
     let mut found = vec![pid];
@@ -60,7 +60,8 @@ pub(crate) fn tree(pid: u32) -> Vec<u32> {
     found
 }
 
-/// Fields behind the name in parentheses, which may hold anything: state, parent, ...; 11 to 14 are the times.
+/// Parses the fields after the parenthesized command name, which may contain any character. Field 0 is the state, 1 the parent,
+/// and 11 to 14 the CPU times.
 fn parse(pid: u32, stat: &str) -> Option<Stat> {
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();

@@ -1,5 +1,4 @@
-//! What a load on several sides leaves behind: text for people, `result NAME VALUE UNIT` lines for scripts, JSON for
-//! both.
+//! The results of one workload on several systems: a text table, `result NAME VALUE UNIT` lines for scripts, and JSON.
 
 use serde::Serialize;
 
@@ -8,46 +7,45 @@ use crate::peer::Peer;
 use crate::rounds::{Series, paired_ratio};
 use crate::workload::{Measured, percentile_ms};
 
-/// Above this spread between rounds a figure is marked as taken on a noisy machine.
+/// Results are marked as noisy when the spread between rounds exceeds this.
 const NOISY: f64 = 0.25;
 
-/// One round of one side.
+/// The measurements of one round on one system.
 #[derive(Debug, Clone, Serialize)]
 pub struct Round {
-    /// What the load generator reported.
+    /// The load generator's own measurements.
     pub measured: Measured,
-    /// Processor microseconds a transaction, by role of process.
+    /// CPU microseconds per transaction, by process role.
     pub cpu_us: Seconds,
-    /// Bytes of log a transaction.
+    /// Bytes of log per transaction.
     pub log_bytes: f64,
-    /// Requests to each copy a transaction, where the system counts them.
+    /// Log write requests to each copy per transaction, if the system counts them.
     pub requests: Option<f64>,
 }
 
-/// One side of a comparison.
+/// One system in a comparison, with its results.
 #[derive(Debug, Clone, Serialize)]
 pub struct Side {
-    /// Its name.
     pub name: String,
-    /// Its configuration.
+    /// A description of the system's configuration.
     pub configuration: String,
-    /// In the order measured.
+    /// The rounds in the order of measurement.
     pub rounds: Vec<Round>,
 }
 
 impl Side {
-    /// A side that was not measured yet.
+    /// Creates an entry for `peer` with no rounds yet.
     #[must_use]
     pub fn of(peer: &dyn Peer) -> Side {
         Side { name: peer.name().to_owned(), configuration: peer.configuration(), rounds: Vec::new() }
     }
 
-    /// Processor time of a transaction in the servers' processes, in microseconds.
+    /// Returns the servers' CPU time per transaction, in microseconds.
     pub(crate) fn cluster_cpu_us(&self) -> f64 {
         self.cpu_us().into_iter().filter(|(role, _)| role != CLIENT).map(|(_, us)| us).sum()
     }
 
-    /// Beside another cluster of Sextant: processor time of a transaction, that of the engine alone, and transactions a second.
+    /// Returns the ratios to another Sextant cluster of total CPU per transaction, engine CPU per transaction, and throughput.
     pub(crate) fn ratios_to(&self, other: &Side, name: &str) -> Vec<Figure> {
         let engine = |side: &Side| {
             side.cpu_us().into_iter().filter(|(role, _)| role == "engine").map(|(_, us)| us).sum()
@@ -64,19 +62,19 @@ impl Side {
         Series { values: self.rounds.iter().map(of).collect() }
     }
 
-    /// Transactions a second.
+    /// Returns the transactions per second of each round.
     #[must_use]
     pub fn tps(&self) -> Series {
         self.series(|round| round.measured.tps)
     }
 
-    /// What the side is compared by; see [`Measured::rate`].
+    /// Returns the rate used for comparison in each round; see [`Measured::rate`].
     #[must_use]
     pub fn rate(&self) -> Series {
         self.series(|round| round.measured.rate())
     }
 
-    /// A line for each kind of transaction, where there are several, and one for what was aborted.
+    /// Returns one report line per transaction type, if the workload has several, and one for aborted transactions.
     fn details(&self) -> Vec<String> {
         let first = self.rounds.first().map_or(&[][..], |round| &round.measured.parts);
         let line = |(n, name): (usize, &'static str)| {
@@ -100,13 +98,13 @@ impl Side {
         lines
     }
 
-    /// Median over the rounds of the latency that `share` of the transactions did not exceed.
+    /// Returns the latency percentile `share` (0 to 1), as the median over the rounds.
     #[must_use]
     pub fn percentile_ms(&self, share: f64) -> f64 {
         self.series(|round| round.measured.percentile_ms(share)).median()
     }
 
-    /// Median processor microseconds a transaction, by role.
+    /// Returns the median CPU microseconds per transaction, by role.
     #[must_use]
     pub fn cpu_us(&self) -> Seconds {
         let roles = self.rounds.iter().flat_map(|round| round.cpu_us.keys());
@@ -115,13 +113,13 @@ impl Side {
         roles.map(|role| (role.clone(), median(role))).collect()
     }
 
-    /// Median bytes of log a transaction.
+    /// Returns the median bytes of log per transaction.
     #[must_use]
     pub fn log_bytes(&self) -> f64 {
         self.series(|round| round.log_bytes).median()
     }
 
-    /// Median requests to each copy a transaction, where they are counted.
+    /// Returns the median number of log write requests to each copy per transaction, if they are counted.
     #[must_use]
     pub fn requests(&self) -> Option<f64> {
         let counted: Vec<f64> = self.rounds.iter().filter_map(|round| round.requests).collect();
@@ -129,42 +127,39 @@ impl Side {
     }
 }
 
-/// One figure of the summary.
+/// A named result, printed as a `result NAME VALUE UNIT` line.
 #[derive(Debug, Clone, Serialize)]
 pub struct Figure {
-    /// Its fixed name.
+    /// A stable name that scripts can rely on.
     pub name: String,
-    /// Its value.
     pub value: f64,
-    /// Its unit.
     pub unit: &'static str,
 }
 
 impl Figure {
-    /// A figure.
     #[must_use]
     pub fn new(name: impl Into<String>, value: f64, unit: &'static str) -> Figure {
         Figure { name: name.into(), value, unit }
     }
 }
 
-/// One load on all sides.
+/// The results of one workload on all systems under test.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// The load's short name.
+    /// The workload's short name.
     pub name: &'static str,
-    /// What was run.
+    /// A description of the workload and its parameters.
     pub title: String,
-    /// Ours first.
+    /// The systems compared, with Sextant first.
     pub sides: Vec<Side>,
-    /// What was found when the load was over, by side.
+    /// The results of the consistency checks run on each system after the workload.
     pub checks: Vec<String>,
-    /// The summary.
+    /// The summary results.
     pub figures: Vec<Figure>,
 }
 
 impl Report {
-    /// Lines below the table: kinds of transactions, aborts, checks, and what makes the figures doubtful.
+    /// Returns the lines printed below the table: transaction types, aborts, consistency checks and noise warnings.
     #[must_use]
     pub fn remarks(&self) -> Vec<String> {
         let details = self.sides.iter().flat_map(Side::details);

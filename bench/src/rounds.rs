@@ -1,16 +1,16 @@
-//! Figures of several rounds: medians, how far they lie apart, ratios of neighbours.
+//! Statistics over rounds: median, spread and paired ratios.
 
 use serde::Serialize;
 
-/// The figures of one side, one a round.
+/// One measured value per round, for one system.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Series {
-    /// In the order measured.
+    /// The values in the order of measurement.
     pub values: Vec<f64>,
 }
 
 impl Series {
-    /// The middle figure; of two middle ones the mean. Zero when nothing was measured.
+    /// Returns the median, or zero if the series is empty.
     #[must_use]
     pub fn median(&self) -> f64 {
         let mut sorted = self.values.clone();
@@ -22,7 +22,7 @@ impl Series {
         }
     }
 
-    /// (highest - lowest) / median: how noisy the machine was.
+    /// Returns (highest - lowest) / median, a measure of noise.
     #[must_use]
     pub fn spread(&self) -> f64 {
         let low = self.values.iter().copied().fold(f64::INFINITY, f64::min);
@@ -32,7 +32,7 @@ impl Series {
     }
 }
 
-/// The median over rounds of the ratio of figures that were measured next to each other.
+/// Returns the median of the per-round ratios `ours / theirs`.
 #[must_use]
 pub fn paired_ratio(ours: &Series, theirs: &Series) -> f64 {
     let pairs = ours.values.iter().zip(&theirs.values).filter(|(_, b)| **b > 0.0);

@@ -1,4 +1,4 @@
-//! One call of the command: its benchmarks one after the other, then the files that it was asked for.
+//! The entry point of `sextant bench`: runs the selected benchmarks in order, then writes the requested output files.
 
 use std::path::Path;
 
@@ -12,31 +12,30 @@ use crate::{
     failover, groups, growth, html, lag, loads, options, region, restart, scan, tpch,
 };
 
-/// What one benchmark leaves behind.
+/// The results of one benchmark.
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
 pub enum Section {
-    /// A load on several sides.
+    /// A workload compared across several systems.
     Load(Report),
-    /// Anything else.
+    /// Any other benchmark's free-form table.
     Table(Table),
 }
 
-/// What all benchmarks of a call leave behind.
+/// The results of all benchmarks of one invocation.
 #[derive(Debug, Clone, Serialize)]
 pub struct Run {
-    /// Where.
+    /// The machine that the benchmarks ran on.
     pub machine: Machine,
-    /// In the order in which they ran.
+    /// The results in the order in which the benchmarks ran.
     pub sections: Vec<Section>,
 }
 
-/// Runs benchmarks to their end. `sextant` is the binary that runs the cluster. What was measured before an error is
-/// written all the same.
+/// Runs the selected benchmarks, using the binary `sextant` for the cluster. Results measured before an error are still written.
 pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
     let (loads, others): (Vec<BenchName>, Vec<BenchName>) =
         args.name.parts().into_iter().partition(|name| name.is_load());
-    // What is missing on this machine is said before anything is started.
+    // Report missing programs before starting any server.
     if others.iter().any(|name| name.is_of_device()) {
         command::find("fio", "fio")?;
     }

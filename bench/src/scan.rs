@@ -1,8 +1,8 @@
-//! Reports over a whole table beside PostgreSQL alone: with a page cache that holds it, and with one that holds a quarter. Answers must be
-//! equal; what counts is how much longer each query takes.
+//! Benchmarks analytical queries over a whole table against standalone PostgreSQL, with a page cache that holds the table and with
+//! one that holds a quarter of it. The results must be equal, and the times are compared.
 //!
-//! What our cache lacks comes from the device. PostgreSQL has the kernel's cache behind its own, so it is timed twice: with the table in
-//! there, and without. So is Sextant: with storage nodes that filter rows, and with whole pages.
+//! Sextant's cache misses go to the device, whereas PostgreSQL's may hit the kernel's page cache. PostgreSQL is therefore timed
+//! with and without the table in the kernel's cache. Sextant is timed with and without filter pushdown to the storage nodes.
 
 use std::path::Path;
 use std::time::Instant;
@@ -17,12 +17,12 @@ use crate::{BenchArgs, BenchError};
 
 const ROWS: u32 = 10_000_000;
 const ROWS_QUICK: u32 = 1_000_000;
-/// About what a row takes in a page, on either side.
+/// Approximate size of a row in a page, in both systems.
 const ROW_BYTES: u64 = 110;
-/// No cache is smaller.
+/// Minimum cache size in bytes.
 const CACHE_MIN: u64 = 8 << 20;
 
-/// What is asked, by the name of its figure.
+/// The queries, each with the name of its result.
 const QUERIES: [(&str, &str); 12] = [
     ("count", "select count(*) from scanned"),
     ("sum", "select sum(a), avg(b), min(d), max(d) from scanned"),
@@ -41,12 +41,12 @@ const QUERIES: [(&str, &str); 12] = [
     ("sort", "select t from scanned order by n desc, a limit 5"),
 ];
 
-/// A side as it is timed.
+/// One timed configuration: a connection and its cache handling.
 struct Side<'a> {
     client: &'a Client,
-    /// In figures; empty for ours.
+    /// The configuration's name in results; empty for Sextant's default.
     name: &'static str,
-    /// Its table leaves the kernel's cache before each query.
+    /// If set, this server's table is evicted from the kernel's page cache before each query.
     evicts: Option<&'a Postgres>,
 }
 
@@ -114,7 +114,7 @@ fn load(side: &dyn Peer, rows: u32) -> Result<(), BenchError> {
     sql::block_on(async { loaded.await.map_err(failed(format!("{} cannot load {rows} rows", side.name()))) })
 }
 
-/// Times each query on all sides, the first of which is ours.
+/// Times each query on all `sides`, the first of which is Sextant.
 async fn compare(sides: &[Side<'_>], name: &str, rounds: u32, table: &mut Table) -> Result<(), BenchError> {
     let zeros = |_| Series { values: vec![0.0; rounds as usize] };
     let mut total: Vec<Series> = sides.iter().map(zeros).collect();
@@ -138,10 +138,10 @@ async fn compare(sides: &[Side<'_>], name: &str, rounds: u32, table: &mut Table)
     Ok(())
 }
 
-/// Milliseconds of a query on each side, round by round.
+/// Returns a query's time in milliseconds for each side and round.
 async fn time(sides: &[Side<'_>], text: &str, rounds: u32) -> Result<Vec<Series>, BenchError> {
     let mut times: Vec<Series> = sides.iter().map(|_| Series::default()).collect();
-    // The first run of each side fills its cache.
+    // Round 0 only warms the caches and is not timed.
     for round in 0..=rounds {
         let mut answers = Vec::new();
         for (side, times) in sides.iter().zip(&mut times) {

@@ -1,4 +1,5 @@
-//! The client of the loads that are our own: tokio-postgres on one thread, so that a load's cost lies in one place.
+//! The SQL client for built-in workloads. It runs tokio-postgres on a single thread, which confines the client's CPU cost to that
+//! thread.
 
 use std::future::Future;
 
@@ -8,24 +9,24 @@ use tokio_postgres::{Client, Config, Error, NoTls};
 use crate::BenchError;
 use crate::workload::Target;
 
-/// Runs `work` on a thread of its own making: clients of one load never compete among themselves for a processor.
+/// Runs `work` on a new single-threaded runtime, so that the clients of one workload never compete with each other for CPUs.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, BenchError>>) -> Result<T, BenchError> {
     let runtime = Builder::new_current_thread().enable_all().build();
     runtime.map_err(BenchError::io("cannot start a runtime"))?.block_on(work)
 }
 
-/// A connection; the task that moves its bytes ends with it.
+/// Connects to `target`. The connection's I/O task ends when the client is dropped.
 pub(crate) async fn connect(target: &Target) -> Result<Client, Error> {
     let mut config = Config::new();
     config.host("127.0.0.1").port(target.port).user(&target.user).dbname(&target.database);
     config.application_name("sextant bench");
     let (client, connection) = config.connect(NoTls).await?;
-    // Whoever uses the client hears of a broken connection.
+    // Connection errors surface through the client, so the task's result is not needed.
     tokio::spawn(connection);
     Ok(client)
 }
 
-/// Says what was tried when the server gave an error, and what the server said.
+/// Returns a closure that wraps a client error with the failed operation and the server's SQLSTATE and message.
 pub(crate) fn failed(what: impl Into<String>) -> impl FnOnce(Error) -> BenchError {
     let what = what.into();
     move |error| match error.as_db_error() {
@@ -34,13 +35,13 @@ pub(crate) fn failed(what: impl Into<String>) -> impl FnOnce(Error) -> BenchErro
     }
 }
 
-/// Rows of about 1 KB in a MiB.
+/// Number of rows of about 1 KB in one MiB.
 pub(crate) const ROWS_PER_MIB: i64 = 1024;
 /// Rows inserted by one statement.
 const CHUNK: i64 = 8192;
 
-/// Inserts rows 0 to `rows` by statements that are given the numbers of theirs as `g`. The server makes the rows up, so that
-/// a large table does not take a client's time.
+/// Inserts rows `0..rows` in chunks. `insert` builds each statement from a `generate_series` clause with the alias `g`. The server
+/// generates the rows, so a large table costs the client no time.
 pub(crate) async fn fill(client: &Client, rows: i64, insert: impl Fn(&str) -> String) -> Result<(), Error> {
     for first in (0..rows).step_by(CHUNK as usize) {
         let last = rows.min(first + CHUNK) - 1;

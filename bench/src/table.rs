@@ -1,16 +1,16 @@
-//! Rows of figures with the configuration they were taken under, then `result` lines.
+//! A free-form benchmark report: the configuration, rows of measurements, and `result` lines.
 
 use serde::Serialize;
 
 use crate::report::Figure;
 
-/// What a benchmark leaves behind that is no load on several sides.
+/// The results of a benchmark that is not a standard workload comparison.
 #[derive(Debug, Clone, Serialize)]
 pub struct Table {
     pub(crate) title: &'static str,
-    /// What was run on both sides.
+    /// Lines that describe the systems and parameters used.
     pub(crate) configuration: Vec<String>,
-    /// One line of text a measurement.
+    /// One line of text per measurement.
     pub(crate) rows: Vec<String>,
     pub(crate) figures: Vec<Figure>,
 }
@@ -20,7 +20,7 @@ impl Table {
         Table { title, configuration: Vec::new(), rows: Vec::new(), figures: Vec::new() }
     }
 
-    /// Adds a row, and shows it at once: rounds take their time.
+    /// Adds a row and prints it immediately as progress output.
     pub(crate) fn row(&mut self, row: String) {
         eprintln!("{row}");
         self.rows.push(row);

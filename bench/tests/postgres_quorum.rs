@@ -1,4 +1,4 @@
-//! The peer is what it claims to be: six copies, and a commit that waits for four. Skipped where PostgreSQL is not
+//! Checks that the PostgreSQL quorum setup has six copies and that a commit waits for four. Skipped if PostgreSQL is not
 //! installed.
 
 use clap::{Args, FromArgMatches};

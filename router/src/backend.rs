@@ -1,4 +1,4 @@
-//! A session at an engine: how it is begun there, and made into one that another engine had.
+//! The router's connection to an engine: startup, authentication, and restoring a session that is moved from another engine.
 
 use std::io;
 use std::sync::Arc;
@@ -15,19 +15,20 @@ use crate::login::{Answer, Login};
 use crate::makeup::{self, Makeup, Status};
 use crate::packet::{self, HEADER, Told, message, put_text};
 
-/// How long a connection may take, and each answer while a session begins. A paused engine's port still accepts.
+/// Timeout for connecting, and for each reply during startup. It is needed because a paused engine's port still accepts
+/// connections.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// How long an engine may take to judge a password: it lets those who guess wait.
+/// Timeout for an engine to check a password. It is long because engines delay clients that guess passwords.
 const JUDGEMENT: Duration = Duration::from_secs(30);
-/// Longest message of an engine while a session begins: the text of a prepared statement.
+/// Maximum size of an engine's message during startup, which can carry the text of a prepared statement.
 const ANSWER_MAX: usize = 1 << 27;
-/// What an engine that ends by itself writes into the last error, as the function that it comes from. What a session has asked and was
-/// not answered is rolled back, or never began. Without it somebody wants that very session to end.
+/// The routine field (`R`) of the error that an engine sends when it shuts down. It guarantees that the session's unanswered
+/// requests were rolled back or never started. A fatal error without it terminates only that session.
 const ENGINE_ENDS: &str = "EngineEnds";
-/// An engine that cannot be connected to now.
+/// The SQLSTATE `cannot_connect_now`.
 const CANNOT_CONNECT_NOW: &str = "57P03";
 
-/// See the module.
+/// A session's connection to one engine.
 pub(crate) struct Backend {
     pub(crate) conn: Conn,
     pub(crate) engine: Arc<Engine>,
@@ -35,23 +36,23 @@ pub(crate) struct Backend {
     _place: Place,
 }
 
-/// Who answers what an engine wants to know for its authentication.
+/// The party that answers an engine's authentication requests.
 pub(crate) enum Who<'a> {
-    /// The client, whose first session it is.
+    /// The client itself, on its first connection to an engine.
     Client(&'a mut Conn),
-    /// The router, if it can.
+    /// The router, which can log in only if it has the session's SCRAM client key.
     Router(Option<Login>),
 }
 
-/// How an attempt to begin a session ended.
+/// The outcome of an attempt to start a session on an engine.
 pub(crate) enum Begun {
-    /// The session, what it is made of, and what the client is told at the beginning of its first one.
+    /// The session started: its connection, its initial state, and the startup messages to forward to a new client.
     Here(Box<Backend>, Makeup, Vec<Bytes>),
-    /// The engine refuses this client: its error.
+    /// The engine rejected the client with this ErrorResponse.
     Refused(Bytes),
-    /// Another engine, or another time.
+    /// The engine is unavailable for the given reason. Try another engine, or retry later.
     NotNow(String),
-    /// The client went away, as psql does to ask its user for the password.
+    /// The client disconnected, as psql does to prompt for a password.
     ClientGone,
 }
 
@@ -60,18 +61,18 @@ pub(crate) fn is_fatal(body: &[u8]) -> bool {
     matches!(packet::field(body, b'V'), "FATAL" | "PANIC")
 }
 
-/// Whether a fatal error says that the engine ends, and not this session alone.
+/// Whether a fatal error reports that the whole engine is shutting down or unavailable, not just this session.
 pub(crate) fn engine_ends(body: &[u8]) -> bool {
     packet::field(body, b'R') == ENGINE_ENDS || packet::field(body, b'C') == CANNOT_CONNECT_NOW
 }
 
-/// Whether the client has to answer an authentication request of this kind.
+/// Whether the client must reply to an authentication request of this kind.
 fn asks_client(kind: i32) -> bool {
-    // Password, MD5, GSS and SSPI, SASL.
+    // Cleartext password, MD5, GSS and SSPI, SASL.
     matches!(kind, 3 | 5 | 7..=11)
 }
 
-/// Only the client knows the password, it has given it already, and the router cannot show that.
+/// Returns the error for a session that cannot move because the new engine requires a password that only the client knows.
 fn asks_for_password() -> Told {
     Told {
         code: "57P01",
@@ -81,17 +82,18 @@ fn asks_for_password() -> Told {
     }
 }
 
-/// It has said what only it knows, and cannot be asked again on this connection.
+/// Returns the error for an engine lost during authentication. The client cannot be asked for its credentials twice on one
+/// connection.
 fn lost_while_asking() -> Told {
     Told {
         code: "57P03",
-        message: "the engine is gone that was about to let this client in".to_owned(),
+        message: "the engine was lost during authentication".to_owned(),
         hint: "Connect again.",
     }
 }
 
 impl Backend {
-    /// Begins a session at `engine` with the client's startup packet. `writes`: only if it writes the volume.
+    /// Starts a session on `engine` with the client's startup packet. If `writes` is set, the engine must be the writer.
     pub(crate) async fn begin(
         engine: &Arc<Engine>,
         startup: &Bytes,
@@ -152,7 +154,7 @@ impl Backend {
                             return Ok(Begun::ClientGone);
                         };
                         self.conn.send(said);
-                        // If it takes nothing any more, it says nothing either.
+                        // Ignore a send error here, because the next read fails too.
                         let _ = self.conn.flush().await;
                     }
                 }
@@ -160,7 +162,7 @@ impl Backend {
                 b'S' => {
                     let (name, value) = packet::text(body);
                     if writes && name == "in_hot_standby" && packet::text(value).0 == "on" && !was_asked {
-                        return Ok(Begun::NotNow("it is a replica still".to_owned()));
+                        return Ok(Begun::NotNow("it is still a replica".to_owned()));
                     }
                     if makeup.note(body) == Status::Clients {
                         greeting.push(answer);
@@ -169,7 +171,7 @@ impl Backend {
                 b'E' if engine_ends(body) && !was_asked => {
                     return Ok(Begun::NotNow(packet::field(body, b'M').to_owned()));
                 }
-                // It was another password, or the role may not log in any more.
+                // The password has changed, or the role can no longer log in.
                 b'E' if matches!(who, Who::Router(Some(_)))
                     && packet::field(body, b'C').starts_with("28") =>
                 {
@@ -182,8 +184,9 @@ impl Backend {
         }
     }
 
-    /// Makes of the new session, which has `fresh`, the one that `session` describes; `in_failed_block`: in a transaction that failed;
-    /// `after`: whose statements see that commit. Returns what the engine then says of it.
+    /// Restores the state `session` on this new connection, whose initial state is `fresh`. `in_failed_block` puts the session
+    /// into a failed transaction block, and `after` is a commit LSN that its statements must see. Returns the state that the
+    /// engine reports afterwards.
     pub(crate) async fn become_like(
         &mut self,
         session: &Makeup,
@@ -197,7 +200,7 @@ impl Backend {
             answers += 1;
         }
         if in_failed_block {
-            // The second one is the error after which nothing but the end of the block is taken.
+            // The second statement fails on purpose, which leaves the transaction block in the aborted state.
             for text in ["begin", "rollback to savepoint lost_with_its_engine"] {
                 self.conn.send(message(b'Q', |out| put_text(out, text)));
                 answers += 1;
@@ -210,7 +213,7 @@ impl Backend {
             match answer[0] {
                 b'S' => _ = fresh.note(body),
                 b'E' if is_fatal(body) => return Err(io::Error::other(packet::field(body, b'M').to_owned())),
-                b'E' => tracing::debug!(error = packet::field(body, b'M'), "while a session was made anew"),
+                b'E' => tracing::debug!(error = packet::field(body, b'M'), "error while restoring a session on a new engine"),
                 b'Z' => answers -= 1,
                 _ => {}
             }
@@ -219,7 +222,7 @@ impl Backend {
     }
 }
 
-/// A connection to `host:port`; `None` if it takes too long.
+/// Connects to `host:port`. Returns `None` on timeout.
 pub(crate) async fn connect(address: &str) -> io::Result<Option<TcpStream>> {
     match timeout(PATIENCE, TcpStream::connect(address)).await {
         Ok(stream) => {

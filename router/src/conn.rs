@@ -1,5 +1,5 @@
-//! A socket with what was read and not yet taken, and what is to be sent. Both ends of a session have one, and neither waits for the
-//! other: a client that sends while its engine answers must not hold both up.
+//! A non-blocking socket with input and output buffers. The client side and the engine side of a session each have one, so a
+//! client that sends while its engine replies cannot deadlock the session.
 
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, IoSlice};
@@ -9,16 +9,16 @@ use tokio::net::TcpStream;
 
 use crate::packet::{self, Garbage};
 
-/// Room made before each read.
+/// Buffer space reserved for a read, in bytes.
 const READ_CHUNK: usize = 16 * 1024;
-/// Pieces that are sent by one system call.
+/// Maximum number of buffers in one vectored write.
 const SLICES: usize = 16;
 
-/// See the module.
+/// A buffered, non-blocking connection to a client or an engine.
 #[derive(Debug)]
 pub(crate) struct Conn {
     pub(crate) stream: TcpStream,
-    /// What was read and not yet taken.
+    /// Bytes received but not yet consumed.
     pub(crate) input: BytesMut,
     output: VecDeque<Bytes>,
 }
@@ -28,19 +28,19 @@ impl Conn {
         Conn { stream, input: BytesMut::new(), output: VecDeque::new() }
     }
 
-    /// Puts `bytes` behind what is to be sent.
+    /// Appends `bytes` to the output queue.
     pub(crate) fn send(&mut self, bytes: Bytes) {
         if !bytes.is_empty() {
             self.output.push_back(bytes);
         }
     }
 
-    /// Whether something waits to be sent.
+    /// Whether output is waiting to be sent.
     pub(crate) fn is_behind(&self) -> bool {
         !self.output.is_empty()
     }
 
-    /// Sends what the system takes now.
+    /// Sends as much queued output as the socket accepts without blocking.
     pub(crate) fn try_flush(&mut self) -> io::Result<()> {
         while !self.output.is_empty() {
             let mut slices = [IoSlice::new(&[]); SLICES];
@@ -67,7 +67,7 @@ impl Conn {
         Ok(())
     }
 
-    /// Sends everything.
+    /// Waits until all queued output is sent.
     pub(crate) async fn flush(&mut self) -> io::Result<()> {
         loop {
             self.try_flush()?;
@@ -78,7 +78,7 @@ impl Conn {
         }
     }
 
-    /// Reads what has come: how many bytes, 0 at the end, `None` if nothing has.
+    /// Reads without blocking. Returns the byte count, 0 at end of stream, or `None` if no data is available.
     pub(crate) fn try_read(&mut self) -> io::Result<Option<usize>> {
         if self.input.capacity() - self.input.len() < READ_CHUNK / 4 {
             self.input.reserve(READ_CHUNK);
@@ -90,7 +90,7 @@ impl Conn {
         }
     }
 
-    /// Reads something; an error at the end. Cancel-safe.
+    /// Waits for more input, and fails at end of stream. This is cancel-safe.
     pub(crate) async fn read(&mut self) -> io::Result<()> {
         loop {
             self.stream.readable().await?;
@@ -102,7 +102,7 @@ impl Conn {
         }
     }
 
-    /// The next message, whole, of at most `longest` bytes.
+    /// Reads the next complete message, which must be at most `longest` bytes.
     pub(crate) async fn message(&mut self, longest: usize) -> io::Result<Bytes> {
         loop {
             match packet::head(&self.input).map_err(garbage)? {

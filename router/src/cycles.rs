@@ -1,10 +1,11 @@
-//! What a client has asked and not been answered yet, and what becomes of it when the engine is lost. Pure.
+//! Tracks a client's unanswered requests and decides what happens to them when the engine is lost. This is a pure state machine.
 //!
-//! A cycle is what one ReadyForQuery answers: a simple query, or messages of the extended protocol up to Sync. A message is kept until
-//! its cycle is answered, so that what an engine never began can be said again to the next one.
+//! A cycle is the set of messages that one ReadyForQuery answers: a simple query, or extended-protocol messages up to Sync.
+//! Messages are retained until their cycle is answered, so that requests which an engine never started can be resent to the next
+//! engine.
 //!
-//! What must hold: nothing is said twice that may have been committed; a client is told of a rolled back transaction before anything
-//! else of it runs.
+//! Invariants: a request that may have committed is never resent; a client learns that its transaction was rolled back before any
+//! further request of it runs.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -15,24 +16,24 @@ use bytes::Bytes;
 use crate::makeup::Makeup;
 use crate::packet::{self, HEADER, Told};
 
-/// Bytes of unanswered messages that are kept. What is longer is not said again.
+/// Maximum bytes retained per unanswered cycle. A larger cycle cannot be resent.
 const KEPT_MAX: usize = 1 << 20;
 
-/// No transaction block.
+/// The ReadyForQuery status outside a transaction block.
 pub(crate) const IDLE: u8 = b'I';
-/// In one.
+/// The ReadyForQuery status inside a transaction block.
 pub(crate) const IN_BLOCK: u8 = b'T';
-/// In one that failed.
+/// The ReadyForQuery status inside a failed transaction block.
 pub(crate) const FAILED: u8 = b'E';
 
 /// How an engine was lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Loss {
-    /// It said that it ends: what it has not answered is rolled back, and what it has not begun never ran.
+    /// The engine announced its shutdown, so unanswered requests were rolled back or never started.
     Ended,
-    /// Without a word: what it was asked may have been committed.
+    /// The connection broke without notice, so unanswered requests may have committed.
     Broken,
-    /// The same, but it was a replica, where nothing can be.
+    /// The connection to a replica broke without notice. Nothing can have committed there.
     OfReader,
 }
 
@@ -40,46 +41,46 @@ pub(crate) enum Loss {
 struct Cycle {
     messages: Vec<Bytes>,
     bytes: usize,
-    /// Some are missing.
+    /// Whether messages were discarded for size, so that the cycle cannot be resent.
     is_cut: bool,
-    /// The type of its last message, once that was said.
+    /// The type of the message that closed the cycle, or `None` while it is open.
     end: Option<u8>,
-    /// The engine has said something of it.
+    /// Whether the engine has sent any response to this cycle.
     is_answered: bool,
-    /// The client was told of an error in it.
+    /// Whether the client has received an error for this cycle.
     has_failed: bool,
-    /// The router's own: the client hears nothing of it.
+    /// Whether the router issued this cycle itself. Its responses are hidden from the client.
     is_ours: bool,
 }
 
-/// See the module.
+/// A session's unanswered request cycles and its transaction status.
 #[derive(Debug)]
 pub(crate) struct Cycles {
-    /// Those that are not answered, the oldest first. Only the last may be open.
+    /// The unanswered cycles, oldest first. Only the last can be open.
     waiting: VecDeque<Cycle>,
-    /// As the last ReadyForQuery said, or as the client is to see it.
+    /// The transaction status as the client should see it, normally from the last ReadyForQuery.
     status: u8,
-    /// The client's transaction is gone, and it does not know.
+    /// Whether the client's transaction was lost and the client has not been told yet.
     owes_error: bool,
-    /// The client was told of an error in the midst of a cycle: what comes up to Sync is for nobody.
+    /// Whether the client's messages are being discarded up to the next Sync, after an error in the middle of a cycle.
     is_skipping: bool,
 }
 
-/// What is to be done with a message of the client.
+/// How the router handles a client message.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// The engine gets it.
+    /// Forward the message to the engine.
     On,
-    /// Nobody does, and the client is told this.
+    /// Do not forward the message, and send these replies to the client.
     Answer(Vec<Bytes>),
 }
 
-/// What is done when an engine is lost.
+/// The actions to take after an engine is lost.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct After {
-    /// To the client, now.
+    /// Messages to send to the client immediately.
     pub(crate) told: Vec<Bytes>,
-    /// Why the session cannot go on: what was not answered cannot be said again.
+    /// The error that ends the session, if its unanswered requests cannot be resent.
     pub(crate) ends: Option<Told>,
 }
 
@@ -87,26 +88,26 @@ fn rolled_back() -> Told {
     Told {
         code: "40001",
         message: "the transaction was rolled back because its engine is gone".to_owned(),
-        hint: "Repeat the transaction. The session goes on at another engine.",
+        hint: "Retry the transaction. The session continues on another engine.",
     }
 }
 
-/// The outcome of what ran is unknown.
+/// Returns the error for a commit whose outcome is unknown (08007).
 pub(crate) fn unknown() -> Told {
     Told {
         code: "08007",
-        message: "the engine was lost while a commit was on its way: its outcome is unknown".to_owned(),
-        hint: "It may or may not hold. Look before doing it again.",
+        message: "the engine was lost during a commit: its outcome is unknown".to_owned(),
+        hint: "The transaction may or may not have committed. Check before retrying it.",
     }
 }
 
-/// The first word of a statement, in lower case.
+/// Returns the first word of a statement, in lower case.
 fn verb(text: &str) -> String {
     let word = text.trim_start().split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
     word.to_ascii_lowercase()
 }
 
-/// ROLLBACK, but not to a savepoint.
+/// Whether `text` is a single ROLLBACK or ABORT, other than to a savepoint.
 fn rolls_back(text: &str) -> bool {
     let text = text.trim().trim_end_matches(';');
     matches!(verb(text).as_str(), "rollback" | "abort")
@@ -114,7 +115,7 @@ fn rolls_back(text: &str) -> bool {
         && !text.contains(';')
 }
 
-/// Whether a text may commit the block that it runs in.
+/// Whether `text` might commit the current transaction block.
 fn may_commit(text: &str) -> bool {
     let mut words = text.split(|c: char| !c.is_ascii_alphabetic());
     words.any(|word| ["commit", "end", "prepare", "call"].iter().any(|verb| word.eq_ignore_ascii_case(verb)))
@@ -131,13 +132,13 @@ impl Cycle {
         }
     }
 
-    /// Whether it is the end of a block that changes nothing.
+    /// Whether the cycle rolls back the transaction block.
     fn rolls_back(&self, makeup: &Makeup) -> bool {
         let text = |message: &Bytes| makeup.text_of(message[0], &message[HEADER..]).is_some_and(rolls_back);
         !self.is_cut && self.messages.iter().any(text)
     }
 
-    /// Whether it may have committed in a block.
+    /// Whether the cycle might have committed the transaction block.
     fn may_commit(&self, makeup: &Makeup) -> bool {
         let commits = |message: &Bytes| {
             makeup.text_of(message[0], &message[HEADER..]).map_or(message[0] == b'B', may_commit)
@@ -153,32 +154,32 @@ impl Default for Cycles {
 }
 
 impl Cycles {
-    /// Nothing is on its way, and no transaction is open.
+    /// Whether no request is in flight and no transaction is open.
     pub(crate) fn at_rest(&self) -> bool {
         self.is_quiet() && self.status == IDLE && !self.owes_error
     }
 
-    /// Nothing is on its way.
+    /// Whether no request is in flight.
     pub(crate) fn is_quiet(&self) -> bool {
         self.waiting.is_empty() && !self.is_skipping
     }
 
-    /// Whether another engine has to be put into a failed block for this session.
+    /// Whether the session must be put into a failed transaction block on the next engine.
     pub(crate) fn in_failed_block(&self) -> bool {
         self.status != IDLE
     }
 
-    /// What the next engine is to be told again.
+    /// Returns the messages to resend to the next engine.
     pub(crate) fn unanswered(&self) -> impl Iterator<Item = Bytes> {
         self.waiting.iter().flat_map(|cycle| cycle.messages.iter().cloned())
     }
 
-    /// The router asks something itself, which nobody else hears of.
+    /// Registers a request issued by the router, whose responses are hidden from the client.
     pub(crate) fn ask_ourselves(&mut self) {
         self.waiting.push_back(Cycle { end: Some(b'S'), is_ours: true, ..Cycle::default() });
     }
 
-    /// The client has said something. `message` may be the first part of a long one.
+    /// Records a client message and decides how to handle it. `message` may be only the first part of a long message.
     pub(crate) fn client_says(&mut self, message: &Bytes, is_whole: bool, makeup: &Makeup) -> Way {
         let tag = message[0];
         if self.is_skipping {
@@ -201,7 +202,7 @@ impl Cycles {
             }
         }
         let is_open = self.waiting.back().is_some_and(|cycle| cycle.end.is_none());
-        // Data of a COPY belongs to what began it, Flush asks for nothing, and Terminate is not answered.
+        // These start no cycle: COPY data belongs to the cycle that started the COPY, and Flush and Terminate get no response.
         if !is_open && matches!(tag, b'd' | b'c' | b'f' | b'H' | b'X') {
             return match self.waiting.back_mut() {
                 Some(last) => {
@@ -209,7 +210,7 @@ impl Cycles {
                     Way::On
                 }
                 None if tag == b'X' => Way::On,
-                // What is left of a COPY that failed.
+                // Discard leftover data of a failed COPY.
                 None => Way::Answer(Vec::new()),
             };
         }
@@ -224,7 +225,7 @@ impl Cycles {
         Way::On
     }
 
-    /// The engine has said something. True when the client is to hear it.
+    /// Records an engine message. Returns whether to forward it to the client.
     pub(crate) fn engine_says(&mut self, tag: u8, body: &[u8]) -> bool {
         if matches!(tag, b'A' | b'N' | b'S') {
             return true;
@@ -238,7 +239,7 @@ impl Cycles {
                 self.status = body.first().copied().unwrap_or(IDLE);
             }
             b'E' => cycle.has_failed = true,
-            // COPY takes data now, and ignores a Sync that was sent along with it.
+            // After CopyInResponse, the engine ignores a Sync that was already sent, so the cycle is open again.
             b'G' if cycle.end == Some(b'S') => {
                 cycle.end = None;
                 self.waiting.truncate(1);
@@ -248,8 +249,8 @@ impl Cycles {
         !is_ours
     }
 
-    /// The engine is gone: what the client is told, and whether it can go on. Afterwards [`Cycles::unanswered`] is what the next
-    /// engine has to be told.
+    /// Handles the loss of the engine. Returns what to send to the client and whether the session can continue. Afterwards,
+    /// [`Cycles::unanswered`] returns the messages to resend.
     pub(crate) fn lose(&mut self, loss: Loss, makeup: &Makeup) -> After {
         self.waiting.retain(|cycle| !cycle.is_ours);
         let mut told = Vec::new();
@@ -296,7 +297,7 @@ mod tests {
         packet::message(tag, |out| packet::put_text(out, ""))
     }
 
-    /// A session in this state that has said this, of which nothing is answered.
+    /// Builds a session with the given transaction status and unanswered client messages.
     fn session(status: u8, said: &[Bytes]) -> Cycles {
         let mut cycles = Cycles { status, ..Cycles::default() };
         for message in said {
@@ -305,7 +306,7 @@ mod tests {
         cycles
     }
 
-    /// What the client is told: SQLSTATEs and states.
+    /// Summarizes the messages for the client as SQLSTATEs and transaction statuses.
     fn told(after: After) -> String {
         if after.ends.is_some() {
             return "ends".to_owned();

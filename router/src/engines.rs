@@ -1,10 +1,10 @@
-//! Which engines there are, and which of them a session is given.
+//! Tracks the volume's engines and chooses one for each session.
 //!
-//! Three things are asked without end: the metadata group who may write, that engine whether it serves yet, and how far the replicas
-//! are behind it. When the metadata group is silent everything stays as it was.
+//! Three background loops run continuously: one asks the metadata group which engine may write, one checks whether that engine is
+//! serving yet, and one measures replica lag. While the metadata group is unreachable, the last known state stays in effect.
 //!
-//! A replica that waits for the volume no longer is about to end: it gets no new sessions, but what runs there may finish, as long as it
-//! answers. When one has come, those that were there give it a share of their sessions ([`State::spread`]).
+//! A replica that is no longer registered as a standby is about to shut down. It gets no new sessions, but running requests may
+//! finish as long as it responds. When a replica joins, the others hand it a share of their sessions ([`State::spread`]).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,37 +19,37 @@ use sextant_redo::VolumeEpoch;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
-/// Between two looks whether an engine that was granted the volume serves it.
+/// Interval between checks of whether a newly promoted engine is serving.
 const LOOK: Duration = Duration::from_millis(5);
-/// Between two looks at how far the replicas are.
+/// Interval between replica lag measurements.
 const MEASURE: Duration = Duration::from_millis(250);
-/// How long an engine may take to say how it is.
+/// Timeout for an engine's health check.
 const PATIENCE: Duration = Duration::from_millis(500);
-/// How long an engine that rests may take to serve clients again.
+/// Timeout for a paused engine to resume.
 const WAKES: Duration = Duration::from_secs(5);
-/// Between two questions to a metadata group that cannot answer, or is of an older build.
+/// Interval between requests to a metadata group that is failing or runs an older build.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// An engine that sessions are led to.
+/// An engine that sessions can be routed to.
 #[derive(Debug)]
 pub(crate) struct Engine {
     pub(crate) instance: String,
-    /// `host:port` of its SQL front.
+    /// The `host:port` of the engine's SQL listener.
     pub(crate) address: String,
-    /// Under which it writes; `None` on a replica.
+    /// The volume epoch under which the engine writes, or `None` for a replica.
     pub(crate) epoch: Option<VolumeEpoch>,
     places: Arc<Places>,
 }
 
-/// Sessions that were led to an engine from here.
+/// Counts this router's sessions on one engine.
 #[derive(Debug, Default)]
 struct Places {
     taken: AtomicUsize,
-    /// So many are to go to other replicas, where there are fewer.
+    /// Number of sessions that should move to less loaded replicas.
     too_many: AtomicUsize,
 }
 
-/// A session's place at an engine.
+/// A guard that counts one session on an engine until it is dropped.
 pub(crate) struct Place(Arc<Places>);
 
 impl Drop for Place {
@@ -68,32 +68,33 @@ impl Engine {
         self.places.taken.load(Relaxed)
     }
 
-    /// Whether the session that asks is one of those that are to go to other replicas.
+    /// Whether the calling session should move to another replica for load balancing. A true result uses up one of the pending
+    /// moves.
     pub(crate) fn gives_away(&self) -> bool {
         let fewer = |many: usize| many.checked_sub(1);
         self.places.too_many.fetch_update(Relaxed, Relaxed, fewer).is_ok()
     }
 }
 
-/// What a session is to do, with regard to its engine.
+/// Whether a session should stay on its engine or leave it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Advice {
     Stay,
-    /// To go to another one once nothing runs.
+    /// Move to another engine as soon as the session is idle.
     Move,
-    /// To count on it no longer.
+    /// Stop using the engine, which has been replaced or is gone.
     Leave,
 }
 
-/// A replica.
+/// A read replica and its lag.
 #[derive(Debug, Clone)]
 pub(crate) struct Replica {
     pub(crate) engine: Arc<Engine>,
-    /// How far it is behind the writer, which says so; `None` while it follows none.
+    /// The replica's lag as reported by the writer, or `None` while it follows no writer.
     pub(crate) lag_ms: Option<f64>,
-    /// `host:port` of its HTTP.
+    /// The `host:port` of the replica's HTTP endpoint.
     http: String,
-    /// It has answered readers since it came, and was near enough for them.
+    /// Whether the replica has, since it joined, been seen serving reads within the lag limit.
     is_known: bool,
 }
 
@@ -103,20 +104,20 @@ impl Replica {
     }
 }
 
-/// What is known.
+/// The router's current view of the writer and the replicas.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct State {
-    /// The newest epoch that was granted.
+    /// The newest volume epoch that the metadata group has granted.
     pub(crate) epoch: VolumeEpoch,
-    /// Who writes under it, once it serves.
+    /// The writer of that epoch, once it is serving.
     pub(crate) writer: Option<Arc<Engine>>,
     pub(crate) replicas: Vec<Replica>,
-    /// Replicas that are about to end, and answer still.
+    /// Replicas that are shutting down but still respond.
     leaving: Vec<Replica>,
 }
 
 impl State {
-    /// What a session at `engine` is to do. One that writes is over as soon as another epoch was granted.
+    /// Decides whether a session on `engine` should stay or leave. A writer is obsolete as soon as a newer epoch is granted.
     pub(crate) fn advice(&self, engine: &Engine) -> Advice {
         let is_it = |replica: &Replica| replica.engine.instance == engine.instance;
         match engine.epoch {
@@ -131,7 +132,7 @@ impl State {
         }
     }
 
-    /// Has replicas with more than their share of sessions give the rest away.
+    /// Rebalances readers: replicas with more than their share of sessions are marked to give up the excess.
     fn spread(&self, lag_max: Duration) {
         let near: Vec<&Engine> = self
             .replicas
@@ -146,13 +147,12 @@ impl State {
         }
     }
 
-    /// Whether there is a replica for readers.
+    /// Whether a replica within the lag limit is available for readers.
     pub(crate) fn has_replica(&self, lag_max: Duration) -> bool {
         self.replicas.iter().any(|replica| replica.is_known && replica.is_near(lag_max))
     }
 
-    /// The replica with the fewest sessions among those that lag no more than `lag_max`, but for those that were `tried`; else the
-    /// writer.
+    /// Picks the replica with the fewest sessions among those within `lag_max` and not in `tried`. Falls back to the writer.
     pub(crate) fn reader(&self, lag_max: Duration, tried: &[String]) -> Option<Arc<Engine>> {
         let near =
             self.replicas.iter().filter(|replica| replica.is_near(lag_max)).map(|replica| &replica.engine);
@@ -161,7 +161,7 @@ impl State {
     }
 }
 
-/// See [`Engines::wait_for_one`].
+/// A guard that marks a session as waiting for an engine; see [`Engines::wait_for_one`].
 pub(crate) struct Waits<'a>(&'a watch::Sender<usize>);
 
 impl Drop for Waits<'_> {
@@ -170,18 +170,18 @@ impl Drop for Waits<'_> {
     }
 }
 
-/// See the module.
+/// The tracker of a volume's engines, shared by all sessions.
 pub(crate) struct Engines {
     meta: MetaClient,
     volume: String,
-    /// Replicas that are further behind get no readers.
+    /// Replicas that lag by more than this get no new readers.
     lag_max: Duration,
-    /// What the metadata group said last.
+    /// The latest answer from the metadata group.
     known: watch::Sender<Known>,
     state: watch::Sender<State>,
-    /// Somebody did not reach the writer.
+    /// Notified when a session fails to reach the writer.
     doubted: Notify,
-    /// Sessions that wait for an engine.
+    /// Number of sessions waiting for an engine.
     waiting: watch::Sender<usize>,
     places: Mutex<BTreeMap<String, Arc<Places>>>,
 }
@@ -200,7 +200,7 @@ impl Engines {
         })
     }
 
-    /// To look at, and to wait for changes of.
+    /// Subscribes to the engine state and its changes.
     pub(crate) fn watch(&self) -> watch::Receiver<State> {
         self.state.subscribe()
     }
@@ -209,34 +209,34 @@ impl Engines {
         self.state.borrow().clone()
     }
 
-    /// The writer does not answer: nobody is led there before it has been asked.
+    /// Reports that `engine` is unreachable. If it is the writer, no session is routed to it until it passes a health check.
     pub(crate) fn doubt(&self, engine: &Engine) {
         if self.state.borrow().writer.as_ref().is_some_and(|writer| writer.epoch == engine.epoch) {
             self.doubted.notify_one();
         }
     }
 
-    /// A session waits for an engine, until what is returned is dropped: one that rests is woken.
+    /// Registers a session as waiting for an engine until the guard is dropped. This makes a paused writer resume.
     pub(crate) fn wait_for_one(&self) -> Waits<'_> {
         self.waiting.send_modify(|waiting| *waiting += 1);
         Waits(&self.waiting)
     }
 
-    /// Wakes the engine that rests as the writer once somebody waits for it.
+    /// Resumes the paused writer as soon as a session is waiting for an engine.
     async fn wake(&self, resting: Option<&WriterInfo>) {
         let Some(engine) = resting else { return std::future::pending().await };
         // The sender lives as long as `self`.
         let _ = self.waiting.subscribe().wait_for(|waiting| *waiting > 0).await;
         match sql_port::ask(&engine.advertise, WAKES).await {
-            Ok(()) => tracing::info!(instance = engine.instance, "the engine that rested was woken"),
+            Ok(()) => tracing::info!(instance = engine.instance, "paused engine resumed"),
             Err(error) => {
-                tracing::warn!(%error, instance = engine.instance, "the engine that rests does not wake up")
+                tracing::warn!(%error, instance = engine.instance, "paused engine did not resume")
             }
         }
         sleep(PAUSE).await;
     }
 
-    /// Keeps it up to date. Never ends.
+    /// Keeps the engine state up to date. This never returns.
     pub(crate) async fn follow(&self) {
         tokio::join!(self.ask(), self.find_writer(), self.measure());
     }
@@ -264,7 +264,7 @@ impl Engines {
                 Err(error) => {
                     let why = error.to_string();
                     if why != said {
-                        tracing::warn!(%error, "the metadata group does not say who writes; sessions go where they went");
+                        tracing::warn!(%error, "cannot get the current writer from the metadata group; routing to the last known engines");
                         said = why;
                     }
                     sleep(PAUSE).await;
@@ -273,7 +273,7 @@ impl Engines {
         }
     }
 
-    /// The same from a group of an older build.
+    /// Derives the engine list from the full cluster view, for a metadata group that runs an older build.
     async fn ask_for_all(&self) -> Result<Known, MetaError> {
         let view = self.meta.cluster().await?;
         let volume = view.volumes.into_iter().find(|volume| volume.name == self.volume);
@@ -296,7 +296,7 @@ impl Engines {
                     _ => None,
                 };
                 if let Some(writer) = &found {
-                    tracing::info!(instance = writer.instance, address = writer.address, %epoch, "the writer is found");
+                    tracing::info!(instance = writer.instance, address = writer.address, %epoch, "found the writer");
                 }
                 let is_found = found.is_some();
                 self.state.send_if_modified(|state| {
@@ -305,7 +305,7 @@ impl Engines {
                     is_new
                 });
                 if !is_found {
-                    // Another one may be granted the volume meanwhile.
+                    // Also watch for another engine being granted the volume in the meantime.
                     let patience = if writer.is_some() { LOOK } else { Duration::MAX };
                     tokio::select! {
                         _ = timeout(patience, known.changed()) => {}
@@ -352,11 +352,11 @@ impl Engines {
             let leaving = still_there(&before, &replicas).await;
             let mut has_come = false;
             for replica in replicas.iter_mut().filter(|replica| !replica.is_known) {
-                // It follows the log before it answers anybody.
+                // A new replica starts following the log before it accepts clients, so check its role too.
                 replica.is_known = replica.is_near(self.lag_max) && has_role(&replica.http, "replica").await;
                 has_come |= replica.is_known;
             }
-            // Sessions look when somebody has come or gone; new ones ask anyway.
+            // Wake existing sessions only when a replica joins or leaves. New sessions always read the current state.
             let has_changed = has_come
                 || names(&before.replicas) != names(&replicas)
                 || names(&before.leaving) != names(&leaving);
@@ -385,7 +385,7 @@ fn names(replicas: &[Replica]) -> Vec<&str> {
     replicas.iter().map(|replica| replica.engine.instance.as_str()).collect()
 }
 
-/// Those of the replicas `before` that are none now, have sessions from here, and answer.
+/// Returns the former replicas that are no longer listed but still have sessions from this router and respond.
 async fn still_there(before: &State, now: &[Replica]) -> Vec<Replica> {
     let mut there = Vec::new();
     for replica in before.replicas.iter().chain(&before.leaving) {
@@ -400,12 +400,12 @@ async fn still_there(before: &State, now: &[Replica]) -> Vec<Replica> {
     there
 }
 
-/// Whether an engine says that it serves as that.
+/// Whether the engine's health endpoint reports `role`.
 async fn has_role(http: &str, role: &str) -> bool {
     http_get::health(http, PATIENCE).await.is_ok_and(|health| health["detail"]["role"] == role)
 }
 
-/// How far a replica is behind, by the writer's word.
+/// Extracts a replica's lag in milliseconds from the writer's health report.
 fn lag_of(said: &Value, instance: &str) -> Option<f64> {
     let replicas = said["detail"]["replicas"].as_array()?;
     replicas.iter().find(|replica| replica["instance"] == instance)?["lag_ms"].as_f64()
@@ -461,7 +461,7 @@ mod tests {
         for (name, epoch, advice) in [
             ("writer", Some(3), Advice::Stay),
             ("writer", Some(2), Advice::Leave),
-            // It was promoted.
+            // This replica was promoted to writer.
             ("writer", None, Advice::Stay),
             ("far", None, Advice::Stay),
             ("leaving", None, Advice::Move),

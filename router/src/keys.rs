@@ -1,4 +1,5 @@
-//! Cancel keys. Each engine counts its sessions from 1, so clients get keys of the router's own, which stay when a session moves.
+//! Cancel keys. Each engine numbers its sessions from 1, so the router gives clients its own keys, which stay valid when a session
+//! moves.
 
 use std::collections::BTreeMap;
 use std::collections::hash_map::RandomState;
@@ -13,25 +14,25 @@ use tokio::time::timeout;
 
 use crate::packet;
 
-/// How long an engine may take to do what it was asked to.
+/// Timeout for an engine to process a cancel request.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// Where a session is.
+/// The destination of a session's cancel requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Target {
-    /// `host:port` of the engine.
+    /// The `host:port` of the engine.
     pub(crate) address: String,
-    /// The key that the engine gave.
+    /// The engine's own cancel key for the session: process ID and secret.
     pub(crate) key: (i32, i32),
 }
 
 impl Target {
-    /// Has the engine cancel what runs there.
+    /// Sends a CancelRequest for the session to its engine.
     pub(crate) async fn cancel(&self) {
         let ask = async {
             let mut stream = TcpStream::connect(&self.address).await?;
             stream.write_all(&packet::cancel(self.key.0, self.key.1)).await?;
-            // It closes the connection when it has done so.
+            // The engine closes the connection once it has processed the request.
             stream.read_u8().await
         };
         let _ = timeout(PATIENCE, ask).await;
@@ -50,14 +51,14 @@ struct Given {
     last: u64,
 }
 
-/// See the module.
+/// The registry that maps the router's cancel keys to sessions.
 #[derive(Debug, Default)]
 pub(crate) struct Keys {
     given: Mutex<Given>,
     secrets: RandomState,
 }
 
-/// A session's key, taken back when dropped.
+/// A session's cancel key, which is unregistered on drop.
 #[derive(Debug)]
 pub(crate) struct Key {
     keys: Arc<Keys>,
@@ -75,13 +76,13 @@ impl Keys {
                 break process;
             }
         };
-        // The hash is keyed by the operating system's randomness, which nobody outside can compute.
+        // The hasher is keyed with randomness from the operating system, so outsiders cannot predict the secret.
         let secret = self.secrets.hash_one(given.last) as i32;
         given.sessions.insert(process, Entry { secret, target: None });
         Key { keys: Arc::clone(self), process, secret }
     }
 
-    /// Where the session is whose key this is.
+    /// Returns the cancel destination of the session with this key, if the secret matches.
     pub(crate) fn find(&self, process: i32, secret: i32) -> Option<Target> {
         let given = self.given.lock();
         given.sessions.get(&process).filter(|entry| entry.secret == secret)?.target.clone()
@@ -89,7 +90,7 @@ impl Keys {
 }
 
 impl Key {
-    /// The session is there now.
+    /// Records the engine that the session is now connected to, if any.
     pub(crate) fn leads_to(&self, target: Option<Target>) {
         if let Some(entry) = self.keys.given.lock().sessions.get_mut(&self.process) {
             entry.target = target;

@@ -1,21 +1,22 @@
-//! `sextant router`: one address for clients that write and one for those that read, whichever engines there are. It keeps no state:
-//! any number of routers may run, anywhere.
+//! `sextant router`: a proxy with one address for read-write clients and one for read-only clients, which stay valid as engines
+//! change. It has no persistent state, so any number of routers can run anywhere.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`mod@run`] | the process: two ports, HTTP, and the end |
-//! | `engines` | who writes, who follows and how far behind; which engine a session is given |
-//! | `session` | a client's session, led from engine to engine |
-//! | `cycles` | what a client asked and was not answered, and what becomes of it when the engine is lost: pure |
-//! | `makeup` | what a session is made of, and how it is made anew: pure |
-//! | `backend` | a session at an engine: its beginning, also in the place of another one |
-//! | `tunnel` | encrypted connections, whose bytes are passed on |
+//! | [`mod@run`] | the process: the two SQL ports, HTTP and shutdown |
+//! | `engines` | tracks the writer, the replicas and their lag; chooses an engine for each session |
+//! | `session` | proxies a client's session and moves it between engines |
+//! | `cycles` | tracks unanswered requests and resolves them when the engine is lost (pure) |
+//! | `makeup` | tracks session state and restores it on another engine (pure) |
+//! | `backend` | opens a session on an engine, for a new client or a moved session |
+//! | `login` | authenticates a moved session without its client |
+//! | `tunnel` | relays encrypted connections byte for byte |
 //! | `keys` | cancel keys |
-//! | `packet`, `conn` | PostgreSQL's framing; a socket with what is to be read and sent |
-//! | `metrics` | what is counted |
+//! | `packet`, `conn` | PostgreSQL's message framing; buffered sockets |
+//! | `metrics` | Prometheus metrics |
 //!
-//! What must hold: the router decides nothing about who writes; a session is never at an engine whose epoch is over; nothing that a
-//! client said is said twice if it may have been committed.
+//! Invariants: the router never decides which engine writes; a session never stays on a writer whose epoch has been superseded; a
+//! client request that may have committed is never resent.
 
 mod backend;
 mod conn;

@@ -1,11 +1,12 @@
-//! Logging a session in again without its client: by the client key of SCRAM-SHA-256 (RFC 5802), which the engine that knew the
-//! password has told.
+//! Re-authenticates a moved session without its client, using the SCRAM-SHA-256 client key (RFC 5802) that the first engine
+//! provided.
 //!
-//! The router names a public key in each startup packet, by the setting [`ASKS`]. An engine that lets a client in by SCRAM answers with
-//! the client key, sealed for that key (HPKE, RFC 9180), if it believes what comes from the router's address. The next engine sees a
-//! login like any other: it asks its rules, and refuses a role that is gone, may not log in or has another password.
+//! The router sends a public key in each startup packet, in the setting [`ASKS`]. An engine that authenticates a client by SCRAM,
+//! and trusts the router's address, replies with the client key encrypted to that public key (HPKE, RFC 9180). The next engine
+//! sees an ordinary login: it applies its authentication rules and rejects a role that was dropped, cannot log in or has a new
+//! password.
 //!
-//! What must hold: the client key is in memory alone, as long as its session; nobody who only listens learns it.
+//! Invariants: the client key exists only in memory and only as long as its session; a passive eavesdropper cannot learn it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -18,25 +19,25 @@ use sextant_values::password::{Key, hash, keyed_hash};
 
 use crate::packet::{message, put_text, text};
 
-/// Bytes of a public key of X25519.
+/// The size of an X25519 public key.
 const PUBLIC_BYTES: usize = 32;
 const MECHANISM: &str = "SCRAM-SHA-256";
 
-/// For whom engines seal client keys: one process.
+/// The router process's HPKE key pair, to which engines encrypt SCRAM client keys.
 pub(crate) struct Recipient {
-    /// As the setting has it.
+    /// The public key in Base64, as sent in the startup packet.
     pub(crate) public: String,
     secret: HpkePrivateKey,
 }
 
 impl Recipient {
-    /// Draws a key pair.
+    /// Generates a new key pair.
     pub(crate) fn new() -> std::io::Result<Recipient> {
         let (public, secret) = SUITE.generate_key_pair().map_err(std::io::Error::other)?;
         Ok(Recipient { public: BASE64.encode(public.0), secret })
     }
 
-    /// The client key in what an engine has told.
+    /// Decrypts a client key received from an engine.
     pub(crate) fn open(&self, sealed: &str) -> Option<Key> {
         let sealed = BASE64.decode(sealed).ok()?;
         let (encapsulated, sealed) = sealed.split_at_checked(PUBLIC_BYTES)?;
@@ -45,29 +46,29 @@ impl Recipient {
     }
 }
 
-/// A client's part in a login, played by the router.
+/// The client side of a SCRAM exchange, performed by the router.
 pub(crate) struct Login {
     key: Key,
     nonce: String,
 }
 
-/// What an authentication request is answered with.
+/// The router's response to an authentication request.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Answer {
     Say(Bytes),
-    /// Nothing: the engine goes on.
+    /// No reply is needed; the engine sends the next message.
     Wait,
-    /// It cannot be answered without the client.
+    /// The request cannot be answered without the client.
     Cannot,
 }
 
 impl Login {
-    /// `chance` is drawn for this login alone.
+    /// Starts a SCRAM exchange. `chance` must be fresh random bytes, which form the nonce.
     pub(crate) fn new(key: Key, chance: [u8; 18]) -> Login {
         Login { key, nonce: BASE64.encode(chance) }
     }
 
-    /// Answers a request of this kind with this body.
+    /// Returns the response to an authentication request of type `kind`.
     pub(crate) fn answer(&self, kind: i32, body: &[u8]) -> Answer {
         match kind {
             10 if offers(body) => {
@@ -103,7 +104,7 @@ impl Login {
     }
 }
 
-/// Whether the engine takes SCRAM-SHA-256.
+/// Whether the engine's list of SASL mechanisms includes SCRAM-SHA-256.
 fn offers(mut mechanisms: &[u8]) -> bool {
     while !mechanisms.is_empty() {
         let (name, rest) = text(mechanisms);
@@ -132,7 +133,7 @@ mod tests {
         assert_eq!((other.open(&told), ours.open("AAAA"), ours.open("?")), (None, None, None));
     }
 
-    /// RFC 7677's example, with the router's empty name in the place of the user's.
+    /// Uses the example of RFC 7677, with the router's empty user name.
     #[test]
     fn the_proof_gives_the_client_key_back() {
         let login = Login::new([9; 32], [1; 18]);

@@ -1,17 +1,19 @@
-//! What a session is made of, and how it is made anew at another engine. Pure.
+//! Tracks a session's state (settings and prepared statements) and builds the messages that restore it on another engine. This
+//! module is pure.
 //!
-//! An engine that finds the setting [`ASKS`] in a startup packet tells by ParameterStatus messages, before ReadyForQuery and only when
-//! something has changed:
+//! An engine that finds the setting [`ASKS`] in a startup packet reports state changes in ParameterStatus messages before
+//! ReadyForQuery:
 //!
 //! | name | value |
 //! | --- | --- |
-//! | `sextant.set.NAME` | a setting that clients are not told of |
-//! | `sextant.prepared.NAME` | types and text of a prepared statement, `23,25;select ...`; empty: it is gone |
-//! | `sextant.kept` | what cannot be moved; empty: nothing |
+//! | `sextant.set.NAME` | a setting that is not normally reported to clients |
+//! | `sextant.prepared.NAME` | the parameter types and text of a prepared statement, `23,25;select ...`; empty if deallocated |
+//! | `sextant.kept` | a description of session state that cannot be moved; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
-//! | `sextant.login` | what the session is logged in with again: see [`crate::login`] |
+//! | `sextant.login` | the encrypted key for re-authentication; see [`crate::login`] |
 //!
-//! They are for the router alone. An engine that does not send `sextant.kept` is too old for its sessions to be moved.
+//! These messages are not forwarded to the client. An engine that does not send `sextant.kept` is too old for its sessions to be
+//! moved.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,13 +23,13 @@ use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::packet::{self, message, put_text};
 
-/// By this setting an engine knows that it talks to a router.
+/// The startup setting that tells an engine that its client is a router.
 pub(crate) const ASKS: &str = "sextant.router";
-/// With it the router says what it saw acknowledged; see [`await_commit`].
+/// The setting that passes the newest acknowledged commit LSN to a replica; see [`await_commit`].
 const ACKNOWLEDGED: &str = "sextant.acknowledged";
 const OURS: &str = "sextant.";
 
-/// What clients are told of and cannot set.
+/// Parameters that are reported to clients but are not restored with `set_config`.
 const FIXED: [&str; 6] = [
     "in_hot_standby",
     "integer_datetimes",
@@ -44,33 +46,33 @@ struct Prepared {
     text: String,
 }
 
-/// See the module.
+/// The state needed to recreate a session on another engine.
 #[derive(Debug, Default)]
 pub(crate) struct Makeup {
-    /// What clients are told of, as the client knows it.
+    /// The parameters reported to the client in ParameterStatus, with the values that it last received.
     told: BTreeMap<String, String>,
     set: BTreeMap<String, String>,
     prepared: BTreeMap<String, Prepared>,
     /// The Parse message of the unnamed statement.
     unnamed: Option<Bytes>,
     kept: Option<String>,
-    /// What the session is logged in with again, as the engine has sealed it.
+    /// The SCRAM client key for re-authentication, as encrypted by the engine.
     login: Option<String>,
 }
 
-/// What a ParameterStatus is about.
+/// The kind of a ParameterStatus message.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Status {
-    /// The client.
+    /// An ordinary parameter, to be forwarded to the client.
     Clients,
-    /// The router.
+    /// Session state for the router only.
     Ours,
-    /// A commit.
+    /// The LSN of a commit, for the router only.
     Commit(u64),
 }
 
 impl Makeup {
-    /// Takes the body of a ParameterStatus.
+    /// Records the body of a ParameterStatus message and returns its kind.
     pub(crate) fn note(&mut self, body: &[u8]) -> Status {
         let (name, rest) = packet::text(body);
         let (value, _) = packet::text(rest);
@@ -95,11 +97,11 @@ impl Makeup {
         Status::Ours
     }
 
-    /// Takes a message of the client, whose unnamed statement lasts until the next one or a simple query.
+    /// Tracks the unnamed prepared statement, which lasts until the client's next unnamed Parse or simple query.
     pub(crate) fn client_says(&mut self, tag: u8, message: &[u8]) {
         match tag {
             b'P' if message.get(packet::HEADER) == Some(&0) => {
-                // Of a long one only the first part is here.
+                // Only the first part of a long message is available here, and that cannot be replayed.
                 let is_whole = matches!(packet::head(message), Ok(Some((_, len))) if len == message.len());
                 self.unnamed = is_whole.then(|| Bytes::copy_from_slice(message));
             }
@@ -108,7 +110,7 @@ impl Makeup {
         }
     }
 
-    /// Why the session cannot be moved, if it cannot.
+    /// Describes the state that prevents the session from being moved, if any.
     pub(crate) fn kept(&self) -> Option<&str> {
         match &self.kept {
             Some(kept) if kept.is_empty() => None,
@@ -117,17 +119,17 @@ impl Makeup {
         }
     }
 
-    /// What the session is logged in with again, sealed.
+    /// Returns the encrypted SCRAM client key for re-authentication.
     pub(crate) fn login(&self) -> Option<&str> {
         self.login.as_deref()
     }
 
-    /// A setting that clients are not told of.
+    /// Returns the value of a setting that the engine reports only to the router.
     pub(crate) fn setting(&self, name: &str) -> Option<&str> {
         self.set.get(name).map(String::as_str)
     }
 
-    /// The text of the statement that a message of the client runs or prepares, if that is known.
+    /// Returns the SQL text that a client message runs or prepares, if it is known.
     pub(crate) fn text_of<'a>(&'a self, tag: u8, body: &'a [u8]) -> Option<&'a str> {
         match tag {
             b'Q' => Some(packet::text(body).0),
@@ -140,15 +142,15 @@ impl Makeup {
         }
     }
 
-    /// The messages that make of a session, which has `fresh`, this one; and how many ReadyForQuery answer them. Each part has its own
-    /// Sync, so that what cannot be made anew takes nothing else with it.
+    /// Builds the messages that turn a new session with the state `fresh` into this one, and counts the ReadyForQuery replies to
+    /// expect. Each item has its own Sync, so one failure does not affect the others.
     pub(crate) fn restore(&self, fresh: &Makeup) -> (Bytes, usize) {
         let (mut out, mut answers) = (BytesMut::new(), 0);
         let told = self
             .told
             .iter()
             .filter(|(name, value)| !FIXED.contains(&name.as_str()) && fresh.told.get(*name) != Some(*value));
-        // The role comes last: it may not be allowed to set what comes before.
+        // Set the role last, because it may lack the privileges to change the other settings.
         let (last, first): (Vec<_>, Vec<_>) = self.set.iter().partition(|(name, _)| *name == "role");
         let settings =
             told.chain(first).chain(last).filter(|(name, value)| fresh.set.get(*name) != Some(*value));
@@ -169,12 +171,13 @@ impl Makeup {
         (out.freeze(), answers)
     }
 
-    /// Takes over what another engine says of the session after [`Makeup::restore`]. Returns what the client has to be told.
+    /// Adopts the state that the new engine reported after [`Makeup::restore`]. Returns ParameterStatus messages for the client,
+    /// for values that changed.
     pub(crate) fn replace(&mut self, restored: Makeup) -> Vec<Bytes> {
         let unnamed = self.unnamed.take();
         let before = std::mem::replace(self, Makeup { unnamed, ..restored });
         for name in before.prepared.keys().filter(|name| !self.prepared.contains_key(*name)) {
-            tracing::warn!(name, "a prepared statement could not be made again at another engine");
+            tracing::warn!(name, "a prepared statement could not be recreated on the new engine");
         }
         let news = self.told.iter().filter(|(name, value)| before.told.get(*name) != Some(*value));
         let status = |(name, value): (&String, &String)| {
@@ -184,15 +187,15 @@ impl Makeup {
     }
 }
 
-/// The messages after which a replica's statements see the commit at `lsn`. One ReadyForQuery answers them. The statement has a name, so
-/// the client's unnamed one stays.
+/// Builds the messages that make a replica's later statements see the commit at `lsn`. One ReadyForQuery answers them. They use a
+/// named statement, so the client's unnamed statement is preserved.
 pub(crate) fn await_commit(lsn: u64) -> Bytes {
     let mut out = BytesMut::new();
     set(&mut out, ACKNOWLEDGED, &lsn.to_string());
     out.freeze()
 }
 
-/// The name of the router's own statement, which exists only within [`set`].
+/// The name of the router's own prepared statement, which [`set`] creates and closes again.
 const SETTER: &str = "sextant.set";
 
 fn set(out: &mut BytesMut, name: &str, value: &str) {
@@ -242,7 +245,7 @@ mod tests {
         makeup
     }
 
-    /// Types of the messages, and the texts in them.
+    /// Formats the messages' types and the strings in them.
     fn shown(mut bytes: &[u8]) -> String {
         let mut shown = String::new();
         while let Ok(Some((tag, len))) = packet::head(bytes) {
@@ -279,7 +282,7 @@ mod tests {
         let news = session.replace(made(&[("server_version", "16"), ("TimeZone", "Asia/Tokyo")]));
         assert_eq!(news.iter().map(|one| shown(one)).collect::<String>(), "S(server_version|16) ");
         assert!(session.unnamed.is_some());
-        // The first part of a long one would take what follows for its rest.
+        // A truncated Parse must not be replayed: the engine would read the following messages as its remainder.
         session.client_says(b'P', b"P\0\x10\0\0\0select");
         assert!(session.unnamed.is_none());
     }

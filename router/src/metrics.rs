@@ -1,4 +1,4 @@
-//! What the router counts. Every name starts with `sextant_router_`.
+//! The router's Prometheus metrics. Every name starts with `sextant_router_`.
 
 use std::sync::LazyLock;
 
@@ -10,17 +10,17 @@ use prometheus::{
 use crate::run::Side;
 
 static SESSIONS: LazyLock<IntGaugeVec> = LazyLock::new(|| {
-    let opts = Opts::new("sextant_router_sessions", "Sessions of clients, by the port that they came to");
+    let opts = Opts::new("sextant_router_sessions", "Client sessions, by router port");
     register_int_gauge_vec!(opts, &["port"]).expect("registered once")
 });
 
-/// Sessions that went on at another engine.
+/// Counts sessions that moved to another engine.
 pub(crate) static MOVED: LazyLock<IntCounter> = LazyLock::new(|| {
-    register_int_counter!("sextant_router_moved_total", "Sessions that went on at another engine")
+    register_int_counter!("sextant_router_moved_total", "Sessions that moved to another engine")
         .expect("registered once")
 });
 
-/// How long they held a statement.
+/// The time that a statement waited while its session moved to another engine.
 pub(crate) static HELD: LazyLock<Histogram> = LazyLock::new(|| {
     let buckets = (0..15).map(|n| 0.001 * f64::from(1u32 << n)).collect();
     let help = "Time that a statement was held until its session had another engine";
@@ -28,7 +28,7 @@ pub(crate) static HELD: LazyLock<Histogram> = LazyLock::new(|| {
         .expect("registered once")
 });
 
-/// Clients that waited in vain.
+/// Counts clients rejected because no engine became available in time.
 pub(crate) static GIVEN_UP: LazyLock<IntCounter> = LazyLock::new(|| {
     register_int_counter!(
         "sextant_router_given_up_total",
@@ -37,7 +37,7 @@ pub(crate) static GIVEN_UP: LazyLock<IntCounter> = LazyLock::new(|| {
     .expect("registered once")
 });
 
-/// Shows everything from the start.
+/// Registers all metrics, so that they are exported before their first use.
 pub(crate) fn register() {
     for side in [Side::Writer, Side::Reader] {
         SESSIONS.with_label_values(&[side.name()]);
@@ -47,7 +47,7 @@ pub(crate) fn register() {
     LazyLock::force(&GIVEN_UP);
 }
 
-/// Counts a session until it is dropped.
+/// A guard that counts a session in the sessions gauge until it is dropped.
 pub(crate) struct Counted(IntGauge);
 
 impl Drop for Counted {
@@ -56,14 +56,14 @@ impl Drop for Counted {
     }
 }
 
-/// A session begins.
+/// Counts a new session on the port `side`.
 pub(crate) fn session(side: Side) -> Counted {
     let gauge = SESSIONS.with_label_values(&[side.name()]);
     gauge.inc();
     Counted(gauge)
 }
 
-/// Sessions now, on both ports.
+/// Returns the current number of sessions on both ports.
 pub(crate) fn sessions() -> i64 {
     [Side::Writer, Side::Reader].map(|side| SESSIONS.with_label_values(&[side.name()]).get()).iter().sum()
 }

@@ -1,35 +1,35 @@
-//! PostgreSQL's framing, as far as a router needs it: where a message ends, and the few that it writes itself.
+//! The parts of PostgreSQL's wire protocol that the router needs: message framing, and the few messages that it builds itself.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-/// A startup packet is at most this long, as in PostgreSQL.
+/// The maximum size of a startup packet, as in PostgreSQL.
 pub(crate) const STARTUP_BYTES_MAX: usize = 10_000;
-/// Type and length.
+/// The size of a message header: the type byte and the length.
 pub(crate) const HEADER: usize = 5;
-/// The first protocol version that has sessions as they are today: 3.0.
+/// Protocol version 3.0, as encoded in a startup packet.
 const PROTOCOL_3: i32 = 3 << 16;
 
 const CANCEL: i32 = 80_877_102;
 const SSL: i32 = 80_877_103;
 const GSS: i32 = 80_877_104;
 
-/// Bytes that are no message of this protocol.
+/// The error for input that is not a valid PostgreSQL protocol message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("bytes that are no message of PostgreSQL's protocol")]
+#[error("invalid PostgreSQL protocol message")]
 pub(crate) struct Garbage;
 
 /// A client's first packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum First {
-    /// It asks for encryption, of whatever kind: the packet.
+    /// An SSLRequest or GSSENCRequest, with its raw packet.
     Encryption(Bytes),
-    /// It wants a session's statement cancelled.
+    /// A CancelRequest.
     Cancel { process: i32, secret: i32 },
-    /// A session: the packet.
+    /// A StartupMessage, with its raw packet.
     Session(Bytes),
 }
 
-/// Takes the first packet out of `buffer`; `None` while it is not all there.
+/// Removes the client's first packet from `buffer`. Returns `None` if it is incomplete.
 pub(crate) fn first(buffer: &mut BytesMut) -> Result<Option<First>, Garbage> {
     let Some(mut head) = buffer.get(..4) else { return Ok(None) };
     let len = usize::try_from(head.get_i32()).unwrap_or(0);
@@ -49,7 +49,7 @@ pub(crate) fn first(buffer: &mut BytesMut) -> Result<Option<First>, Garbage> {
     }))
 }
 
-/// The startup packet with one more setting. As it is where it belongs to another protocol, for the engine to refuse it.
+/// Appends a setting to a startup packet. A packet of another protocol version is returned unchanged, for the engine to reject.
 pub(crate) fn with_setting(packet: &Bytes, name: &str, value: &str) -> Bytes {
     let version = packet.get(4..8).map_or(0, |mut version| version.get_i32());
     if version < PROTOCOL_3 || version >> 16 != 3 || packet.last() != Some(&0) {
@@ -63,7 +63,7 @@ pub(crate) fn with_setting(packet: &Bytes, name: &str, value: &str) -> Bytes {
     out.freeze()
 }
 
-/// Type and whole length of the message that `bytes` begin with; `None` while the header is not all there.
+/// Returns the type and total length of the message at the start of `bytes`, or `None` if its header is incomplete.
 pub(crate) fn head(bytes: &[u8]) -> Result<Option<(u8, usize)>, Garbage> {
     let Some(mut len) = bytes.get(1..HEADER) else { return Ok(None) };
     let len = usize::try_from(len.get_i32()).map_err(|_| Garbage)?;
@@ -73,13 +73,13 @@ pub(crate) fn head(bytes: &[u8]) -> Result<Option<(u8, usize)>, Garbage> {
     Ok(Some((bytes[0], len + 1)))
 }
 
-/// The text at the beginning of a body, and what follows it.
+/// Splits `body` into its leading zero-terminated string and the remaining bytes.
 pub(crate) fn text(body: &[u8]) -> (&str, &[u8]) {
     let end = body.iter().position(|byte| *byte == 0).unwrap_or(body.len());
     (std::str::from_utf8(&body[..end]).unwrap_or_default(), body.get(end + 1..).unwrap_or_default())
 }
 
-/// A message.
+/// Builds a message of type `tag`, whose body is written by the closure.
 pub(crate) fn message(tag: u8, body: impl FnOnce(&mut BytesMut)) -> Bytes {
     let mut out = BytesMut::with_capacity(64);
     out.put_u8(tag);
@@ -90,18 +90,18 @@ pub(crate) fn message(tag: u8, body: impl FnOnce(&mut BytesMut)) -> Bytes {
     out.freeze()
 }
 
-/// A text, ended by a zero byte.
+/// Appends a zero-terminated string.
 pub(crate) fn put_text(out: &mut BytesMut, text: &str) {
     out.extend(text.bytes().filter(|byte| *byte != 0));
     out.put_u8(0);
 }
 
-/// ReadyForQuery.
+/// Builds a ReadyForQuery message.
 pub(crate) fn ready(status: u8) -> Bytes {
     message(b'Z', |out| out.put_u8(status))
 }
 
-/// BackendKeyData.
+/// Builds a BackendKeyData message.
 pub(crate) fn key(process: i32, secret: i32) -> Bytes {
     message(b'K', |out| {
         out.put_i32(process);
@@ -109,14 +109,14 @@ pub(crate) fn key(process: i32, secret: i32) -> Bytes {
     })
 }
 
-/// CancelRequest.
+/// Builds a CancelRequest packet.
 pub(crate) fn cancel(process: i32, secret: i32) -> Bytes {
     let mut out = BytesMut::with_capacity(16);
     [16, CANCEL, process, secret].into_iter().for_each(|number| out.put_i32(number));
     out.freeze()
 }
 
-/// An error of the router's own.
+/// An error that the router itself reports to a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Told {
     pub(crate) code: &'static str,
@@ -125,7 +125,7 @@ pub(crate) struct Told {
 }
 
 impl Told {
-    /// ErrorResponse. FATAL ends the session, ERROR the statement.
+    /// Builds the ErrorResponse. The severity FATAL ends the session, and ERROR only the statement.
     pub(crate) fn response(&self, severity: &str) -> Bytes {
         let fields =
             [(b'S', severity), (b'V', severity), (b'C', self.code), (b'M', &self.message), (b'H', self.hint)];
@@ -139,7 +139,7 @@ impl Told {
     }
 }
 
-/// A field of an ErrorResponse's body; empty if there is none.
+/// Returns a field from the body of an ErrorResponse, or an empty string if it is absent.
 pub(crate) fn field(mut body: &[u8], wanted: u8) -> &str {
     while let Some((field, rest)) = body.split_first().filter(|(field, _)| **field != 0) {
         let (value, after) = text(rest);

@@ -1,4 +1,4 @@
-//! The process: two ports, HTTP, and the end.
+//! The router process: the two SQL listeners, the HTTP endpoint and shutdown.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -23,38 +23,38 @@ use crate::packet::{self, First, Told};
 use crate::session::Session;
 use crate::{metrics, tunnel};
 
-/// From accept to startup packet.
+/// Timeout for a new connection to send its startup packet.
 const STARTUP: Duration = Duration::from_secs(10);
-/// How long statements that run may go on when the router is asked to stop.
+/// How long running statements may continue after the router is asked to stop.
 const DRAIN: Duration = Duration::from_secs(5);
-/// The longest that a refusal may take.
+/// Timeout for sending the error to a rejected client.
 const REFUSAL: Duration = Duration::from_millis(100);
 
-/// What `sextant router` needs to know.
+/// The configuration of `sextant router`.
 #[derive(Debug, Clone)]
 pub struct RouterConfig {
-    /// Where clients connect that write.
+    /// The address for read-write clients.
     pub listen: SocketAddr,
-    /// Where clients connect that read.
+    /// The address for read-only clients.
     pub listen_reader: SocketAddr,
-    /// Where `/metrics` and `/health` answer.
+    /// The address that serves `/metrics` and `/health`.
     pub http: SocketAddr,
-    /// The metadata processes.
+    /// The addresses of the metadata group's members.
     pub meta: Vec<SocketAddr>,
-    /// The volume whose engines they are led to.
+    /// The volume to whose engines clients are routed.
     pub volume: String,
-    /// How long a new connection or statement is held while there is no engine for it.
+    /// How long a new connection or statement waits while no engine is available.
     pub hold: Duration,
-    /// Replicas that are further behind get no new readers.
+    /// Replicas that lag by more than this get no new readers.
     pub lag_max: Duration,
-    /// Clients at a time.
+    /// The maximum number of concurrent clients.
     pub connections_max: usize,
-    /// Engines are told by the PROXY protocol where clients are.
+    /// Whether client addresses are passed to engines with the PROXY protocol.
     pub proxy_protocol: bool,
 }
 
 impl RouterConfig {
-    /// The default of `hold`: longer than a failover beside a metadata leader that is lost, too.
+    /// The default of `hold`. It outlasts a failover even if the metadata leader is lost at the same time.
     pub const HOLD: Duration = Duration::from_secs(10);
     /// The default of `lag_max`.
     pub const LAG_MAX: Duration = Duration::from_millis(100);
@@ -62,7 +62,7 @@ impl RouterConfig {
     pub const CONNECTIONS_MAX: usize = 5000;
 }
 
-/// Which port a client came to.
+/// The router port that a client connected to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Side {
     Writer,
@@ -77,7 +77,7 @@ impl Side {
         }
     }
 
-    /// The engine that a client of this side is led to.
+    /// Chooses the engine for a client of this port.
     pub(crate) fn engine(
         self,
         engines: &State,
@@ -91,14 +91,14 @@ impl Side {
     }
 }
 
-/// What all sessions share.
+/// The state shared by all sessions.
 pub(crate) struct Router {
     pub(crate) config: RouterConfig,
     pub(crate) engines: Arc<Engines>,
     pub(crate) keys: Arc<Keys>,
-    /// For whom engines seal what sessions are moved with.
+    /// The key pair to which engines encrypt the SCRAM client keys used to move sessions.
     pub(crate) recipient: Recipient,
-    /// The newest commit that a client was told of.
+    /// The LSN of the newest commit acknowledged to any client of this router.
     acknowledged: AtomicU64,
     stop: watch::Sender<bool>,
 }
@@ -108,12 +108,12 @@ impl Router {
         self.acknowledged.load(Relaxed)
     }
 
-    /// A client is about to be told of this commit.
+    /// Records a commit that is about to be acknowledged to a client.
     pub(crate) fn saw_commit(&self, lsn: u64) {
         self.acknowledged.fetch_max(lsn, Relaxed);
     }
 
-    /// True once sessions are to end.
+    /// Returns a receiver that becomes true when the router is shutting down.
     pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
         self.stop.subscribe()
     }
@@ -145,7 +145,7 @@ impl Router {
                     Err(_) => refuse(stream, "sorry, too many clients already").await,
                 },
                 Ok(Accepted::TooMany(stream, _)) => {
-                    refuse(stream, "the router may open no more connections; raise its limit (ulimit -n)")
+                    refuse(stream, "the router has reached its open file limit; raise the limit (ulimit -n)")
                         .await;
                 }
                 Err(error) => {
@@ -161,7 +161,7 @@ impl Router {
             tracing::debug!("cannot switch Nagle's algorithm off: {error}");
         }
         let mut client = Conn::new(stream);
-        // One request for TLS, one for GSSAPI, then the real packet.
+        // A client can send at most a TLS request and a GSSAPI request before its startup packet.
         for _ in 0..3 {
             let Ok(Ok(first)) = timeout(STARTUP, first(&mut client)).await else { return };
             match first {
@@ -175,7 +175,7 @@ impl Router {
         }
     }
 
-    /// What an engine is told of a client before anything else.
+    /// Returns the PROXY protocol header for `client`, or nothing if that protocol is disabled.
     pub(crate) fn introduce(&self, client: &Conn, encrypted: bool) -> Vec<u8> {
         match (client.stream.peer_addr(), client.stream.local_addr()) {
             (Ok(client), Ok(here)) if self.config.proxy_protocol => {
@@ -185,7 +185,8 @@ impl Router {
         }
     }
 
-    /// A key that was not given here is one of a session that is encrypted: its engine knows it.
+    /// Forwards a cancel request. An unknown key may belong to an encrypted session, whose key came from its engine, so it is sent
+    /// to all engines.
     async fn cancel(&self, process: i32, secret: i32) {
         if let Some(target) = self.keys.find(process, secret) {
             return target.cancel().await;
@@ -208,12 +209,12 @@ async fn first(client: &mut Conn) -> std::io::Result<First> {
     }
 }
 
-/// Tells a client why it is not served. No other one is accepted meanwhile.
+/// Sends a client the reason for its rejection. No other client is accepted on this port meanwhile.
 async fn refuse(stream: TcpStream, why: &str) {
     let mut client = Conn::new(stream);
     let error = Told { code: "53300", message: why.to_owned(), hint: "" };
     let told = async {
-        // If the socket were closed with bytes that nobody read, the system would drop the message.
+        // Read first, because closing a socket with unread input makes the kernel discard the error message.
         let _ = client.read().await;
         client.send(error.response("FATAL"));
         client.flush().await
@@ -224,12 +225,12 @@ async fn refuse(stream: TcpStream, why: &str) {
 /// Serves clients until `shutdown` resolves.
 ///
 /// # Errors
-/// A port cannot be opened.
+/// Fails if a port cannot be opened.
 pub async fn run(config: RouterConfig, shutdown: impl Future<Output = ()>) -> std::io::Result<()> {
     shutdown::relay(shutdown, |stop| start(config, stop)).await
 }
 
-/// Not generic, so that a router is compiled in this crate and not in the one that starts it.
+/// This function is not generic, so that the router is compiled in this crate rather than in its caller's.
 fn start(config: RouterConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'static, std::io::Result<()>> {
     Box::pin(run_until(config, stop))
 }
@@ -249,7 +250,7 @@ async fn run_until(config: RouterConfig, stop: BoxFuture<'static, ()>) -> std::i
     });
     let probed = Arc::clone(&router);
     http::serve(router.config.http, move || probed.health()).await?;
-    tracing::info!(writer = %router.config.listen, reader = %router.config.listen_reader, "leading clients to engines");
+    tracing::info!(writer = %router.config.listen, reader = %router.config.listen_reader, "router is accepting connections");
     let places = router.config.connections_max;
     let room = Arc::new(Semaphore::new(places));
     let following = tokio::spawn(async move { engines.follow().await });

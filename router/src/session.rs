@@ -1,8 +1,7 @@
-//! One client's session: what it says goes to an engine, and what that answers comes back. When the engine is lost, the session goes
-//! on at the next one if it can.
+//! Proxies one client session to an engine. When the engine is lost, the session continues on another engine if possible.
 //!
-//! What must hold: nothing that the client says is lost or said twice; it hears of a rolled back transaction, or of a commit whose
-//! outcome nobody knows, before anything else; a session that cannot be moved ends with a sentence.
+//! Invariants: no client request is lost or executed twice; the client learns of a rolled-back transaction, or of a commit with an
+//! unknown outcome, before anything else; a session that cannot be moved ends with an explanatory error.
 
 use std::io;
 use std::sync::Arc;
@@ -22,22 +21,22 @@ use crate::metrics;
 use crate::packet::{self, Garbage, HEADER, Told};
 use crate::run::{Router, Side};
 
-/// A longer message of a client goes on in parts, and is not said again to another engine.
+/// Client messages longer than this are forwarded in parts and cannot be resent to another engine.
 const CLIENT_PART: usize = 1 << 20;
-/// The same for an engine's: what has gone on in part cannot be taken back.
+/// Engine messages longer than this are forwarded in parts. A session cannot survive losing its engine in the middle of one.
 const ENGINE_PART: usize = 64 << 10;
-/// How long an engine that writes no longer may take for its last words.
+/// The grace period for a superseded engine to deliver its last responses.
 const LAST_WORDS: Duration = Duration::from_millis(25);
-/// Between two attempts while there seems to be an engine.
+/// Delay between attempts to connect to a writer that appears to be available.
 const AGAIN: Duration = Duration::from_millis(5);
-/// How long an idle session may look for another engine while its own serves it still.
+/// Timeout for moving an idle session whose current engine is still usable.
 const MOVE: Duration = Duration::from_secs(1);
 
-/// Why a session ends.
+/// The reason why a session ends.
 pub(crate) enum End {
-    /// One side has closed its connection, or cannot be understood.
+    /// One side closed its connection or violated the protocol.
     Gone,
-    /// The client is told why: an ErrorResponse.
+    /// The session ends with this ErrorResponse to the client.
     Told(Bytes),
 }
 
@@ -57,30 +56,30 @@ fn fatal(code: &'static str, message: String, hint: &'static str) -> End {
     End::Told(Told { code, message, hint }.response("FATAL"))
 }
 
-/// See the module.
+/// A client's session and its current engine connection.
 pub(crate) struct Session {
     router: Arc<Router>,
     side: Side,
     client: Conn,
-    /// With what each engine is asked for the session, behind what it is told of the client.
+    /// The bytes that open the session on each engine: the optional PROXY header, then the startup packet.
     startup: Bytes,
     backend: Option<Box<Backend>>,
     makeup: Makeup,
     cycles: Cycles,
     key: Key,
-    /// Bytes that are still to come of a long message of the client, and whether anybody wants them.
+    /// The bytes still to come of a long client message, and whether to forward them.
     client_rest: (usize, bool),
-    /// The same of an engine's.
+    /// The bytes still to come of a long engine message.
     engine_rest: usize,
-    /// The newest commit that the engine, a replica, was told to show.
+    /// The newest commit LSN that the current replica was told to wait for.
     awaited: u64,
-    /// Until when an engine that writes no longer may answer.
+    /// The deadline for responses from a superseded engine.
     last_words: Option<Instant>,
-    /// It is to go on at another engine as soon as nothing runs.
+    /// Whether the session should move to another engine as soon as it is idle.
     is_moving: bool,
 }
 
-/// What the loop woke for.
+/// The event that woke the session's loop.
 enum Event {
     Client,
     Engine,
@@ -88,7 +87,7 @@ enum Event {
     Over,
 }
 
-/// Resolves when the engine has said something, or takes something that waits for it.
+/// Resolves when the engine's socket is readable, or writable while output is pending.
 async fn moves(backend: Option<&Backend>, reads: bool) -> io::Result<()> {
     let Some(Backend { conn, .. }) = backend else { return std::future::pending().await };
     ready(conn, reads).await
@@ -110,7 +109,7 @@ async fn until(time: Option<Instant>) {
 }
 
 impl Session {
-    /// Serves a client that has sent this startup packet until one side goes.
+    /// Serves a client that has sent `startup`, until the session ends.
     pub(crate) async fn serve(router: Arc<Router>, side: Side, client: Conn, startup: &Bytes) {
         let mut first = router.introduce(&client, false);
         let startup = packet::with_setting(startup, makeup::ASKS, "on");
@@ -135,7 +134,7 @@ impl Session {
             session.client.send(error);
             let _ = timeout(Duration::from_secs(5), session.client.flush()).await;
         }
-        // What the client said last goes on without it.
+        // Deliver the client's last messages to the engine even though the client is gone.
         if let Some(backend) = &mut session.backend {
             let _ = timeout(Duration::from_secs(1), backend.conn.flush()).await;
         }
@@ -158,7 +157,7 @@ impl Session {
             if let Some(backend) = &mut self.backend
                 && backend.conn.try_flush().is_err()
             {
-                // It may have said why.
+                // Read first, because the engine may have sent a shutdown error.
                 self.hear_engine()?;
                 self.lose(Loss::Broken)?;
                 continue;
@@ -167,7 +166,7 @@ impl Session {
             let event = tokio::select! {
                 biased;
                 ready = moves(self.backend.as_deref(), !self.client.is_behind()) => {
-                    // An error comes again when it is read.
+                    // A socket error is reported again by the following read.
                     let _ = ready;
                     Event::Engine
                 }
@@ -197,19 +196,19 @@ impl Session {
         }
     }
 
-    /// Another engine may write by now, or a replica has come or is about to end.
+    /// Reacts to a change of engines: a new writer, or a replica that joined or is shutting down.
     fn look(&mut self, engines: &State) -> Result<(), End> {
         let Some(backend) = &self.backend else { return Ok(()) };
         match engines.advice(&backend.engine) {
             Advice::Leave => {}
-            // What cannot be moved ends with its engine.
+            // A session that cannot be moved stays until its engine is gone.
             _ if self.makeup.kept().is_some() => return Ok(()),
             Advice::Move => {
                 self.is_moving = true;
                 return Ok(());
             }
             Advice::Stay => {
-                // Readers are at the writer for want of a replica.
+                // A reader is on the writer only because no replica was available.
                 let is_guest = self.side == Side::Reader && backend.engine.epoch.is_some();
                 self.is_moving = match is_guest {
                     true => engines.has_replica(self.router.config.lag_max),
@@ -225,7 +224,8 @@ impl Session {
         Ok(())
     }
 
-    /// Goes on at another engine while its own still serves it: the client notices nothing. If no other one takes the session, it stays.
+    /// Moves an idle session to another engine, transparently to the client. If no other engine accepts it, the session stays
+    /// where it is.
     async fn change_engine(&mut self) {
         self.is_moving = false;
         if self.makeup.kept().is_some() || self.engine_rest > 0 {
@@ -234,16 +234,16 @@ impl Session {
         let Some(mut former) = self.backend.take() else { return };
         if let Ok(Ok(())) = timeout(MOVE, self.settle(Instant::now())).await {
             former.conn.send(packet::message(b'X', |_| {}));
-            // It sees the end of the connection, too.
+            // Best effort: the engine also notices that the connection closes.
             let _ = former.conn.try_flush();
             return;
         }
-        tracing::debug!(instance = former.engine.instance, "no other engine takes a session; it stays");
+        tracing::debug!(instance = former.engine.instance, "no other engine accepted the session; it stays on its current engine");
         self.key.leads_to(Some(former.target.clone()));
         self.backend = Some(former);
     }
 
-    /// Takes what the client has said.
+    /// Processes the client's buffered messages.
     async fn hear_client(&mut self) -> Result<(), End> {
         loop {
             if self.client_rest.0 > 0 {
@@ -276,7 +276,7 @@ impl Session {
                         Some(backend) => backend.conn.send(message),
                         None if tag == b'X' => return Err(End::Gone),
                         None => {
-                            // What is too long to be kept is not said by `attach`.
+                            // `attach` does not resend a message that was too long to retain, so send it here.
                             let is_kept = self.cycles.unanswered().next().is_some();
                             self.attach().await?;
                             if let Some(backend) = self.backend.as_mut().filter(|_| !is_kept) {
@@ -289,13 +289,13 @@ impl Session {
         }
     }
 
-    /// The newest commit that a replica's statements are to see, if the client wants that.
+    /// Returns the commit LSN that a replica must show, if the session uses `sextant.read_consistency = session`.
     fn own_commits(&self, engine: &Engine) -> Option<u64> {
         let is_wanted = self.makeup.setting("sextant.read_consistency") == Some("session");
         (is_wanted && engine.epoch.is_none()).then(|| self.router.acknowledged())
     }
 
-    /// Before the client's next cycle.
+    /// Before the client's next request, makes the replica wait for the newest acknowledged commit if the session requires that.
     fn await_own_commits(&mut self, tag: u8) {
         if !self.cycles.at_rest() || !matches!(tag, b'Q' | b'P' | b'B' | b'D' | b'E') {
             return;
@@ -310,7 +310,7 @@ impl Session {
         }
     }
 
-    /// Takes what the engine has said.
+    /// Reads from the engine and processes its messages.
     fn hear_engine(&mut self) -> Result<(), End> {
         let Some(backend) = &mut self.backend else { return Ok(()) };
         let conn = &mut backend.conn;
@@ -318,7 +318,7 @@ impl Session {
             Ok(read) => read == Some(0),
             Err(_) => true,
         };
-        // Bytes at the front of the buffer that the client gets as they are.
+        // The number of bytes at the start of the buffer to forward to the client unchanged.
         let mut passed = 0;
         let mut loss = is_over.then_some(Loss::Broken);
         loop {
@@ -333,7 +333,7 @@ impl Session {
             }
             let Some((tag, len)) = packet::head(rest)? else { break };
             if rest.len() < len {
-                // What is looked into comes whole.
+                // Stream a long message in parts, unless it is ParameterStatus or ErrorResponse, which must be inspected whole.
                 if rest.len() >= ENGINE_PART && !matches!(tag, b'S' | b'E') {
                     self.cycles.engine_says(tag, &[]);
                     (passed, self.engine_rest) = (passed + rest.len(), len - rest.len());
@@ -354,7 +354,8 @@ impl Session {
                     loss = Some(Loss::Ended);
                     break;
                 }
-                // It says so once more when it ends the session. What it stopped never happened.
+                // Hide this error. The engine repeats it as FATAL when it ends the session, and the interrupted work had no
+                // effect.
                 b'E' if engine_ends(body) => false,
                 b'E' if is_fatal(body) => {
                     let error = Bytes::copy_from_slice(&rest[..len]);
@@ -375,7 +376,7 @@ impl Session {
         loss.map_or(Ok(()), |loss| self.lose(loss))
     }
 
-    /// The engine is gone.
+    /// Handles the loss of the engine. Fails if the session cannot continue on another one.
     fn lose(&mut self, loss: Loss) -> Result<(), End> {
         let Some(backend) = self.backend.take() else { return Ok(()) };
         let loss = if loss == Loss::Broken && backend.engine.epoch.is_none() { Loss::OfReader } else { loss };
@@ -385,7 +386,7 @@ impl Session {
             self.router.engines.doubt(&backend.engine);
         }
         if self.engine_rest > 0 {
-            // The client waits for the rest of a message, and would take anything for it.
+            // The client has received part of a message and would misread anything sent now as its remainder.
             return Err(End::Gone);
         }
         if let Some(kept) = self.makeup.kept() {
@@ -402,7 +403,7 @@ impl Session {
         after.ends.map_or(Ok(()), |why| Err(End::Told(why.response("FATAL"))))
     }
 
-    /// The first engine, and what it says at the beginning.
+    /// Connects to the session's first engine and forwards the startup messages to the client.
     async fn begin(&mut self) -> Result<(), End> {
         let (backend, makeup, greeting) = self.find_engine(Instant::now(), true).await?;
         self.key.leads_to(Some(backend.target.clone()));
@@ -414,7 +415,7 @@ impl Session {
         Ok(())
     }
 
-    /// Goes on at another engine, which gets what the last one has not begun.
+    /// Moves the session to another engine and resends the requests that the previous one never started.
     async fn attach(&mut self) -> Result<(), End> {
         let began = Instant::now();
         self.settle(began).await?;
@@ -445,14 +446,15 @@ impl Session {
         }
     }
 
-    /// With what the session is logged in where its client is not asked.
+    /// Returns the credentials for authenticating the session without its client, if available.
     fn again(&self) -> Option<Login> {
         let mut chance = [0; 18];
         getrandom::fill(&mut chance).ok()?;
         Some(Login::new(self.router.recipient.open(self.makeup.login()?)?, chance))
     }
 
-    /// A session at an engine of this side, waited for since `began`. The client answers for itself only when it `is_new`.
+    /// Opens a session on a suitable engine, waiting up to the hold time since `began`. The client takes part in authentication
+    /// only if `is_new`.
     async fn find_engine(
         &mut self,
         began: Instant,

@@ -1,5 +1,5 @@
-//! Encrypted connections. The router answers a request for encryption as an engine does. What follows a yes is between client and
-//! engine: its bytes are passed on, and the session ends with its engine.
+//! Relays encrypted connections. The router forwards the encryption request to an engine and returns its answer. If the engine
+//! agrees, the router copies bytes in both directions, and the session ends when its engine does.
 
 use bytes::Bytes;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
@@ -10,13 +10,14 @@ use crate::conn::Conn;
 use crate::engines::Advice;
 use crate::run::{Router, Side};
 
-/// How long an engine may take to say yes or no.
+/// Timeout for an engine to answer the encryption request.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Passes the client's request on. Returns the client if it was refused: it may go on without. Else it was served to its end.
+/// Forwards the client's encryption request. If encryption is declined, returns the client, which may continue unencrypted.
+/// Otherwise relays the connection until it ends.
 pub(crate) async fn ask(router: &Router, side: Side, client: Conn, packet: Bytes) -> Option<Conn> {
     if !client.input.is_empty() {
-        // Sent before it could know whether that is encrypted.
+        // Reject data sent before the client could know whether the connection is encrypted.
         return None;
     }
     let mut first = router.introduce(&client, false);
@@ -33,12 +34,13 @@ pub(crate) async fn ask(router: &Router, side: Side, client: Conn, packet: Bytes
                 return (engine, stream, answer);
             }
             let _waits = router.engines.wait_for_one();
-            // Whether or not there is news: it may have been a moment's weakness.
+            // Retry even if the engines have not changed, because the failure may have been transient.
             let _ = timeout(Duration::from_millis(20), engines.changed()).await;
         }
     });
     let Ok((engine, mut stream, answer)) = found.await else {
-        // A session is held, too, and told why in the end.
+        // Decline encryption. If the client continues unencrypted, its session also waits for an engine and then gets a proper
+        // error.
         return said(client, b'N').await;
     };
     if answer != b'S' && answer != b'G' {
@@ -60,7 +62,7 @@ pub(crate) async fn ask(router: &Router, side: Side, client: Conn, packet: Bytes
     None
 }
 
-/// Answers with one byte; `None` when the client has gone.
+/// Sends the one-byte answer to an encryption request. Returns `None` if the client has disconnected.
 async fn said(mut client: Conn, answer: u8) -> Option<Conn> {
     client.send(Bytes::copy_from_slice(&[answer]));
     client.flush().await.ok().map(|()| client)

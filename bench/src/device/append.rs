@@ -1,10 +1,9 @@
-//! Log appends: batches of 4, 16 and 64 KiB from 1 and 16 senders, against fio that makes writes of the same size durable
-//! in the same way.
+//! Benchmarks log appends on a storage node: batches of 4, 16 and 64 KiB from 1 and 16 senders. The baseline is fio, with the same
+//! write size and flush method.
 //!
-//! Measured is the steady state. Every batch says that what was acknowledged is durable and that nobody reads below it, so
-//! the node makes pages of old log and uses its files again; before the first round several times its budget of log is written.
-//! What the node does for that meanwhile (images, checkpoints) is in its figure, and shown as bytes written to the
-//! device for each byte of log.
+//! The benchmark measures the steady state. Every batch declares the acknowledged log durable and no longer needed by readers, so
+//! the node turns old log into pages and recycles its log files. Several times the log budget is written as a warm-up. The node's
+//! background work (page images, checkpoints) is included in the result and reported as device bytes written per byte of log.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -18,31 +17,31 @@ use crate::rounds::{Series, paired_ratio};
 use crate::table::Table;
 use crate::{BenchArgs, BenchError};
 
-/// Bytes that the log adds in front of a batch: a batch of "4 KiB" fills a block together with them.
+/// Bytes that the log prepends to a batch. A "4 KiB" batch fills one block including this overhead.
 const OVERHEAD: usize = 48;
-/// Batches in flight from one sender.
+/// Maximum number of batches in flight per sender.
 const WINDOW: usize = 8;
-/// Pages that a sender changes. Each gets an image for some hundred records, so that the log is nearly all of what goes to
-/// the device: what pages cost is another benchmark's.
+/// Number of pages that each sender modifies. A page gets a new image only every few hundred records, so nearly all device writes
+/// are log. The `pages` benchmark measures the cost of pages.
 const PAGES: u64 = 128;
-/// Senders at most.
+/// Maximum number of senders.
 const SENDERS: u64 = 16;
-/// The log's budget as it is by default, and the memory that its records need.
+/// The default log budget, with enough memory for its records.
 const SETTINGS: Settings = Settings {
     log_file_bytes: 64 << 20,
     log_budget_bytes: 1 << 30,
     memory_bytes: 1 << 30,
     scrub: Scrub::Weekly,
 };
-/// Log that is written before the first round, in budgets: by then files have come free, and were used again.
+/// Amount of log written before the first round, in multiples of the log budget. It is enough for log files to be recycled.
 const WARM_UP_BUDGETS: u64 = 4;
-/// How long it may take until then.
+/// Timeout for the warm-up.
 const WARM_UP: Duration = Duration::from_secs(300);
 
-/// A node with so many times its budget of log does not keep up, and is not let fill the device.
+/// The benchmark aborts when the node's log exceeds this multiple of its budget, so that a lagging node cannot fill the device.
 const BUDGETS_MAX: u64 = 4;
 
-/// One shape of load and what it gave, round by round.
+/// One combination of batch size and sender count, with its results per round.
 struct Case {
     kib: usize,
     senders: usize,
@@ -53,7 +52,7 @@ struct Case {
     p99: Series,
     payload: Series,
     group: Series,
-    /// Processor time of the node and of the senders for a mebibyte of log, in microseconds.
+    /// CPU time of the node per MiB of log, in microseconds. `senders_us` is the equivalent for the senders.
     node_us: Series,
     senders_us: Series,
     /// Bytes written to the device for each byte of log.
@@ -77,7 +76,7 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
         Fio::log_pattern(&flush, SETTINGS.log_budget_bytes)
             + ", bytes a write = the node's mean group in the round before it",
         format!(
-            "{rounds} rounds of {seconds} s each, node, relay and fio by turns, behind a log that no longer grows"
+            "{rounds} rounds of {seconds} s each, node, relay and fio by turns, after the log size has stabilized"
         ),
         "relay: takes the same frames, writes them in groups, answers, and does nothing else".into(),
     ];
@@ -129,9 +128,9 @@ fn check_keeps_up(metrics: &Metrics) -> Result<(), BenchError> {
     Err(BenchError::Peer(what))
 }
 
-/// Writes log until the node has used files again, and its log has settled.
+/// Writes log until the node recycles log files and its log size is stable.
 fn warm_up(node: &Node, writers: &mut [Writer]) -> Result<(), BenchError> {
-    eprintln!("filling the log until its files are used again ...");
+    eprintln!("filling the log until its files are recycled ...");
     let started = Instant::now();
     loop {
         at_once(writers, Load::Updates(64 * 1024 - OVERHEAD), Duration::from_secs(1))?;
@@ -143,7 +142,7 @@ fn warm_up(node: &Node, writers: &mut [Writer]) -> Result<(), BenchError> {
             return Ok(());
         }
         if started.elapsed() > WARM_UP {
-            let what = format!("{written:.0} bytes of log in {WARM_UP:?}, and {reused} files used again");
+            let what = format!("{written:.0} bytes of log in {WARM_UP:?}, and {reused} files recycled");
             return Err(BenchError::Peer(what));
         }
     }
@@ -168,9 +167,9 @@ impl Case {
         }
     }
 
-    /// The load on the node. Returns the bytes of its mean group, in whole blocks.
+    /// Runs one round against the node. Returns the mean size of a group write in bytes, rounded to whole blocks.
     fn round(&mut self, node: &Node, writers: &mut [Writer], seconds: u32) -> Result<u64, BenchError> {
-        // What fio is to be measured beside must not find the node at work.
+        // Wait for the node to become idle, so that its background writes do not overlap other measurements.
         let before = (node.metrics()?, node.settled_bytes()?, node.processor_seconds());
         let load = Load::Repeated(self.kib * 1024 - OVERHEAD);
         let started = Instant::now();
@@ -197,7 +196,7 @@ impl Case {
         Ok(block)
     }
 
-    /// The same load on the relay.
+    /// Runs one round of this case against the relay instead of the node.
     fn relay_round(&mut self, relay: &Relay, writers: &mut [Writer], seconds: u32) -> Result<(), BenchError> {
         let load = Load::Repeated(self.kib * 1024 - OVERHEAD);
         let (before, started) = (relay.written_bytes(), Instant::now());
@@ -228,7 +227,7 @@ impl Case {
     }
 }
 
-/// All writers at once, each on a thread of its own.
+/// Runs all writers concurrently, one thread each.
 pub(super) fn at_once(writers: &mut [Writer], load: Load, time: Duration) -> Result<Vec<Run>, BenchError> {
     std::thread::scope(|scope| {
         let run = |writer| scope.spawn(move || Writer::run(writer, load, WINDOW, u64::MAX, time));

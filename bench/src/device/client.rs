@@ -1,4 +1,4 @@
-//! One connection to a storage node, blocking: a load generator needs no more.
+//! A blocking connection to a storage node, for load generators.
 
 use std::io::{ErrorKind, IoSlice, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -11,22 +11,21 @@ use sextant_redo::{ClusterId, NodeId};
 
 use crate::BenchError;
 
-/// A node that says nothing for so long is not going to.
+/// Timeout for a reply from the node.
 const ANSWER_LIMIT: Duration = Duration::from_secs(60);
 
-/// See the module.
 #[derive(Debug)]
 pub(super) struct Client {
     stream: TcpStream,
     received: BytesMut,
     chunk: Vec<u8>,
-    /// Requests that wait to be sent.
+    /// Encoded requests that have not been sent yet.
     queued: Vec<u8>,
     next: u64,
 }
 
 impl Client {
-    /// Connects and says Hello.
+    /// Connects and performs the `Hello` handshake.
     pub(super) fn connect(addr: SocketAddr, cluster: ClusterId, node: NodeId) -> Result<Client, BenchError> {
         let what = || format!("cannot connect to the storage node at {addr}");
         let stream = TcpStream::connect(addr).map_err(BenchError::io(what()))?;
@@ -43,14 +42,14 @@ impl Client {
         Ok(client)
     }
 
-    /// Queues a request, which the next [`Client::flush`] sends, and gives its number.
+    /// Queues a request for the next [`Client::flush`] and returns its request number.
     pub(super) fn queue(&mut self, request: &Request) -> u64 {
         self.next += 1;
         frame::encode(&mut self.queued, request.kind(), self.next, &request.payload());
         self.next
     }
 
-    /// Sends what is queued, by one system call where the socket takes it.
+    /// Sends the queued requests, in one system call if the socket has room.
     pub(super) fn flush(&mut self) -> Result<(), BenchError> {
         if !self.queued.is_empty() {
             let sent = self.stream.write_all(&self.queued);
@@ -60,7 +59,7 @@ impl Client {
         Ok(())
     }
 
-    /// Sends a request whose payload is these parts, one behind the other, without a copy of them, and gives its number.
+    /// Sends a request whose payload is the concatenation of `parts`, without copying them. Returns the request number.
     pub(super) fn send_parts(&mut self, kind: u8, parts: [&[u8]; 2]) -> Result<u64, BenchError> {
         self.flush()?;
         self.next += 1;
@@ -69,7 +68,7 @@ impl Client {
         let mut left = &mut slices[..];
         while !left.is_empty() {
             match self.stream.write_vectored(left) {
-                Ok(0) => return Err(BenchError::Peer("the storage node takes nothing more".into())),
+                Ok(0) => return Err(BenchError::Peer("the storage node's socket accepts no more data".into())),
                 Ok(sent) => IoSlice::advance_slices(&mut left, sent),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(BenchError::io("cannot send to the storage node")(error)),
@@ -78,25 +77,25 @@ impl Client {
         Ok(self.next)
     }
 
-    /// Sends a request and gives its number.
+    /// Sends a request and returns its request number.
     pub(super) fn send(&mut self, request: &Request) -> Result<u64, BenchError> {
         let number = self.queue(request);
         self.flush()?;
         Ok(number)
     }
 
-    /// The next answer if it is here already, whichever it is.
+    /// Returns the next buffered reply with its request number, without blocking.
     pub(super) fn received(&mut self) -> Result<Option<(u64, Reply)>, BenchError> {
-        let bad = |what: String| BenchError::Peer(format!("the storage node answers nonsense: {what}"));
+        let bad = |what: String| BenchError::Peer(format!("invalid reply from the storage node: {what}"));
         let frame = frame::decode(&mut self.received).map_err(|e| bad(e.to_string()))?;
         let Some(Frame { kind, request, payload, .. }) = frame else { return Ok(None) };
         match Reply::decode(kind, &payload).map_err(|e| bad(e.to_string()))? {
-            Reply::Error(error) => Err(BenchError::Peer(format!("the storage node refuses: {error}"))),
+            Reply::Error(error) => Err(BenchError::Peer(format!("the storage node rejected a request: {error}"))),
             reply => Ok(Some((request, reply))),
         }
     }
 
-    /// Waits for the next answer, whichever it is. An error among them ends the benchmark.
+    /// Waits for the next reply to any request. An error reply ends the benchmark.
     pub(super) fn receive(&mut self) -> Result<(u64, Reply), BenchError> {
         loop {
             if let Some(answer) = self.received()? {
@@ -110,7 +109,7 @@ impl Client {
         }
     }
 
-    /// Sends a request and waits for its answer; nothing else may be under way.
+    /// Sends a request and waits for its reply. No other request may be in flight.
     pub(super) fn ask(&mut self, request: &Request) -> Result<Reply, BenchError> {
         self.send(request)?;
         Ok(self.receive()?.1)

@@ -1,28 +1,28 @@
-//! Batches that are made once and sent again and again, as fio writes the same buffer: who measures a storage node must not spend
-//! the processor on making its log.
+//! Encodes batches once and resends them repeatedly, as fio rewrites one buffer, so that generating log takes no CPU time from the
+//! storage node under test.
 //!
-//! Records say where they belong by distances alone, so the same bytes are right again behind each other, under a new header, once
-//! the batches of one turn are byte for byte those of the turn before. Until then each turn is made anew.
+//! Records contain only relative LSN offsets. Once the batches of one cycle equal those of the previous cycle byte for byte, they
+//! can be reused with only a new header. Until then, every cycle is encoded afresh.
 
 use sextant_redo::batch::BATCH_HEADER;
 use sextant_redo::{BatchHeader, Lsn, PageId};
 
-/// Batches of a turn.
+/// Number of batches in a cycle.
 const BATCHES: usize = 8;
 
-/// One of them.
+/// An encoded batch that can be resent with a new header.
 #[derive(Debug)]
 pub(super) struct Made {
     pub(super) header: BatchHeader,
     pub(super) bytes: Vec<u8>,
-    /// The pages that it changes, each with the distance of the record from the first one.
+    /// The pages that the batch modifies, each with its record's LSN offset from the first record.
     pub(super) changes: Vec<(PageId, u64)>,
-    /// Bytes of log: the distance from its first record to that of the next batch.
+    /// Bytes of log that the batch covers: the LSN distance from its first record to the first record of the next batch.
     pub(super) log: u64,
 }
 
 impl Made {
-    /// Puts the batch behind the record `prev`, at `first`.
+    /// Rewrites the header so that the batch follows the record `prev` and starts at LSN `first`.
     pub(super) fn move_to(&mut self, prev: Lsn, first: Lsn, vdl: Lsn) {
         let last = first.advance(self.header.last.since(self.header.first));
         self.header = BatchHeader { prev_pg: prev, first, last, vdl, pgmrpl: vdl, ..self.header };
@@ -30,26 +30,26 @@ impl Made {
     }
 }
 
-/// See the module.
+/// A ring of encoded batches that are reused once their contents repeat.
 #[derive(Debug, Default)]
 pub(super) struct Cycle {
-    /// Bytes of a batch at most.
+    /// Maximum size of a batch in bytes.
     bytes: usize,
     batches: Vec<Made>,
     next: usize,
-    /// How many in a row were what they had been a turn before.
+    /// Number of consecutive batches that were identical to those of the previous cycle.
     same: usize,
 }
 
 impl Cycle {
-    /// Batches of another size are another cycle.
+    /// Sets the batch size. Changing it discards the cached batches.
     pub(super) fn set_bytes(&mut self, bytes: usize) {
         if self.bytes != bytes {
             *self = Cycle { bytes, ..Cycle::default() };
         }
     }
 
-    /// The next batch, if it need not be made any more.
+    /// Returns the next cached batch, or `None` if the caller must still encode it.
     pub(super) fn take(&mut self) -> Option<&mut Made> {
         if self.same < BATCHES {
             return None;
@@ -59,12 +59,12 @@ impl Cycle {
         self.batches.get_mut(next)
     }
 
-    /// True when the next batch begins a turn.
+    /// Whether the next batch is the first of a cycle.
     pub(super) fn begins(&self) -> bool {
         self.next == 0
     }
 
-    /// The next batch was made.
+    /// Stores a newly encoded batch at the next position of the cycle.
     pub(super) fn put(&mut self, made: Made) {
         let at = self.next;
         self.next = (at + 1) % BATCHES;

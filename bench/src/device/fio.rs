@@ -1,4 +1,4 @@
-//! fio on the file system under test: the bar for a storage node.
+//! Runs fio on the file system under test, as the baseline for a storage node.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,14 +9,14 @@ use crate::command::{self, BenchError};
 
 const PACKAGE: &str = "fio";
 
-/// fio on one file.
+/// The fio program and the file that it works on.
 #[derive(Debug)]
 pub(super) struct Fio {
     program: PathBuf,
     file: PathBuf,
 }
 
-/// What one run gave.
+/// The throughput measured by one fio run.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Device {
     pub(super) bytes_per_s: f64,
@@ -24,12 +24,12 @@ pub(super) struct Device {
 }
 
 impl Fio {
-    /// Over a file in `folder`, which must be on the file system of the node's data.
+    /// Locates fio and places its test file in `folder`, which must be on the same file system as the node's data.
     pub(super) fn find(folder: &Path) -> Result<Fio, BenchError> {
         Ok(Fio { program: command::find("fio", PACKAGE)?, file: folder.join("fio.dat") })
     }
 
-    /// How [`Fio::log_writes`] writes, for the report.
+    /// Describes the I/O pattern of [`Fio::log_writes`] for the report.
     pub(super) fn log_pattern(flush: &str, bytes: u64) -> String {
         format!(
             "fio: O_DIRECT, io_uring at depth 1, one job, sequential over a written file of {} MiB, {}",
@@ -38,7 +38,7 @@ impl Fio {
         )
     }
 
-    /// Durable sequential writes of `block` bytes over a file of `bytes`, one after the other: what the node's log does.
+    /// Measures durable sequential writes of `block` bytes, one at a time, over a file of `bytes`. This imitates the node's log.
     pub(super) fn log_writes(
         &self,
         block: u64,
@@ -52,7 +52,7 @@ impl Fio {
         self.run("write", &options, seconds)
     }
 
-    /// Random reads of 8 KiB from `bytes` of file, `depth` at once.
+    /// Measures random 8 KiB reads from a file of `bytes` at queue depth `depth`.
     pub(super) fn random_reads(&self, bytes: u64, depth: u32, seconds: u32) -> Result<Device, BenchError> {
         let (size, depth) = (format!("--size={bytes}"), format!("--iodepth={depth}"));
         let options = ["--rw=randread", "--bs=8k", "--ioengine=io_uring", &size, &depth];
@@ -64,7 +64,7 @@ impl Fio {
         fio.args(["--name=bench", "--direct=1", "--time_based", "--output-format=json"]);
         fio.arg(format!("--filename={}", self.file.display())).arg(format!("--runtime={seconds}"));
         let output = command::output(fio.args(options))?;
-        // fio may print a note in front of the JSON.
+        // fio may print a note before the JSON.
         let json = output.stdout.find('{').map_or("", |at| &output.stdout[at..]);
         let parsed: Option<Value> = serde_json::from_str(json).ok();
         let of = |name: &str| parsed.as_ref()?.pointer(&format!("/jobs/0/{side}/{name}"))?.as_f64();
@@ -74,14 +74,14 @@ impl Fio {
         }
     }
 
-    /// The next run lays its file out anew.
+    /// Deletes the test file, so that the next run recreates it.
     pub(super) fn forget_file(&self) {
-        // It may not be there.
+        // The file may not exist.
         let _ = std::fs::remove_file(&self.file);
     }
 }
 
-/// fio's option for the node's way of making a write durable.
+/// Returns the fio option that matches the node's flush method.
 fn sync_of(flush: &str) -> &'static str {
     if flush == "dsync" { "--sync=dsync" } else { "--fdatasync=1" }
 }

@@ -1,16 +1,16 @@
-//! One storage node beside the device that it runs on: the node as a real process on real TCP, fio on the same file
-//! system, in alternating rounds. What the node does more than fio is then what the ratio shows.
+//! Benchmarks one storage node against the raw speed of its device. The node runs as a real process over TCP and fio runs on the
+//! same file system, in alternating rounds. The ratio shows the node's overhead.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`node`] | the process under test, its metrics, its disk space |
-//! | [`client`] | one connection: frames out, frames in |
-//! | [`writer`] | a volume's writer in small: batches of records that the node must chain and index |
-//! | [`cycle`] | batches that are made once and sent again and again |
-//! | [`fio`] | the device's own figures |
-//! | [`relay`] | the least that a node can be: what this machine leaves of them for any |
+//! | [`node`] | the process under test, its metrics and its disk usage |
+//! | [`client`] | a blocking connection to the node |
+//! | [`writer`] | a minimal volume writer: batches of records that the node must chain and index |
+//! | [`cycle`] | batches that are encoded once and resent |
+//! | [`fio`] | the device's baseline figures |
+//! | [`relay`] | a minimal stand-in for a node, giving the upper bound for any node on this machine |
 //! | [`append`], [`pages`], [`restart`] | the benchmarks |
-//! | [`updates`] | the part of `pages` that goes on for minutes |
+//! | [`updates`] | the long-running part of `pages` |
 
 mod append;
 mod client;
@@ -28,7 +28,7 @@ use std::path::Path;
 use crate::table::Table;
 use crate::{BenchArgs, BenchError, BenchName};
 
-/// Runs the benchmark that `args` names to its end.
+/// Runs the storage node benchmark `name`.
 pub(crate) fn run(name: BenchName, args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
     match name {
         BenchName::Append => append::run(args, sextant),
@@ -37,7 +37,7 @@ pub(crate) fn run(name: BenchName, args: &BenchArgs, sextant: &Path) -> Result<T
     }
 }
 
-/// Figures that lie in a sorted list: the one that `share` of them do not exceed.
+/// Returns the percentile `share` (0 to 1) of a sorted list.
 fn percentile(sorted: &[u64], share: f64) -> f64 {
     let at = ((sorted.len() as f64 * share).ceil() as usize).clamp(1, sorted.len().max(1)) - 1;
     sorted.get(at).map_or(0.0, |value| *value as f64)

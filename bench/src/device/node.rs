@@ -1,5 +1,5 @@
-//! One storage node under test: its process, beside a metadata service of one member that gives it an identity; and a peer
-//! in the same cluster, where one is wanted.
+//! Runs the storage node under test, with a single-member metadata service that assigns its identity and, optionally, a second
+//! node in the same cluster.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -21,9 +21,9 @@ use crate::peer::free_ports;
 
 const NODE: &str = "node";
 const START_LIMIT: Duration = Duration::from_secs(120);
-/// A node that has written nothing for so long has nothing to do: its background looks for work every quarter of a second.
+/// A node that has written nothing for this long is considered idle. Its background task polls for work every 250 ms.
 const REST: Duration = Duration::from_millis(600);
-/// How long a node may go on writing when nobody asks it for anything.
+/// Timeout for a node to stop writing after the last request.
 const REST_LIMIT: Duration = Duration::from_secs(60);
 
 /// Settings of the node that a benchmark varies.
@@ -35,12 +35,12 @@ pub(super) struct Settings {
     pub(super) scrub: Scrub,
 }
 
-/// How often everything is read again.
+/// How often the node scrubs its data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scrub {
-    /// Once a week, as by default.
+    /// Once a week, the default.
     Weekly,
-    /// Again as soon as it is through, at the default rate.
+    /// Continuously, at the default rate.
     Always,
 }
 
@@ -56,19 +56,19 @@ impl Settings {
     }
 }
 
-/// What of `identity.json` is needed here.
+/// The fields of `identity.json` that the benchmark needs.
 #[derive(Debug, Deserialize)]
 struct Identity {
     cluster: Option<ClusterId>,
     node: Option<NodeId>,
 }
 
-/// See the module.
+/// A running storage node process and its temporary data folder.
 #[derive(Debug)]
 pub(super) struct Node {
     sextant: PathBuf,
     folder: TempDir,
-    /// The first node's of a cluster.
+    /// The metadata service process. Only the first node of a cluster owns one.
     meta: Option<Child>,
     meta_port: u16,
     node: Child,
@@ -80,7 +80,7 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// Starts one and waits until it serves.
+    /// Starts a node in a new cluster and waits until it accepts requests.
     pub(super) fn start(sextant: &Path, settings: Settings) -> Result<Node, BenchError> {
         let folder = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
         let port = free_ports(4)?;
@@ -92,20 +92,20 @@ impl Node {
         Node::join(sextant, settings, folder, Some(meta), port, (0, port))
     }
 
-    /// Processor seconds that the node and this process have used so far.
+    /// Returns the CPU seconds used so far by the node and by this process.
     pub(super) fn processor_seconds(&self) -> (f64, f64) {
         let node = Process { role: NODE.to_owned(), pid: self.node.id() };
         let used = cpu::used(&[node]);
         (used[NODE], used[cpu::CLIENT])
     }
 
-    /// Starts another one in the same cluster, in zone 2.
+    /// Starts a second node in the same cluster, in zone 2.
     pub(super) fn start_peer(&self) -> Result<Node, BenchError> {
         let folder = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
         Node::join(&self.sextant, self.settings, folder, None, self.meta_port, (2, free_ports(4)?))
     }
 
-    /// Starts the node itself, with the third and fourth port from `port` on, and waits until it serves.
+    /// Starts the node process on ports `port + 2` and `port + 3` and waits until it accepts requests.
     fn join(
         sextant: &Path,
         settings: Settings,
@@ -155,7 +155,7 @@ impl Node {
         Ok(())
     }
 
-    /// Waits until it answers Hello.
+    /// Waits until the node answers `Hello`.
     pub(super) fn wait_until_serving(&mut self) -> Result<(), BenchError> {
         let started = Instant::now();
         while self.client().is_err() {
@@ -164,17 +164,17 @@ impl Node {
         Ok(())
     }
 
-    /// The data folder.
+    /// Returns the node's data folder.
     pub(super) fn data(&self) -> PathBuf {
         self.folder.path().join("node")
     }
 
-    /// A folder on the same file system.
+    /// Returns a scratch folder on the same file system as the node's data.
     pub(super) fn beside(&self) -> &Path {
         self.folder.path()
     }
 
-    /// A connection.
+    /// Opens a connection to the node.
     pub(super) fn client(&self) -> Result<Client, BenchError> {
         Client::connect(SocketAddr::from(([127, 0, 0, 1], self.port + 2)), self.cluster, self.id)
     }
@@ -190,7 +190,7 @@ impl Node {
         Ok(())
     }
 
-    /// The text of /metrics.
+    /// Fetches the node's `/metrics` page.
     pub(super) fn metrics(&self) -> Result<Metrics, BenchError> {
         let addr = SocketAddr::from(([127, 0, 0, 1], self.port + 3));
         let ask = || -> std::io::Result<String> {
@@ -204,7 +204,7 @@ impl Node {
         Ok(Metrics(ask().map_err(BenchError::io(format!("cannot read http://{addr}/metrics")))?))
     }
 
-    /// Fills the cluster up to two nodes a zone with such as never run.
+    /// Registers a placeholder node that never runs in each of `zones`, to bring the cluster to two nodes per zone.
     pub(super) fn register_absent(&self, zones: &[u16]) -> Result<(), BenchError> {
         let nobody = SocketAddr::from(([127, 0, 0, 1], 1));
         self.ask_meta(async |meta| {
@@ -216,14 +216,14 @@ impl Node {
         })
     }
 
-    /// Makes a volume in the metadata service, with a segment on each of its nodes.
+    /// Creates a volume in the metadata service, with a segment on each registered node.
     pub(super) fn create_volume(&self, name: &str) -> Result<VolumeId, BenchError> {
         let volume =
             self.ask_meta(async |meta| meta.create_volume(name, Geometry::DEFAULT, Segments::Full).await)?;
         Ok(volume.id)
     }
 
-    /// Drops it; the node hears of that when it next asks.
+    /// Drops a volume in the metadata service. The node learns of this at its next poll.
     pub(super) fn drop_volume(&self, volume: VolumeId) -> Result<(), BenchError> {
         self.ask_meta(async |meta| meta.drop_volume(volume).await)
     }
@@ -235,16 +235,16 @@ impl Node {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(BenchError::io("cannot start a runtime"))?;
         let meta = MetaClient::new(vec![SocketAddr::from(([127, 0, 0, 1], self.meta_port))]);
-        let refused = |error| BenchError::Peer(format!("the metadata service refuses: {error}"));
+        let refused = |error| BenchError::Peer(format!("the metadata service rejected a request: {error}"));
         runtime.block_on(ask(meta)).map_err(refused)
     }
 
-    /// Bytes that the data folder takes on the device.
+    /// Returns the disk space used by the data folder, in bytes.
     pub(super) fn disk_bytes(&self) -> Result<u64, BenchError> {
         self.bytes_of(|_| true)
     }
 
-    /// Bytes that its log files take, empty ones among them.
+    /// Returns the disk space used by log files, including empty ones, in bytes.
     pub(super) fn log_files_bytes(&self) -> Result<u64, BenchError> {
         self.bytes_of(|name| name.starts_with("log-"))
     }
@@ -254,12 +254,12 @@ impl Node {
         let what = || format!("cannot read {}", folder.display());
         let entries = fs::read_dir(&folder).map_err(BenchError::io(what()))?;
         let counted = entries.flatten().filter(|entry| entry.file_name().to_str().is_some_and(&counts));
-        // A log file may be deleted in between.
+        // A log file may have been deleted since the folder was listed.
         Ok(counted.map(|entry| entry.metadata().map_or(0, |meta| meta.blocks() * 512)).sum())
     }
 
-    /// Bytes that the process has had written to the device so far, once it writes no more: nobody asks it for anything,
-    /// and its background has come to rest.
+    /// Waits until the node's background writes have stopped, then returns the total bytes that the process has written to the
+    /// device.
     pub(super) fn settled_bytes(&self) -> Result<u64, BenchError> {
         let started = Instant::now();
         let mut bytes = self.written_bytes()?;
@@ -271,7 +271,7 @@ impl Node {
             }
         }
         Err(BenchError::Peer(format!(
-            "the storage node, asked for nothing, still wrote after {REST_LIMIT:?}"
+            "the idle storage node was still writing after {REST_LIMIT:?}"
         )))
     }
 
@@ -280,10 +280,10 @@ impl Node {
         let text = fs::read_to_string(&path).map_err(BenchError::io(format!("cannot read {path}")))?;
         let line = text.lines().find_map(|line| line.strip_prefix("write_bytes:"));
         let bytes = line.and_then(|rest| rest.trim().parse().ok());
-        bytes.ok_or_else(|| BenchError::Peer(format!("{path} does not tell write_bytes")))
+        bytes.ok_or_else(|| BenchError::Peer(format!("{path} does not contain write_bytes")))
     }
 
-    /// Resident memory of the process, in bytes.
+    /// Returns the resident memory of the process, in bytes.
     pub(super) fn resident_bytes(&self) -> u64 {
         let status = fs::read_to_string(format!("/proc/{}/status", self.node.id())).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
@@ -294,7 +294,7 @@ impl Node {
 impl Drop for Node {
     fn drop(&mut self) {
         for child in [Some(&mut self.node), self.meta.as_mut()].into_iter().flatten() {
-            // Its folder goes too: nothing is lost by ending it at once.
+            // The data folder is deleted too, so a clean shutdown is unnecessary.
             let _ = child.kill();
             let _ = child.wait();
         }
@@ -326,12 +326,12 @@ fn segment(
     spawn(node)
 }
 
-/// A reading of /metrics.
+/// A snapshot of the node's `/metrics` page.
 #[derive(Debug, Clone)]
 pub(super) struct Metrics(String);
 
 impl Metrics {
-    /// The sum over all labels of `sextant_segment_NAME`.
+    /// Returns the sum of `sextant_segment_NAME` over all labels.
     pub(super) fn total(&self, name: &str) -> f64 {
         let wanted = format!("sextant_segment_{name}");
         let lines = self.0.lines().filter_map(|line| line.strip_prefix(wanted.as_str()));
@@ -339,7 +339,7 @@ impl Metrics {
         of_name.filter_map(|rest| rest.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()
     }
 
-    /// The count of `sextant_segment_NAME` under its one label `value`; zero where there is none yet.
+    /// Returns the value of `sextant_segment_NAME` whose single label equals `value`, or zero if there is none yet.
     pub(super) fn labelled(&self, name: &str, value: &str) -> f64 {
         let wanted = format!("sextant_segment_{name}{{");
         let lines = self.0.lines().filter_map(|line| line.strip_prefix(wanted.as_str()));
@@ -348,7 +348,7 @@ impl Metrics {
         counts.next().unwrap_or(0.0)
     }
 
-    /// How the node makes log durable.
+    /// Returns the flush method that the node uses to make log durable.
     pub(super) fn flush(&self) -> String {
         let line = self.0.lines().find(|line| line.starts_with("sextant_segment_disk_backend{"));
         let flush = line.and_then(|line| line.split_once("flush=\"")?.1.split_once('"'));

@@ -1,6 +1,6 @@
-//! Pages: random reads over four times the node's memory, at depth 1 and 32, against fio on a file of the same size; pages
-//! with records that wait; what updates cost in writes and in space ([`updates`]); appends while pages are made in the
-//! background.
+//! Benchmarks a storage node's page store. Measures random reads over four times the node's memory at queue depths 1 and 32,
+//! against fio on a file of the same size; reads of pages with pending records; write and space amplification ([`updates`]); and
+//! append latency while pages are materialized in the background.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -25,19 +25,19 @@ const SETTINGS: Settings = Settings {
     memory_bytes: 32 << 20,
     scrub: Scrub::Weekly,
 };
-/// Pages over which is read: four times the memory.
+/// Number of pages in the read set, which is four times the node's memory.
 const PAGES: u64 = 4 * SETTINGS.memory_bytes / 8192;
-/// Pages that get records on top of their image.
+/// Number of pages that get pending records on top of their image.
 const TOPPED: u64 = 256;
-/// Records that wait on each of them.
+/// Number of pending records on each of the `TOPPED` pages.
 const WAITING: u64 = 16;
-/// Bytes of a batch of updates.
+/// Size of a batch of updates, in bytes.
 const BATCH: usize = 16 * 1024;
-/// Pages of the segment that pushes the log on: so few that each gets an image often.
+/// Number of pages in the auxiliary segment whose writes advance the log. It is small, so that each page is materialized often.
 const PUSHER_PAGES: u64 = 64;
-/// Records that such pages keep waiting.
+/// Number of pending records that the auxiliary segment may retain in the steady state.
 const PENDING_AT_REST: f64 = 12_000.0;
-/// How long the background may take to put everything into images.
+/// Timeout for the node to materialize all records into page images.
 const SETTLE: Duration = Duration::from_secs(120);
 
 pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
@@ -51,7 +51,7 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
         format!("{rounds} rounds of {seconds} s each, node, relay and fio by turns"),
     ];
     let node = Node::start(sextant, SETTINGS)?;
-    // The volume's other five segments.
+    // Placeholder nodes for the volume's other five segments.
     node.register_absent(&[0, 1, 1, 2, 2])?;
     let volume = node.create_volume("bench")?;
     let mut writer = Writer::new(node.client()?, volume.0, PAGES, true)?;
@@ -66,11 +66,12 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// An image of every page in the page store: what a second segment logs pushes the first one's records out of the log.
+/// Gets an image of every page into the page store, by writing to a second segment until the first segment's records are pushed
+/// out of the log.
 fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
     eprintln!("writing {PAGES} pages ...");
     writer.run(Load::Images(16), 4, PAGES / 16, SETTLE)?;
-    // A later batch says that the last ones are durable.
+    // Only a later batch tells the node that the preceding batches are durable.
     writer.run(Load::Images(1), 1, 2, SETTLE)?;
     let mut pusher = Writer::new(node.client()?, writer.segment().volume.0 + 1, PUSHER_PAGES, true)?;
     let log = 2 * SETTINGS.log_budget_bytes / BATCH as u64;
@@ -78,7 +79,7 @@ fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
     let started = Instant::now();
     while node.metrics()?.total("pending_records") > PENDING_AT_REST {
         if started.elapsed() > SETTLE {
-            return Err(BenchError::Peer(format!("the log was not put into images within {SETTLE:?}")));
+            return Err(BenchError::Peer(format!("the log was not materialized into page images within {SETTLE:?}")));
         }
         pusher.run(Load::Updates(BATCH), 1, 64, SETTLE)?;
         std::thread::sleep(Duration::from_millis(200));
@@ -128,13 +129,13 @@ fn reads(
     Ok(())
 }
 
-/// Spreads consecutive numbers over all numbers.
+/// Hashes consecutive numbers to spread them over the whole `u64` range.
 fn scatter(n: u64) -> u64 {
     let mixed = (n ^ (n >> 31)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     mixed ^ (mixed >> 29)
 }
 
-/// Reads pages, `depth` at once, and gives the microseconds that each took, sorted.
+/// Reads pages with `depth` requests in flight and returns the sorted latencies in microseconds.
 fn read_pages(
     client: &mut Client,
     writer: &Writer,
@@ -159,19 +160,19 @@ fn read_pages(
             latencies.sort_unstable();
             return Ok(latencies);
         }
-        // What came together is taken together, and as many requests take its place by one system call.
+        // Process all buffered replies together, so that their replacement requests go out in one system call.
         let mut next = Some(client.receive()?);
         while let Some((number, reply)) = next {
             match (reply, in_flight.remove(&number)) {
                 (Reply::Page { .. }, Some(started)) => latencies.push(started.elapsed().as_micros() as u64),
-                (other, _) => return Err(BenchError::Peer(format!("not the answer to a read: {other:?}"))),
+                (other, _) => return Err(BenchError::Peer(format!("unexpected reply to a read: {other:?}"))),
             }
             next = client.received()?;
         }
     }
 }
 
-/// Pages with sixteen records on top of their image beside pages without.
+/// Compares the read latency of pages with sixteen pending records to that of pages with none.
 fn waiting_records(
     table: &mut Table,
     node: &Node,
@@ -198,11 +199,11 @@ fn waiting_records(
     Ok(())
 }
 
-/// Senders of appends whose latency is measured.
+/// Number of senders whose append latency is measured.
 const SENDERS: u64 = 4;
 
-/// Latency of appends on a node that makes pages all the while, and on one that scrubs all the while and feeds a peer by gossip
-/// besides, beside one that does nothing of that.
+/// Compares append latency on three nodes: one that materializes pages continuously, one that also scrubs continuously and feeds a
+/// peer by gossip, and one without background work.
 fn background(table: &mut Table, sextant: &Path, (rounds, seconds): (u32, u32)) -> Result<(), BenchError> {
     let settings = Settings { memory_bytes: 8 << 20, ..SETTINGS };
     let quiet = Settings { log_budget_bytes: 64 << 30, memory_bytes: 4 << 30, ..SETTINGS };
@@ -231,7 +232,7 @@ fn background(table: &mut Table, sextant: &Path, (rounds, seconds): (u32, u32)) 
             p99.values.push(percentile(&all, 0.99));
         }
     }
-    // In the first round there is nothing to make pages of yet.
+    // Discard the first round, which has no log to materialize yet.
     for series in &mut p99 {
         series.values.remove(0);
     }
@@ -258,13 +259,13 @@ fn background(table: &mut Table, sextant: &Path, (rounds, seconds): (u32, u32)) 
     Ok(())
 }
 
-/// Writers to volumes that have a segment on both nodes and write to the first alone.
+/// Returns writers for volumes that have a segment on both nodes. They write only to `node`, so `peer` must catch up by gossip.
 fn fed_by_gossip(node: &Node, peer: &Node) -> Result<Vec<Writer>, BenchError> {
     node.register_absent(&[0, 1, 1, 2])?;
     let mut writers = Vec::new();
     for n in 1..=SENDERS {
         let volume = node.create_volume(&format!("bench-{n}"))?.0;
-        // Dropped unused: it makes the peer's segment.
+        // This writer is created only because doing so creates the peer's segment.
         Writer::new(peer.client()?, volume, 2048, true)?;
         writers.push(Writer::new(node.client()?, volume, 2048, true)?);
     }

@@ -1,8 +1,8 @@
-//! The least that a storage node can be: it takes frames, writes what waits in one group after the other, and answers. It keeps no
-//! index, makes no page, and knows nothing of what it wrote.
+//! A minimal stand-in for a storage node. It receives frames, writes queued batches in groups, and replies. It has no index and
+//! builds no pages.
 //!
-//! Senders, network, and device cost the machine what they cost it for the real node, so the relay's share of fio's figure is as much
-//! of it as a node can reach here: on few processors that is less than all.
+//! The senders, network and device cost as much as they do with a real node, so the relay's fraction of fio's throughput is the
+//! upper bound for any node on this machine. With few CPUs, that fraction is below 1.
 
 use std::cell::RefCell;
 use std::io;
@@ -28,13 +28,13 @@ use tokio::task::LocalSet;
 use super::client::Client;
 use crate::BenchError;
 
-/// It is asked for by no name.
+/// A dummy ID: the relay does not check the identity in `Hello`.
 const CLUSTER: ClusterId = ClusterId(0);
 const NODE: NodeId = NodeId(0);
-/// Bytes of a group at most, about those of the node's.
+/// Maximum size of a group write in bytes, about the same as a real node's.
 const GROUP: usize = 1 << 20;
 
-/// See the module.
+/// A handle to the relay's thread. Dropping it stops the relay.
 #[derive(Debug)]
 pub(super) struct Relay {
     addr: SocketAddr,
@@ -44,7 +44,7 @@ pub(super) struct Relay {
 }
 
 impl Relay {
-    /// Starts one over a file of `bytes` in `folder`, with the node's way of making a write durable.
+    /// Starts a relay that writes to a file of `bytes` in `folder`, using the node's flush method.
     pub(super) fn start(folder: &Path, bytes: u64, flush: &str) -> Result<Relay, BenchError> {
         let flush =
             if flush == Flush::DsyncWrite.name() { Flush::DsyncWrite } else { Flush::LinkedFdatasync };
@@ -76,12 +76,12 @@ impl Relay {
         start().map_err(BenchError::io("cannot start the relay"))
     }
 
-    /// A connection.
+    /// Opens a connection to the relay.
     pub(super) fn client(&self) -> Result<Client, BenchError> {
         Client::connect(self.addr, CLUSTER, NODE)
     }
 
-    /// Bytes that it has written so far.
+    /// Returns the number of bytes written so far.
     pub(super) fn written_bytes(&self) -> u64 {
         self.written.load(Ordering::Relaxed)
     }
@@ -90,7 +90,7 @@ impl Relay {
 impl Drop for Relay {
     fn drop(&mut self) {
         drop(self.stop.take());
-        // Senders were told already if it failed.
+        // If the relay failed, the senders have already seen an error.
         let _ = self.thread.take().map(JoinHandle::join);
     }
 }
@@ -105,7 +105,7 @@ struct Core {
     came: Notify,
 }
 
-/// A batch that waits to be written, and the answer to it.
+/// A batch waiting to be written, with the reply to send afterwards.
 struct Queued {
     batch: Bytes,
     answers: Rc<Answers>,
@@ -113,7 +113,7 @@ struct Queued {
     reply: Reply,
 }
 
-/// What a connection is to be told. All that comes in one turn of the thread goes out together.
+/// A connection's outgoing replies. Those queued in one event loop iteration are sent together.
 #[derive(Default)]
 struct Answers {
     frames: RefCell<Vec<u8>>,
@@ -136,7 +136,7 @@ impl Answers {
 }
 
 impl Core {
-    /// Writes groups, one after the other, round and round through the file.
+    /// Writes groups of batches sequentially, wrapping around at the end of the file.
     async fn write(&self) -> io::Result<()> {
         let (mut memory, mut at) = (Slabs::default(), 0);
         loop {
@@ -187,7 +187,7 @@ async fn serve(core: Rc<Core>, listener: TcpListener) -> io::Result<()> {
         tokio::task::spawn_local(async move {
             let (read, write) = stream.into_split();
             let answers = Rc::<Answers>::default();
-            // Either ends with the connection.
+            // Both futures end when the connection closes.
             tokio::select! {
                 ended = requests(&core, read, &answers) => ended,
                 ended = answers.send(write) => ended,

@@ -1,4 +1,4 @@
-//! A node with many pages and a full log is killed and started again: how long until it serves.
+//! Measures how long a storage node with many pages and a full log takes to accept requests again after being killed.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -16,7 +16,7 @@ const SETTINGS: Settings = Settings {
     scrub: Scrub::Weekly,
 };
 
-/// How long the background may take to come within its bounds.
+/// Timeout for background work to bring the log within its budget.
 const REST: Duration = Duration::from_secs(1800);
 
 /// Waits until the log is within its budget.
@@ -25,7 +25,7 @@ fn at_rest(node: &Node) -> Result<Metrics, BenchError> {
     loop {
         let metrics = node.metrics()?;
         if metrics.total("log_bytes") <= SETTINGS.log_budget_bytes as f64 {
-            // One more round of the background: it writes what a start needs.
+            // Wait for one more background pass, which writes the state that a restart needs.
             std::thread::sleep(Duration::from_secs(2));
             return node.metrics();
         }

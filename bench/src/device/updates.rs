@@ -1,4 +1,4 @@
-//! What an update workload costs in writes and in space, over time; and the space that comes back when its volume is dropped.
+//! Measures the write and space amplification of an update workload over time, and the space reclaimed when its volume is dropped.
 
 use std::time::{Duration, Instant};
 
@@ -11,16 +11,16 @@ use crate::BenchError;
 use crate::table::Table;
 
 const MIB: f64 = (1 << 20) as f64;
-/// Stretches of time that are shown each by itself: what creeps up shows between the first and the last.
+/// Number of intervals that are reported separately, so that gradual growth is visible.
 const STRETCHES: u32 = 10;
-/// Batches in flight.
+/// Maximum number of batches in flight.
 const WINDOW: usize = 8;
-/// Space that has not come back for so long does not come back.
+/// Reclamation is considered finished when disk usage has not decreased for this long.
 const NO_LESS: Duration = Duration::from_secs(5);
-/// How long a node may take to hear that a volume was dropped.
+/// Timeout for a node to learn that a volume was dropped.
 const HEARS: Duration = Duration::from_secs(60);
 
-/// Bytes since the start of the node.
+/// Bytes written since the node started, by destination.
 #[derive(Debug, Clone, Copy)]
 struct Written {
     log: f64,
@@ -51,8 +51,8 @@ impl Written {
     }
 }
 
-/// Updates of `batch` bytes at random for `seconds`: bytes written to the device a byte of log, bytes taken on it a byte of
-/// `pages`.
+/// Runs random updates in batches of `batch` bytes for `seconds`. Reports device bytes written per byte of log, and disk space
+/// used per byte of `pages`.
 pub(super) fn run(
     table: &mut Table,
     node: &Node,
@@ -96,7 +96,7 @@ pub(super) fn run(
     Ok(())
 }
 
-/// Drops the volume and waits until no more space comes back.
+/// Drops the volume and waits until disk usage stops decreasing.
 pub(super) fn after_a_drop(table: &mut Table, node: &Node, volume: VolumeId) -> Result<(), BenchError> {
     let (before, log) = (node.disk_bytes()?, node.log_files_bytes()?);
     node.drop_volume(volume)?;
@@ -104,7 +104,7 @@ pub(super) fn after_a_drop(table: &mut Table, node: &Node, volume: VolumeId) -> 
     while node.metrics()?.total("segments_dropped_total") < 1.0 {
         if started.elapsed() > HEARS {
             return Err(BenchError::Peer(format!(
-                "the volume was dropped, and its segment not within {HEARS:?}"
+                "the volume was dropped, but its segment was not removed within {HEARS:?}"
             )));
         }
         std::thread::sleep(Duration::from_millis(50));

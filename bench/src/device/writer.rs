@@ -1,5 +1,5 @@
-//! A volume's writer in small: it links records, keeps some batches in flight on one connection and measures from
-//! sending to acknowledgement.
+//! A minimal volume writer. It links records, keeps several batches in flight on one connection, and measures the time from send
+//! to acknowledgement.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -16,47 +16,47 @@ use super::client::Client;
 use super::cycle::{Cycle, Made};
 use crate::BenchError;
 
-/// Bytes that a record changes; with its header some 230 bytes of log, as an update of a short row makes.
+/// Bytes changed by one record. With its header, a record is about 230 bytes of log, like an update of a short row.
 pub(super) const CHANGE: usize = 200;
-/// Most bytes that such a record takes in a batch.
+/// Maximum encoded size of an update record in a batch.
 const RECORD_MAX: usize = CHANGE + 64;
 
-/// Where random numbers begin.
+/// Seed of the random number generator.
 const SEED: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// Epochs of a volume that was opened once.
+/// Returns the epochs of a volume that has been opened once.
 pub(super) fn epochs() -> Epochs {
     Epochs { volume: VolumeEpoch(1), membership: MembershipEpoch(1) }
 }
 
-/// Which pages the next batch changes, and how.
+/// The kind of batches that a writer sends.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Load {
-    /// Records of [`CHANGE`] bytes on pages at random, until the batch has so many bytes.
+    /// Records of [`CHANGE`] bytes on random pages, up to the given batch size in bytes.
     Updates(usize),
-    /// The same, made once and sent again and again.
+    /// Like `Updates`, but the batches are encoded once and resent.
     Repeated(usize),
-    /// Whole images of the next so many pages.
+    /// Full images of the given number of consecutive pages.
     Images(u64),
 }
 
-/// What a run gave.
+/// The measurements of one run.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Run {
-    /// Bytes of batches acknowledged.
+    /// Total size of the acknowledged batches.
     pub(super) bytes: u64,
-    /// Microseconds from sending to acknowledgement, one a batch.
+    /// Microseconds from send to acknowledgement, for each batch.
     pub(super) latencies_us: Vec<u64>,
 }
 
-/// See the module.
+/// A log generator for one segment, with its own connection.
 #[derive(Debug)]
 pub(super) struct Writer {
     client: Client,
     segment: SegmentId,
     next: Lsn,
     last: Lsn,
-    /// SCL that the node acknowledged: one copy is all there is, so it counts as the VDL.
+    /// The last SCL that the node acknowledged. There is only one copy, so it also serves as the VDL.
     acknowledged: Lsn,
     /// LSN of each page's last record.
     tails: Vec<Lsn>,
@@ -64,12 +64,13 @@ pub(super) struct Writer {
     image: Vec<u8>,
     next_image: u64,
     cycle: Cycle,
-    /// False: nothing is ever said to be durable, so the node must keep every record in its log.
+    /// Whether batches carry the VDL. If false, the node never learns that anything is durable and must keep every record in its
+    /// log.
     says_vdl: bool,
 }
 
 impl Writer {
-    /// Makes the segment of volume `volume` with room for `pages` pages.
+    /// Creates the segment of volume `volume` and returns a writer for `pages` pages of it.
     pub(super) fn new(
         mut client: Client,
         volume: u64,
@@ -98,12 +99,12 @@ impl Writer {
         self.segment
     }
 
-    /// Everything acknowledged so far can be read here.
+    /// Returns a read point that covers all acknowledged writes.
     pub(super) fn read_point(&self) -> Lsn {
         self.acknowledged
     }
 
-    /// The next number of a xorshift sequence.
+    /// Returns the next number of a xorshift sequence.
     fn draw(&mut self) -> u64 {
         self.random ^= self.random << 13;
         self.random ^= self.random >> 7;
@@ -111,7 +112,7 @@ impl Writer {
         self.random
     }
 
-    /// One record on `page`.
+    /// Appends one record for `page` to the batch.
     fn push(&mut self, builder: &mut BatchBuilder, mtr: &mut Mtr, page: u64, patch: Patch<'_>) {
         mtr.clear();
         let at = mtr.add_page(PageId(page), self.tails[page as usize]);
@@ -152,7 +153,7 @@ impl Writer {
         if self.says_vdl { self.acknowledged } else { Lsn::ZERO }
     }
 
-    /// Sends the next batch; the request's number and the batch's bytes.
+    /// Sends the next batch. Returns the request number and the batch size in bytes.
     fn send(&mut self, load: Load) -> Result<(u64, u64), BenchError> {
         let prefix = Append::prefix(self.segment, epochs());
         if let Load::Repeated(bytes) = load {
@@ -179,7 +180,7 @@ impl Writer {
         Ok((number, batch.len() as u64))
     }
 
-    /// `records` on each of the first `pages` pages, one behind the other.
+    /// Writes `records` records to each of the first `pages` pages.
     pub(super) fn update_evenly(&mut self, pages: u64, records: u64) -> Result<(), BenchError> {
         for _ in 0..records {
             let mut builder = BatchBuilder::new(self.segment, epochs().volume);
@@ -198,7 +199,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Sends batches, at most `window` in flight, until `enough` of them are sent or the time is over, and waits for all.
+    /// Sends batches, at most `window` in flight, until `enough` have been sent or `time` has elapsed. Then waits for all
+    /// acknowledgements.
     pub(super) fn run(
         &mut self,
         load: Load,
@@ -225,17 +227,17 @@ impl Writer {
                     run.latencies_us.push(started.elapsed().as_micros() as u64);
                 }
                 (_, other) => {
-                    return Err(BenchError::Peer(format!("not the answer to an append: {other:?}")));
+                    return Err(BenchError::Peer(format!("unexpected reply to an append: {other:?}")));
                 }
             }
         }
     }
 }
 
-/// A batch to be sent again: `log` bytes of log.
+/// Prepares a batch that covers `log` bytes of log for resending.
 fn made(batch: &Bytes, log: u64) -> Result<Made, BenchError> {
     let checked = Batch::decode(batch);
-    let checked = checked.map_err(|error| BenchError::Peer(format!("a batch made here is bad: {error}")))?;
+    let checked = checked.map_err(|error| BenchError::Peer(format!("the benchmark generated an invalid batch: {error}")))?;
     let header = *checked.header();
     let change = |record: &RecordAt| (record.page, record.lsn.since(header.first));
     let changes = checked.contents().iter().map(change).collect();

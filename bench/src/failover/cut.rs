@@ -1,8 +1,9 @@
-//! Cuts single processes off from the network, on loopback as well: all packets that leave or reach the sockets of a control group are
-//! dropped in the kernel, without a word to either side. That takes a BPF program of two instructions (`bpf(2)`; `BPF_LINK_CREATE`
-//! in Linux 5.7 or later), root, and control groups of version 2.
+//! Isolates individual processes from the network, including loopback. The kernel silently drops all packets to and from the
+//! sockets of a cgroup. This needs a two-instruction BPF program (`bpf(2)`; `BPF_LINK_CREATE` in Linux 5.7 or later), root, and
+//! cgroup v2.
 //!
-//! A socket belongs to the group in which it was made, so each engine has to start in its own. It starts where its supervisor is.
+//! A socket belongs to the cgroup in which it was created, so each engine must start in its own cgroup. An engine inherits the
+//! cgroup of its supervisor.
 
 use std::ffi::CStr;
 use std::fs::{self, File};
@@ -14,22 +15,22 @@ use std::time::Duration;
 use crate::BenchError;
 use crate::peer::{Engine, SextantCluster, signal};
 
-/// `enum bpf_cmd`, `bpf_prog_type` and `bpf_attach_type` of `linux/bpf.h`.
+/// Values of `enum bpf_cmd`, `bpf_prog_type` and `bpf_attach_type` in `linux/bpf.h`.
 const PROG_LOAD: libc::c_int = 5;
 const LINK_CREATE: libc::c_int = 28;
 const CGROUP_SKB: u32 = 8;
 const WAYS: [u32; 2] = [0, 1];
-/// `r0 = 0; exit`: the packet does not pass.
+/// The BPF program `r0 = 0; exit`, which drops every packet.
 const DROP: [u64; 2] = [0xb7, 0x95];
 const LICENSE: &CStr = c"Apache-2.0";
 
-/// Control groups, one an engine. They are removed when this is dropped, if nothing is left in them.
+/// One cgroup per engine. Empty cgroups are removed on drop.
 pub(super) struct Groups {
     folder: PathBuf,
     drop: OwnedFd,
 }
 
-/// A cut, until it is dropped.
+/// A guard that keeps an engine isolated from the network until it is dropped.
 pub(super) struct Silence {
     _links: Vec<OwnedFd>,
 }
@@ -40,7 +41,7 @@ impl Groups {
             let what = what.to_owned();
             move |error: io::Error| {
                 BenchError::Unable(format!(
-                    "{what}: {error}. This takes root and control groups of version 2"
+                    "{what}: {error}. This requires root and cgroup v2"
                 ))
             }
         };
@@ -51,13 +52,13 @@ impl Groups {
         let Some(place) = place else {
             return Err(unable("no cgroup2 is mounted")(io::ErrorKind::NotFound.into()));
         };
-        let drop = load().map_err(unable("the kernel takes no BPF program"))?;
+        let drop = load().map_err(unable("the kernel rejected the BPF program"))?;
         let folder = Path::new(place).join(format!("sextant-bench-{}", std::process::id()));
         fs::create_dir(&folder).map_err(unable(&folder.display().to_string()))?;
         Ok(Groups { folder, drop })
     }
 
-    /// Starts every engine of the cluster again, each in its group. The one that writes then.
+    /// Restarts every engine of the cluster in its own cgroup. Returns the engine that is the writer afterwards.
     pub(super) fn take_in(&self, cluster: &SextantCluster, limit: Duration) -> Result<Engine, BenchError> {
         for engine in cluster.engines()? {
             let group = self.folder.join(&engine.name);
@@ -69,7 +70,8 @@ impl Groups {
         cluster.settled(limit)
     }
 
-    /// Whatever the cluster's supervisor starts from now on is in the engine's group.
+    /// Moves the cluster's supervisor into the cgroup of `engine`, so that the processes it starts from now on inherit that
+    /// cgroup.
     pub(super) fn place(&self, cluster: &SextantCluster, engine: &str) -> Result<(), BenchError> {
         let file = self.folder.join(engine).join("cgroup.procs");
         fs::write(&file, cluster.supervisor().to_string()).map_err(BenchError::io(file.display().to_string()))
@@ -87,7 +89,7 @@ impl Groups {
 impl Drop for Groups {
     fn drop(&mut self) {
         let inside = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        // What is still in use stays, empty of processes once they end.
+        // A cgroup that still has processes cannot be removed and is left in place.
         inside.filter(|entry| entry.path().is_dir()).for_each(|group| _ = fs::remove_dir(group.path()));
         _ = fs::remove_dir(&self.folder);
     }
@@ -102,7 +104,7 @@ struct ProgLoad {
     license: u64,
 }
 
-/// The same for `BPF_LINK_CREATE`.
+/// The first fields of `union bpf_attr` for `BPF_LINK_CREATE`; the others are zero.
 #[repr(C)]
 struct LinkCreate {
     prog_fd: u32,
@@ -122,8 +124,8 @@ fn link(program: &OwnedFd, group: &File, way: u32) -> io::Result<OwnedFd> {
 }
 
 fn bpf<T>(command: libc::c_int, attributes: &T) -> io::Result<OwnedFd> {
-    // SAFETY: the kernel reads the attributes, and what they point to, which is static; it writes none of it. Both commands answer with a
-    // new file descriptor that nobody else owns.
+    // SAFETY: the kernel only reads the attributes and the static data that they point to. Both commands return a new file
+    // descriptor that has no other owner.
     unsafe {
         let answer = libc::syscall(libc::SYS_bpf, command, attributes, size_of::<T>());
         if answer < 0 { Err(io::Error::last_os_error()) } else { Ok(OwnedFd::from_raw_fd(answer as i32)) }

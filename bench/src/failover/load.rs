@@ -1,4 +1,4 @@
-//! Clients of the router, each of which commits one row after the other.
+//! The failover workload: clients that connect through the router and commit one row per transaction.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -13,10 +13,10 @@ use crate::workload::Target;
 use crate::{BenchError, sql};
 
 pub(super) const TABLE: &str = "create table failovers (client int not null, n int8 not null)";
-/// After an error, which may come at once.
+/// Delay before retrying after an error, because errors may be returned immediately.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// See the module.
+/// A handle to the running clients.
 pub(super) struct Load {
     seen: Arc<Seen>,
     running: JoinHandle<Result<Vec<Attempts>, BenchError>>,
@@ -25,17 +25,17 @@ pub(super) struct Load {
 #[derive(Default)]
 struct Seen {
     stop: AtomicBool,
-    /// When commits were answered.
+    /// The times at which commits were acknowledged.
     answered: Mutex<Vec<Instant>>,
 }
 
-/// What a client did: it tried to insert the numbers from 1 to `last`.
+/// The record of one client, which tried to insert the numbers from 1 to `last`.
 struct Attempts {
     client: i32,
     last: i64,
-    /// Those whose statement ended with an error: they may be there or not.
+    /// Numbers whose INSERT returned an error. They may or may not have been committed.
     failed: HashSet<i64>,
-    /// So many sessions ended.
+    /// Number of sessions that were lost.
     lost: usize,
 }
 
@@ -65,14 +65,15 @@ impl Load {
         self.seen.answered.lock().last().copied()
     }
 
-    /// The longest time without an answer that ended after `began`.
+    /// Returns the longest interval between acknowledged commits that ended after `began`.
     pub(super) fn longest_gap(&self, began: Instant) -> Duration {
         let answered = self.seen.answered.lock();
         let pairs = answered.windows(2).rev().take_while(|pair| pair[1] >= began);
         pairs.map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
     }
 
-    /// How many statements failed, and how many sessions were lost. An error unless each acknowledged row is there, and none twice.
+    /// Stops the clients and returns the numbers of failed statements and lost sessions. Fails if an acknowledged row is missing
+    /// or any row is duplicated.
     pub(super) fn stop(self, writer: &Target) -> Result<(usize, usize), BenchError> {
         self.seen.stop.store(true, Ordering::Relaxed);
         let attempts = self.running.join();
@@ -100,12 +101,12 @@ async fn check(client: &Client, attempts: &[Attempts]) -> Result<Result<(), Benc
     Ok(match (missing, twice) {
         (0, 0) => Ok(()),
         (missing, twice) => Err(BenchError::Peer(format!(
-            "{missing} acknowledged rows were lost and {twice} are there twice: this is a fault of Sextant, please report it"
+            "{missing} acknowledged rows were lost and {twice} are duplicated: this is a bug in Sextant, please report it"
         ))),
     })
 }
 
-/// One session for all the time, as long as the router keeps it.
+/// Runs one client, reconnecting only if the router loses its session.
 async fn commit(target: Target, number: i32, seen: Arc<Seen>) -> Attempts {
     let mut attempts = Attempts { client: number, last: 0, failed: HashSet::new(), lost: 0 };
     while !seen.stop.load(Ordering::Relaxed) {
@@ -117,7 +118,7 @@ async fn commit(target: Target, number: i32, seen: Arc<Seen>) -> Attempts {
     attempts
 }
 
-/// Commits until it is told to stop, or the session is lost.
+/// Commits until the stop flag is set or the session is lost.
 async fn session(target: &Target, attempts: &mut Attempts, seen: &Seen) -> Result<(), Error> {
     let client = sql::connect(target).await?;
     let insert = client.prepare("insert into failovers values ($1, $2)").await?;

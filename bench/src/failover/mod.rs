@@ -1,13 +1,12 @@
-//! How long clients of a router wait when another engine takes over: the one that writes is killed, is paused, is cut off from the
-//! network, or hands over, all under commits. Counted from the last acknowledgement to the first one after it, whoever of the clients
-//! gets them.
+//! Measures how long the router's clients wait during a failover. Under a commit load, the writer is killed, paused, isolated from
+//! the network, or switched over. The outage is the longest gap between two acknowledged commits, across all clients.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | this one | rounds: all engines follow one, that one is lost, another one writes, the lost one comes back as a replica |
-//! | `load` | clients of the router; every row that was acknowledged is there afterwards, and none twice |
-//! | `witness` | a client of each engine: no two of them ever write, and none that says it writes shows what is old |
-//! | `cut` | a process that no packet leaves or reaches |
+//! | this one | the rounds: the writer is lost, a replica is promoted, and the old writer rejoins as a replica |
+//! | `load` | clients of the router; checks that every acknowledged row exists exactly once |
+//! | `witness` | one direct client per engine; checks for two concurrent writers and for stale reads on a writer |
+//! | `cut` | network isolation of one process |
 
 mod cut;
 mod load;
@@ -27,28 +26,28 @@ use crate::table::Table;
 use crate::{BenchArgs, BenchError, command, sql};
 
 const REPLICAS: u16 = 2;
-/// Commits go on for so long before each change, with all engines in place.
+/// How long commits run with all engines up before each failover.
 const STEADY: Duration = Duration::from_millis(500);
-/// And for so long after it, before the engine that was lost may come back.
+/// Minimum time after the fault before the old writer may return.
 const GONE: Duration = Duration::from_secs(1);
-/// Clients are served again once the last answer is younger than this.
+/// Service counts as restored once the last acknowledged commit is more recent than this.
 const SERVED: Duration = Duration::from_millis(50);
-/// Between two looks at that.
+/// Interval between checks for restored service.
 const LOOK: Duration = Duration::from_millis(10);
-/// How long another engine may take, and the old one until it is back.
+/// Timeout for a new writer to take over, and for the old one to rejoin.
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// How another engine comes to write.
+/// The event that causes a change of writer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "snake_case")]
 pub enum Change {
-    /// The writer is killed; its supervisor starts it again.
+    /// The writer is killed, and its supervisor restarts it.
     Killed,
-    /// It is paused by SIGSTOP, and goes on once another one writes.
+    /// The writer is paused by SIGSTOP, and resumed after another engine has taken over.
     Paused,
-    /// It is cut off from the network, and back once another one writes. Takes root and control groups of version 2.
+    /// The writer is isolated from the network until another engine has taken over. Requires root and cgroup v2.
     Cut,
-    /// It hands over.
+    /// The writer hands over in a planned switchover.
     Switchover,
 }
 
@@ -84,7 +83,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     for change in changes {
         match series(args, sextant, *change, rounds) {
             Ok(series) => series.put(*change, &mut table),
-            // Of all that there is, what this machine can do.
+            // When no scenario was named, skip those that this machine cannot run.
             Err(BenchError::Unable(why)) if all => {
                 table.row(format!("{}: not measured, because {why}", change.words()))
             }
@@ -94,18 +93,18 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// What came of all rounds of one kind.
+/// The results of all rounds of one failover scenario.
 #[derive(Default)]
 struct Series {
-    /// The longest times without an acknowledgement, one a round, in milliseconds.
+    /// The longest gap between acknowledged commits in each round, in milliseconds.
     gaps: Vec<f64>,
-    /// Rounds after which an engine writes that did not before.
+    /// Number of rounds that ended with a different engine as the writer.
     others: usize,
-    /// Statements with an error.
+    /// Number of failed statements.
     failed: usize,
-    /// Sessions that the router lost.
+    /// Number of sessions that the router lost.
     lost: usize,
-    /// The share of pages found in the cache of the engine that wrote before, and of the one that wrote afterwards.
+    /// Cache hit ratios before and after the failover, summed over the rounds.
     found: [f64; 2],
 }
 
@@ -138,7 +137,7 @@ impl Series {
     }
 }
 
-/// All rounds of one kind, in a cluster of their own.
+/// Runs all rounds of one scenario in a fresh cluster.
 fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Result<Series, BenchError> {
     let groups = if change == Change::Cut { Some(Groups::new()?) } else { None };
     let cluster = SextantCluster::with_replicas(sextant, args.segments, REPLICAS)?;
@@ -150,8 +149,8 @@ fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Resu
     sql::block_on(async {
         let client = sql::connect(&writer.target).await.map_err(sql::failed("no engine answers"))?;
         let made = client.batch_execute(load::TABLE).await;
-        made.map_err(sql::failed("cannot make the load's table"))?;
-        client.batch_execute(witness::TABLE).await.map_err(sql::failed("cannot make the witnesses' table"))
+        made.map_err(sql::failed("cannot create the workload's table"))?;
+        client.batch_execute(witness::TABLE).await.map_err(sql::failed("cannot create the witnesses' table"))
     })?;
     let load = Load::start(cluster.router(), args.clients);
     let witnesses = Witnesses::start(cluster.engines()?)?;
@@ -190,7 +189,7 @@ fn series(args: &BenchArgs, sextant: &Path, change: Change, rounds: u32) -> Resu
     Ok(series)
 }
 
-/// Makes the engine stop writing. It may come back once what is returned is dropped.
+/// Injects the fault `change` into the writer. The engine can return once the returned guard is dropped.
 fn lose(
     cluster: &SextantCluster,
     groups: Option<&Groups>,
@@ -214,10 +213,10 @@ fn lose(
     }
 }
 
-/// An engine that is there and does not answer.
+/// A guard that keeps a running engine unresponsive until it is dropped.
 enum Lost {
     Paused(u32),
-    /// For as long as it is kept.
+    /// The engine is isolated from the network while this value lives.
     Cut {
         _silence: Silence,
     },
@@ -226,7 +225,8 @@ enum Lost {
 impl Drop for Lost {
     fn drop(&mut self) {
         if let Lost::Paused(pid) = self {
-            // It finds itself replaced, ends, and comes back as a replica. If it is gone, so much the better.
+            // The resumed engine finds that it was fenced, exits, and restarts as a replica. It is harmless if the process has
+            // already gone.
             let _ = signal("-CONT", &[*pid]);
         }
     }

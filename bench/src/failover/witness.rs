@@ -1,6 +1,6 @@
-//! A client of each engine, past the router, which counts one row up wherever it is let. If two engines wrote at the same time, both
-//! would count to the same number; if one that was replaced answered from what it has, the row would be older than what had been
-//! acknowledged before it was asked.
+//! Detects split brain and stale reads during failovers. One client per engine, bypassing the router, increments a counter row
+//! whenever its engine is the writer. Two concurrent writers would return the same number. A replaced writer that answered from
+//! its cache would return a value older than one acknowledged before the query began.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::{BenchError, sql};
 pub(super) const TABLE: &str = "create table witnessed (n int8 not null); insert into witnessed values (0)";
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// See the module.
+/// A handle to the running witness clients, one per engine.
 pub(super) struct Witnesses {
     runtime: Runtime,
     seen: Arc<Mutex<Seen>>,
@@ -25,7 +25,7 @@ pub(super) struct Witnesses {
 
 #[derive(Default)]
 struct Seen {
-    /// All numbers that were acknowledged, and the highest.
+    /// All counter values that were acknowledged. `highest` is their maximum.
     counted: HashSet<i64>,
     highest: i64,
     faults: Vec<String>,
@@ -40,7 +40,7 @@ impl Witnesses {
             let seen = Arc::clone(&seen);
             runtime.spawn(async move {
                 loop {
-                    // Engines come and go here.
+                    // Connection errors are expected, because engines are being killed and restarted.
                     let _ = watch(&engine, &seen).await;
                     tokio::time::sleep(PAUSE).await;
                 }
@@ -49,7 +49,7 @@ impl Witnesses {
         Ok(Witnesses { runtime, seen })
     }
 
-    /// An error if anything was wrong.
+    /// Stops the witnesses and fails if they observed any violation.
     pub(super) fn stop(self, writer: &Target) -> Result<(), BenchError> {
         self.runtime.shutdown_background();
         let mut seen = self.seen.lock();
@@ -64,12 +64,12 @@ impl Witnesses {
             seen.faults.push(format!("{highest} was acknowledged, and the row says {there}"));
         }
         if seen.counted.is_empty() {
-            return Err(BenchError::Peer("no engine let its witness count".into()));
+            return Err(BenchError::Peer("no witness was able to increment the counter".into()));
         }
         match seen.faults.first() {
             None => Ok(()),
             Some(first) => Err(BenchError::Peer(format!(
-                "{first} ({} such findings): this is a fault of Sextant, please report it",
+                "{first} ({} violations): this is a bug in Sextant, please report it",
                 seen.faults.len()
             ))),
         }
@@ -86,14 +86,14 @@ async fn watch(engine: &Target, seen: &Mutex<Seen>) -> Result<(), Error> {
         if !follows {
             if n < known {
                 let port = engine.port;
-                let fault = format!("the engine at {port} says that it writes, and shows {n} after {known}");
+                let fault = format!("the engine at {port} claims to be the writer, but returned {n} after {known} was acknowledged");
                 seen.lock().faults.push(fault);
             }
             let next = client.query_one("update witnessed set n = n + 1 returning n", &[]).await?;
             let next: i64 = next.get(0);
             let mut seen = seen.lock();
             if !seen.counted.insert(next) {
-                seen.faults.push(format!("two engines counted to {next}"));
+                seen.faults.push(format!("two engines incremented the counter to {next}"));
             }
             seen.highest = seen.highest.max(next);
         }

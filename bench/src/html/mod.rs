@@ -1,5 +1,5 @@
-//! A run as one HTML file without anything outside it: tables, and for each load throughput by round and by second,
-//! latency distributions and where the processor's time went.
+//! Renders a run as a self-contained HTML file: tables and, for each workload, plots of throughput, latency distribution and CPU
+//! time by role.
 
 mod svg;
 
@@ -17,7 +17,7 @@ table{border-collapse:collapse;margin:1em 0}td,th{padding:.2em .9em;border-botto
 td:first-child,th:first-child{text-align:left}figure{display:inline-block;margin:.5em 1em .5em 0}\
 figcaption{font-size:13px;color:#555}p.c{color:#555;font-size:13px;margin:.1em 0}";
 
-/// Writes the file.
+/// Writes the HTML report of `run` to `file`.
 pub fn write(run: &Run, file: &Path) -> Result<(), BenchError> {
     let what = format!("cannot write {}", file.display());
     std::fs::write(file, page(run)).map_err(BenchError::io(what))
@@ -113,7 +113,7 @@ fn latencies(report: &Report) -> String {
     lines.draw()
 }
 
-/// Points (log10 of the latency, percent at or below it) over all rounds.
+/// Returns the cumulative latency distribution over all rounds, as points (log10 of the latency, percent at or below it).
 fn distribution(side: &Side) -> Vec<(f64, f64)> {
     let mut all: Vec<(f64, u64)> =
         side.rounds.iter().flat_map(|round| &round.measured.latencies).copied().collect();

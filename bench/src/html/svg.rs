@@ -1,4 +1,4 @@
-//! Two kinds of plots as SVG text: lines and stacked bars.
+//! Renders line charts and stacked bar charts as SVG.
 
 use std::fmt::Write;
 
@@ -6,9 +6,9 @@ use super::escaped;
 
 const WIDTH: f64 = 480.0;
 const HEIGHT: f64 = 240.0;
-/// Left, right, top, bottom.
+/// Plot margins: left, right, top, bottom.
 const MARGIN: (f64, f64, f64, f64) = (56.0, 12.0, 26.0, 24.0);
-/// Distinct also to people who see few colours.
+/// A palette that colour-blind readers can distinguish.
 const COLOURS: [&str; 6] = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"];
 
 fn colour(n: usize) -> &'static str {
@@ -28,7 +28,7 @@ fn legend<'a>(out: &mut String, names: impl Iterator<Item = &'a str>) {
     }
 }
 
-/// Horizontal lines with their values; `top` is the highest value.
+/// Draws labelled horizontal grid lines from zero to `top`.
 fn grid(out: &mut String, top: f64) {
     for part in 0..=4 {
         let share = f64::from(part) / 4.0;
@@ -50,7 +50,7 @@ fn height(value: f64, top: f64) -> f64 {
     if top > 0.0 { value / top * (HEIGHT - MARGIN.2 - MARGIN.3) } else { 0.0 }
 }
 
-/// Lines over a common scale that starts at zero upwards.
+/// A line chart whose lines share a y-axis that starts at zero.
 #[derive(Debug, Default)]
 pub(super) struct Lines {
     lines: Vec<(String, Vec<(f64, f64)>)>,
@@ -97,7 +97,7 @@ impl Lines {
     }
 }
 
-/// One bar a side, stacked from its parts.
+/// A stacked bar chart with one bar per system under test.
 #[derive(Debug, Default)]
 pub(super) struct Bars {
     bars: Vec<(String, Vec<(String, f64)>)>,

@@ -1,4 +1,4 @@
-//! Systems under test. Each starts on loopback in a folder of its own and is gone when dropped.
+//! Systems under test. Each listens on loopback, has its own folder, and is stopped and deleted on drop.
 
 mod postgres;
 mod sextant;
@@ -14,17 +14,17 @@ use crate::command::{self, BenchError};
 use crate::cpu::Process;
 use crate::workload::Target;
 
-/// What a server has written since its start.
+/// Counters of the log that a server has written since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Written {
     /// Bytes of log (redo, WAL), counted once however many copies there are.
     pub log_bytes: f64,
-    /// Requests with log to each copy, where the system counts them.
+    /// Number of log write requests sent to each copy, if the system counts them.
     pub requests: Option<f64>,
 }
 
 impl Written {
-    /// What came since `before`.
+    /// Returns the increase since `before`.
     #[must_use]
     pub fn since(&self, before: &Written) -> Written {
         let requests = self.requests.zip(before.requests).map(|(now, then)| now - then);
@@ -32,19 +32,19 @@ impl Written {
     }
 }
 
-/// A running database.
+/// A running database system under test.
 pub trait Peer {
-    /// How it is called in reports.
+    /// Returns the system's name in reports.
     fn name(&self) -> &'static str;
-    /// Its configuration, for the report.
+    /// Describes the system's configuration for the report.
     fn configuration(&self) -> String;
-    /// Where it listens.
+    /// Returns the connection parameters.
     fn target(&self) -> Target;
-    /// Its processes, by role.
+    /// Returns the system's processes with their roles.
     fn processes(&self) -> Result<Vec<Process>, BenchError>;
-    /// What it has written so far.
+    /// Returns the log counters so far.
     fn written(&self) -> Result<Written, BenchError>;
-    /// Pages of dropped tables that were given back so far, where that goes on in the background.
+    /// Returns the number of pages of dropped tables freed so far, or `None` if the system does not free them in the background.
     fn freed_pages(&self) -> Result<Option<f64>, BenchError> {
         Ok(None)
     }
@@ -52,26 +52,26 @@ pub trait Peer {
 
 /// A database whose server can be killed under load.
 pub trait Crash: Peer {
-    /// The process that clients talk to.
+    /// Returns the PID of the server process that clients connect to.
     fn server(&self) -> Result<u32, BenchError>;
-    /// Puts the database into the state from which the log is counted that a start has to deal with.
+    /// Brings the database to the baseline state from which the log written before a crash is counted.
     fn settle(&self) -> Result<(), BenchError>;
-    /// Kills the server; another is on its way when this returns. The moment of the kill.
+    /// Kills the server and returns the time of the kill. A restart is in progress when this returns.
     fn crash(&self) -> Result<Instant, BenchError>;
 }
 
-/// Sends a signal, as in `-KILL`, to all of the processes; an error when one of them was gone before. When it was sent.
+/// Sends a signal such as `-KILL` to all `pids` and returns the time of sending. Fails if one of the processes has already exited.
 pub(crate) fn signal(name: &str, pids: &[u32]) -> Result<Instant, BenchError> {
     let at = Instant::now();
     let pids = pids.iter().map(u32::to_string);
     command::output(Command::new("kill").arg(name).args(pids)).map(|_| at)
 }
 
-/// A block of `count` TCP ports that are free now, so that peers do not meet other servers of the machine.
+/// Returns the first of `count` consecutive TCP ports that are currently free.
 pub(crate) fn free_ports(count: u16) -> Result<u16, BenchError> {
     let free = |port: u16| std::net::TcpListener::bind(("127.0.0.1", port)).is_ok();
     let mut bases: Vec<u16> = (20_000..30_000 - count).step_by(usize::from(count.max(1))).collect();
-    // Several that look at once begin at different places.
+    // Start at a PID-dependent offset, so that concurrent benchmarks pick different ports.
     let first = std::process::id() as usize % bases.len();
     bases.rotate_left(first);
     bases

@@ -1,5 +1,5 @@
-//! PostgreSQL from Debian's packages: alone, or a primary and five standbys with `ANY 3`, so that a commit waits until
-//! four of six copies have it: the same durability as ours.
+//! Runs PostgreSQL from Debian's packages, either standalone or as a primary with five standbys and `ANY 3`. The latter makes a
+//! commit wait for four of six copies, the same durability as Sextant's.
 
 use std::fs;
 use std::os::fd::AsRawFd;
@@ -19,19 +19,19 @@ const PACKAGE: &str = "postgresql-15";
 const STANDBYS: u16 = 5;
 const PRIMARY: &str = "primary";
 const QUORUM_LIMIT: Duration = Duration::from_secs(30);
-/// How long killed processes may take to be gone.
+/// Timeout for killed processes to exit.
 const GONE_LIMIT: Duration = Duration::from_secs(30);
 
 /// How many copies a commit waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Replication {
-    /// One copy, default durability.
+    /// A single server with default durability.
     Alone,
-    /// Four of six.
+    /// A commit waits for four of six copies.
     Quorum,
 }
 
-/// A running PostgreSQL.
+/// A running PostgreSQL server and its standbys, if any.
 #[derive(Debug)]
 pub struct Postgres {
     folder: TempDir,
@@ -41,7 +41,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// Starts one and waits until it is ready.
+    /// Starts PostgreSQL and waits until it is ready.
     pub fn start(replication: Replication) -> Result<Postgres, BenchError> {
         let folder = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
         let port = free_ports(STANDBYS + 1)?;
@@ -52,12 +52,12 @@ impl Postgres {
             (1..=STANDBYS).try_for_each(|n| postgres.start_standby(n))?;
             postgres.require_quorum()?;
         }
-        // Once for all new files, instead of once for each: nothing is left to be written during a round.
+        // Sync all new files at once, so that no dirty data is left to be written during a round.
         command::output(Command::new("sync").arg("--file-system").arg(postgres.folder.path()))?;
         Ok(postgres)
     }
 
-    /// PostgreSQL refuses to run as root; Debian's user for it is `postgres`.
+    /// Returns a command for `program`. Under root it runs as the user `postgres`, because PostgreSQL refuses to run as root.
     fn as_user(&self, program: &str) -> Result<Command, BenchError> {
         let program = command::find(program, PACKAGE)?;
         let mut command = if is_root() { Command::new("setpriv") } else { Command::new(&program) };
@@ -78,7 +78,7 @@ impl Postgres {
     fn start_primary(&mut self) -> Result<(), BenchError> {
         let data = self.folder.path().join(PRIMARY);
         let mut initdb = self.as_user("initdb")?;
-        // The same on every machine.
+        // Fix the encoding and locale, so that results do not depend on the machine's settings.
         initdb.args([
             "--encoding=UTF8",
             "--locale=C.UTF-8",
@@ -135,7 +135,7 @@ impl Postgres {
         self.wait_for_quorum()
     }
 
-    /// The setting is taken up by each process in its own time, and a standby counts once it streams.
+    /// Waits until all standbys are streaming and in the quorum. Each process applies the reloaded setting asynchronously.
     fn wait_for_quorum(&self) -> Result<(), BenchError> {
         let started = Instant::now();
         let counted =
@@ -147,11 +147,11 @@ impl Postgres {
             std::thread::sleep(Duration::from_millis(50));
         }
         Err(BenchError::Peer(format!(
-            "PostgreSQL had not {STANDBYS} quorum standbys within {QUORUM_LIMIT:?}"
+            "PostgreSQL did not have {STANDBYS} quorum standbys within {QUORUM_LIMIT:?}"
         )))
     }
 
-    /// Starts the primary again with shared buffers of so many bytes.
+    /// Restarts the primary with `shared_buffers` set to `bytes`.
     pub(crate) fn set_cache(&self, bytes: u64) -> Result<(), BenchError> {
         self.sql(&format!("alter system set shared_buffers = '{}kB'", bytes >> 10))?;
         let (data, mut restart) = (self.folder.path().join(PRIMARY), self.as_user("pg_ctl")?);
@@ -164,16 +164,16 @@ impl Postgres {
         command::output(&mut restart).map(|_| ())
     }
 
-    /// Has the kernel forget what it holds of a table's files: the next reads go to the device.
+    /// Evicts a table's files from the kernel's page cache, so that the next reads go to the device.
     pub(crate) fn evict(&self, table: &str) -> Result<(), BenchError> {
         let first = self.sql(&format!("select pg_relation_filepath('{table}')"))?;
         let first = self.folder.path().join(PRIMARY).join(first.trim());
-        // There is a file for each gigabyte.
+        // PostgreSQL splits a table into files of 1 GB.
         let further = (1..).map(|n| first.with_extension(n.to_string())).take_while(|path| path.exists());
         for path in std::iter::once(first.clone()).chain(further) {
             let file = fs::File::open(&path).and_then(|file| file.sync_data().map(|()| file));
             let file = file.map_err(BenchError::io(format!("cannot read {}", path.display())))?;
-            // SAFETY: touches no memory, and the file is open.
+            // SAFETY: the call accesses no memory, and the file descriptor is open.
             unsafe { libc::posix_fadvise(file.as_raw_fd(), 0, 0, libc::POSIX_FADV_DONTNEED) };
         }
         Ok(())
@@ -243,21 +243,21 @@ impl Crash for Postgres {
 
     fn crash(&self) -> Result<Instant, BenchError> {
         let server = self.server()?;
-        // Standing still it starts no process that would be missed below.
+        // Stop the postmaster first, so that it cannot fork a process that the list below would miss.
         super::signal("-STOP", &[server])?;
         let pids = process::tree(server);
         let at = super::signal("-KILL", &[server])?;
-        // One of them may have ended by itself meanwhile; those that have not are waited for.
+        // Some processes may already have exited, so ignore errors. The loop below waits for the rest.
         let _ = super::signal("-KILL", &pids);
-        // While one of them is on its way out the memory that they shared keeps a new server from starting.
+        // A new server cannot start while any old process is still attached to the shared memory.
         while pids.iter().any(|pid| process::of(*pid).is_some_and(|stat| stat.alive)) {
             if at.elapsed() > GONE_LIMIT {
-                return Err(BenchError::Peer(format!("PostgreSQL was not gone within {GONE_LIMIT:?}")));
+                return Err(BenchError::Peer(format!("PostgreSQL did not exit within {GONE_LIMIT:?}")));
             }
             std::thread::sleep(Duration::from_millis(1));
         }
         let data = self.folder.path().join(PRIMARY);
-        // A process that is dead, but was not waited for by its parent, is one that runs to PostgreSQL.
+        // Remove the lock file, because PostgreSQL treats a zombie postmaster as still running.
         let lock = data.join("postmaster.pid");
         fs::remove_file(&lock).map_err(BenchError::io(format!("cannot remove {}", lock.display())))?;
         let mut start = self.as_user("pg_ctl")?;

@@ -1,4 +1,4 @@
-//! A whole Sextant cluster, as `sextant dev` starts it.
+//! Runs a complete Sextant cluster with `sextant dev`.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -19,23 +19,23 @@ use crate::sql;
 use crate::workload::Target;
 
 const PORTS: u16 = 60;
-/// Where the router beside replicas serves clients that write, above the first port.
+/// Offset of the router's read-write port from the cluster's base port. A router runs only if there are replicas.
 const ROUTER: u16 = 10;
 const ENGINE: &str = "engine";
 const NO_ARCHIVE: &str = "--no-archive";
 const START_LIMIT: Duration = Duration::from_secs(60);
 const STOP_LIMIT: Duration = Duration::from_secs(30);
 
-/// Copies of every protection group.
+/// Number of copies of each protection group.
 const COPIES: f64 = 6.0;
 
-/// What of `cluster.json` is needed here.
+/// The fields of `cluster.json` that the benchmarks need.
 #[derive(Debug, Deserialize)]
 struct ClusterFile {
     children: Vec<Member>,
 }
 
-/// A process in it.
+/// A process listed in `cluster.json`.
 #[derive(Debug, Deserialize)]
 struct Member {
     name: String,
@@ -45,20 +45,20 @@ struct Member {
     http: SocketAddr,
 }
 
-/// An engine that runs.
+/// A running engine process.
 #[derive(Debug, Clone)]
 pub(crate) struct Engine {
     pub(crate) name: String,
     pub(crate) pid: u32,
-    /// Where it serves SQL.
+    /// The engine's SQL endpoint.
     pub(crate) target: Target,
 }
 
-/// An engine for another volume of the cluster. It is killed when this is dropped.
+/// An additional engine that serves another volume of the cluster. It is killed on drop.
 #[derive(Debug)]
 pub(crate) struct EngineBeside {
     process: Child,
-    /// Where it speaks SQL.
+    /// The engine's SQL port.
     port: u16,
     http: SocketAddr,
 }
@@ -68,12 +68,12 @@ impl EngineBeside {
         self.process.id()
     }
 
-    /// Where clients find it.
+    /// Returns the engine's connection parameters.
     pub(crate) fn target(&self) -> Target {
         Target { port: self.port, user: "postgres".into(), database: "postgres".into() }
     }
 
-    /// Waits until it says that it is `role`.
+    /// Waits until the engine's `/health` endpoint reports `role`.
     pub(crate) fn wait_for(&self, role: &str, limit: Duration) -> Result<(), BenchError> {
         let (started, said) = (Instant::now(), format!("\"role\":\"{role}\""));
         while started.elapsed() < limit {
@@ -82,7 +82,7 @@ impl EngineBeside {
             }
             std::thread::sleep(Duration::from_millis(20));
         }
-        Err(BenchError::Peer(format!("an engine was no {role} within {limit:?}")))
+        Err(BenchError::Peer(format!("an engine did not report the role {role} within {limit:?}")))
     }
 }
 
@@ -96,7 +96,7 @@ impl Drop for EngineBeside {
 /// A process of a cluster that was killed.
 #[derive(Debug)]
 pub(crate) struct Killed {
-    /// When.
+    /// The time of the kill.
     pub(crate) at: Instant,
     name: String,
     pid: u32,
@@ -113,22 +113,23 @@ pub struct SextantCluster {
 }
 
 impl SextantCluster {
-    /// Starts one with `sextant`, whose volume has such segments, and waits until it accepts connections.
+    /// Starts a cluster with the binary `sextant` and the segment layout `segments`, and waits until it accepts connections.
     pub fn start(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &[])
     }
 
-    /// The same, whose storage nodes write the volume's history to an archive. No other cluster here does, for none of its peers does.
+    /// Starts a cluster with continuous backup to an archive. The other constructors disable archiving, because the PostgreSQL
+    /// servers in the comparison do not archive either.
     pub(crate) fn with_archive(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch_with(sextant, segments, &[])
     }
 
-    /// The same, whose processes speak TLS to each other, and to clients that ask for it, as pgbench does.
+    /// Starts a cluster that uses TLS between its processes and to clients that request it, as pgbench does.
     pub(crate) fn with_tls(sextant: &Path, segments: Segments) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--tls"])
     }
 
-    /// The same with a page cache of so many bytes.
+    /// Starts a cluster whose engine has a page cache of `bytes`.
     pub(crate) fn with_cache(
         sextant: &Path,
         segments: Segments,
@@ -137,7 +138,7 @@ impl SextantCluster {
         SextantCluster::launch(sextant, segments, &["--cache-bytes", &bytes.to_string()])
     }
 
-    /// The same with so many pages in a protection group.
+    /// Starts a cluster with `pages` pages per protection group.
     pub(crate) fn with_groups_of(
         sextant: &Path,
         segments: Segments,
@@ -146,7 +147,7 @@ impl SextantCluster {
         SextantCluster::launch(sextant, segments, &["--pages-per-pg", &pages.to_string()])
     }
 
-    /// The same with so many replicas, and a router if there are some.
+    /// Starts a cluster with `replicas` read replicas, and with a router if there is at least one.
     pub(crate) fn with_replicas(
         sextant: &Path,
         segments: Segments,
@@ -156,7 +157,7 @@ impl SextantCluster {
     }
 
     fn launch(sextant: &Path, segments: Segments, options: &[&str]) -> Result<SextantCluster, BenchError> {
-        // Builds that are compared may be older than archives.
+        // An older build under comparison may not support `--no-archive`.
         let help = Command::new(sextant).args(["dev", "--help"]).output();
         let knows = help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains(NO_ARCHIVE));
         let options: Vec<&str> = options.iter().copied().chain(knows.then_some(NO_ARCHIVE)).collect();
@@ -182,13 +183,13 @@ impl SextantCluster {
         Ok(cluster)
     }
 
-    /// The same under another name in reports.
+    /// Sets the cluster's name in reports.
     pub(crate) fn called(mut self, name: &'static str) -> SextantCluster {
         self.name = name;
         self
     }
 
-    /// Its data folder.
+    /// Returns the cluster's data folder.
     #[must_use]
     pub fn data(&self) -> PathBuf {
         self.folder.path().join("cluster")
@@ -203,12 +204,12 @@ impl SextantCluster {
         Ok(cluster.children)
     }
 
-    /// Starts an engine for another volume, at a port that replicas would have.
+    /// Starts an engine for another volume, on the ports reserved for the first replica.
     pub(crate) fn engine_beside(&self, sextant: &Path, volume: &str) -> Result<EngineBeside, BenchError> {
         self.engine_at([self.port + 1, self.port + 51], sextant, volume, &["--cache-list", ""])
     }
 
-    /// The same at two ports of the caller's, for SQL and HTTP, with options of its own.
+    /// Starts an engine for `volume` on the given SQL and HTTP ports, with extra command-line `options`.
     pub(crate) fn engine_at(
         &self,
         [port, http]: [u16; 2],
@@ -238,12 +239,12 @@ impl SextantCluster {
         get(http, "/metrics").map_err(BenchError::io(format!("cannot read http://{http}/metrics")))
     }
 
-    /// Where clients that write find the router.
+    /// Returns the router's read-write endpoint.
     pub(crate) fn router(&self) -> Target {
         Target { port: self.port + ROUTER, ..self.target() }
     }
 
-    /// How many protection groups its volumes have.
+    /// Returns the total number of protection groups of all volumes.
     pub(crate) fn groups(&self) -> Result<usize, BenchError> {
         let members = self.members()?.into_iter().filter(|member| member.role == "meta");
         let members = members.map(|member| member.address).collect();
@@ -252,7 +253,7 @@ impl SextantCluster {
         Ok(view.volumes.iter().map(|volume| volume.pgs.len()).sum())
     }
 
-    /// The engines that run.
+    /// Returns the running engines.
     pub(crate) fn engines(&self) -> Result<Vec<Engine>, BenchError> {
         let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
         Ok(engines.filter_map(|member| self.running(member)).collect())
@@ -263,12 +264,12 @@ impl SextantCluster {
         Some(Engine { name: member.name, pid: member.pid?, target })
     }
 
-    /// The process that starts all others.
+    /// Returns the PID of the supervisor, which starts all other processes.
     pub(crate) fn supervisor(&self) -> u32 {
         self.supervisor.id()
     }
 
-    /// The engine that writes, once there is one and all others follow it.
+    /// Waits until there is exactly one writer and all other engines are replicas. Returns the writer.
     pub(crate) fn settled(&self, limit: Duration) -> Result<Engine, BenchError> {
         let started = Instant::now();
         while started.elapsed() < limit {
@@ -288,7 +289,7 @@ impl SextantCluster {
         Err(BenchError::Peer(format!("there was no writer that all other engines follow within {limit:?}")))
     }
 
-    /// Look-ups of pages so far in the cache of each engine that answers: those that found their page, and those that did not.
+    /// Returns the page cache hit and miss counters of each reachable engine, by engine name.
     pub(crate) fn lookups(&self) -> Result<BTreeMap<String, Lookups>, BenchError> {
         let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
         let of = |member: Member| {
@@ -300,7 +301,7 @@ impl SextantCluster {
         Ok(engines.filter_map(of).collect())
     }
 
-    /// Kills the first process of a role.
+    /// Kills the first process that has `role`.
     pub(crate) fn kill(&self, role: &str) -> Result<Killed, BenchError> {
         let member = self.members()?.into_iter().find(|member| member.role == role);
         let running = member.and_then(|member| Some((member.pid?, member.name)));
@@ -308,7 +309,7 @@ impl SextantCluster {
         Ok(Killed { at: super::signal("-KILL", &[pid])?, name, pid })
     }
 
-    /// The moment at which the successor of a killed process says that it can do its work.
+    /// Waits until the replacement of a killed process reports that it is healthy, and returns that time.
     pub(crate) fn wait_until_healthy(&self, killed: &Killed, limit: Duration) -> Result<Instant, BenchError> {
         while killed.at.elapsed() < limit {
             let member = self.members()?.into_iter().find(|member| member.name == killed.name);
@@ -329,7 +330,7 @@ impl SextantCluster {
                 return Ok(());
             }
             if let Ok(Some(status)) = self.supervisor.try_wait() {
-                return Err(BenchError::Peer(format!("sextant dev stopped at its start: {status}")));
+                return Err(BenchError::Peer(format!("sextant dev exited during startup: {status}")));
             }
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -379,7 +380,7 @@ impl Crash for SextantCluster {
     }
 
     fn settle(&self) -> Result<(), BenchError> {
-        // There are no checkpoints: an opening deals with no log that was written before.
+        // Nothing to do: the engine has no checkpoints, and opening a volume replays no log.
         Ok(())
     }
 
@@ -388,17 +389,17 @@ impl Crash for SextantCluster {
     }
 }
 
-/// See [`SextantCluster::lookups`].
+/// The page cache hit and miss counters of one engine.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Lookups {
     found: f64,
     missed: f64,
 }
 
-/// The share that found their page in the cache that was used most between two looks.
+/// Returns the cache hit ratio between two samples, for the engine with the most hits.
 pub(crate) fn found_between(before: &BTreeMap<String, Lookups>, after: &BTreeMap<String, Lookups>) -> f64 {
     let since = |(name, now): (&String, &Lookups)| match before.get(name) {
-        // Another process counts from the start.
+        // A counter that went backwards means that the engine was restarted and counts from zero.
         Some(then) if then.found <= now.found && then.missed <= now.missed => {
             Lookups { found: now.found - then.found, missed: now.missed - then.missed }
         }
@@ -408,7 +409,7 @@ pub(crate) fn found_between(before: &BTreeMap<String, Lookups>, after: &BTreeMap
     most.found / (most.found + most.missed).max(1.0)
 }
 
-/// What a process answers on its HTTP port, headers first.
+/// Returns the raw HTTP response to a GET of `path`, including the headers.
 fn get(http: SocketAddr, path: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&http, Duration::from_secs(5))?;
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
@@ -418,7 +419,7 @@ fn get(http: SocketAddr, path: &str) -> std::io::Result<String> {
     Ok(text)
 }
 
-/// The sum over all labels of a metric.
+/// Returns the sum of a metric over all labels.
 fn total(metrics: &str, name: &str) -> f64 {
     let of_name = metrics.lines().filter(|line| line.starts_with(name));
     of_name.filter_map(|line| line.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()

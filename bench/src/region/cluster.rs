@@ -1,4 +1,4 @@
-//! A cluster of `sextant dev` that is started, killed as a whole and started again.
+//! Controls a `sextant dev` cluster that plays one region and can be killed as a whole and restarted.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,11 +12,11 @@ use crate::peer::{free_ports, signal};
 use crate::workload::Target;
 
 const PORTS: u16 = 60;
-/// How long a copy may take until it follows.
+/// Timeout for a region to become healthy or to catch up with its source.
 const LIMIT: Duration = Duration::from_secs(300);
 const LOOK: Duration = Duration::from_millis(100);
 
-/// See the module.
+/// One region's cluster. It is stopped on drop.
 pub(super) struct Region {
     sextant: PathBuf,
     folder: TempDir,
@@ -38,7 +38,8 @@ impl Region {
         Target { port, user: "postgres".into(), database: "postgres".into() }
     }
 
-    /// Starts it, at first as a copy of the cluster in the folder `follow`, and waits until it answers SQL.
+    /// Starts the cluster and waits until it accepts SQL. If `follow` names another cluster's folder, the new cluster replicates
+    /// that one.
     pub(super) fn start(&mut self, follow: Option<&Path>) -> Result<(), BenchError> {
         let port = match self.port {
             Some(port) => port,
@@ -50,7 +51,7 @@ impl Region {
         command::output(&mut command).map(drop)
     }
 
-    /// Kills all of its processes: they end with their supervisor.
+    /// Kills the supervisor, which takes all of the cluster's processes with it.
     pub(super) fn kill(&self) -> Result<(), BenchError> {
         let file = self.data().join("cluster.json");
         let text = std::fs::read_to_string(&file).map_err(BenchError::io("cannot read cluster.json"))?;
@@ -61,7 +62,7 @@ impl Region {
         signal("-KILL", &[pid]).map(drop)
     }
 
-    /// Runs `sextant region` for it.
+    /// Runs `sextant region` with the arguments `words` and returns its output.
     pub(super) fn verb(&self, words: &[&str]) -> Result<String, BenchError> {
         let mut command = Command::new(&self.sextant);
         command.arg("region").args(words).arg("--data").arg(self.data());
@@ -72,12 +73,12 @@ impl Region {
         self.verb(&["bound", "main", &format!("{}ms", bound.as_millis())]).map(drop)
     }
 
-    /// Waits until all of its storage nodes are heard: SQL is answered with four, and a new volume takes six.
+    /// Waits until all storage nodes are alive. SQL works with four nodes, but creating a volume needs six.
     pub(super) fn until_whole(&self) -> Result<(), BenchError> {
         until("not all storage nodes are alive", || {
             let mut command = Command::new(&self.sextant);
             command.args(["status", "--output", "json", "--data"]).arg(self.data());
-            // It fails while something is wrong, and tells all the same.
+            // `sextant status` exits with an error while the cluster is unhealthy, but still prints its report.
             let said = command.output().map_err(BenchError::io("cannot run sextant status"))?.stdout;
             let report: Value = serde_json::from_slice(&said).unwrap_or_default();
             let nodes = report["nodes"].as_array();
@@ -86,7 +87,7 @@ impl Region {
         })
     }
 
-    /// Waits until its volume takes the other one's log as it is written.
+    /// Waits until this region's volume is streaming the other region's log.
     pub(super) fn until_follows(&self) -> Result<(), BenchError> {
         until("the region does not follow", || {
             let said = self.verb(&["status", "--output", "json"])?;
@@ -95,7 +96,7 @@ impl Region {
     }
 }
 
-/// Looks until something is so; each look says whether it is, and what it saw.
+/// Polls `look` until it returns true. On timeout, the error contains `not` and the last state that `look` described.
 fn until(not: &str, look: impl Fn() -> Result<(bool, String), BenchError>) -> Result<(), BenchError> {
     let began = Instant::now();
     loop {
@@ -113,7 +114,7 @@ impl Drop for Region {
     fn drop(&mut self) {
         let mut command = Command::new(&self.sextant);
         if let Err(error) = command::output(command.args(["dev", "stop", "--data"]).arg(self.data())) {
-            eprintln!("a cluster may still run: {error}");
+            eprintln!("could not stop a cluster, which may still be running: {error}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Clients that commit one row after the other, and note when each was acknowledged.
+//! Clients that commit one row per transaction and record when each was acknowledged.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -11,11 +11,11 @@ use tokio_postgres::Error;
 use crate::workload::Target;
 use crate::{BenchError, sql};
 
-/// How long the other region may take until it writes.
+/// Timeout for the second region to accept writes.
 const LIMIT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// See the module.
+/// A handle to the running clients.
 pub(super) struct Load {
     stop: Arc<AtomicBool>,
     running: JoinHandle<Result<Vec<Acknowledged>, BenchError>>,
@@ -28,11 +28,11 @@ struct Acknowledged {
     at: Instant,
 }
 
-/// What is not there although it was acknowledged.
+/// Acknowledged rows that were lost.
 #[derive(Debug, Default)]
 pub(super) struct Missing {
     pub(super) rows: usize,
-    /// From the first of them to the last acknowledgement of all.
+    /// The time from the acknowledgement of the first lost row to the last acknowledgement of any row.
     pub(super) span: Duration,
 }
 
@@ -42,11 +42,11 @@ pub(super) fn prepare(writer: &Target) -> Result<(), BenchError> {
             let client = sql::connect(writer).await?;
             client.batch_execute("create table regions (client int not null, n int8 not null)").await
         };
-        made.await.map_err(sql::failed("cannot make the load's table"))
+        made.await.map_err(sql::failed("cannot create the workload's table"))
     })
 }
 
-/// Waits until a row is committed in the other region; says how long after `began`.
+/// Retries an INSERT on `writer` until it commits, and returns the time elapsed since `began`.
 pub(super) fn until_written(writer: &Target, began: Instant) -> Result<Duration, BenchError> {
     sql::block_on(async {
         loop {
@@ -57,7 +57,7 @@ pub(super) fn until_written(writer: &Target, began: Instant) -> Result<Duration,
             match written.await {
                 Ok(_) => return Ok(began.elapsed()),
                 Err(error) if began.elapsed() > LIMIT => {
-                    return Err(sql::failed("the other region does not write")(error));
+                    return Err(sql::failed("the other region does not accept writes")(error));
                 }
                 Err(_) => tokio::time::sleep(PAUSE).await,
             }
@@ -84,7 +84,7 @@ impl Load {
         Load { stop, running }
     }
 
-    /// Ends the load, looks for its rows at `writer`, and empties the table.
+    /// Stops the clients, checks which acknowledged rows are missing on `writer`, and truncates the table.
     pub(super) fn stop(self, writer: &Target) -> Result<Missing, BenchError> {
         self.stop.store(true, Ordering::Relaxed);
         let acknowledged = self.running.join();
@@ -110,7 +110,7 @@ impl Load {
     }
 }
 
-/// Commits until it is told to stop. Sessions that are lost are not replaced: the region is.
+/// Commits until `stop` is set or the session is lost. The client does not reconnect, because its region is no longer the writer.
 async fn commit(writer: Target, client: i32, stop: Arc<AtomicBool>) -> Vec<Acknowledged> {
     let mut rows = Vec::new();
     let session = async {
@@ -125,7 +125,7 @@ async fn commit(writer: Target, client: i32, stop: Arc<AtomicBool>) -> Vec<Ackno
         }
         Ok::<(), Error>(())
     };
-    // The end of the session is what this load is about.
+    // The session is expected to end with an error when its region goes away.
     let _ = session.await;
     rows
 }

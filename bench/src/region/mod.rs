@@ -1,11 +1,11 @@
-//! A cluster that follows another one as a second region: how far behind it is under pgbench's TPC-B, and what is lost when it takes the
-//! other one's place, by a switchover and after the whole other cluster was killed.
+//! Benchmarks cross-region replication. Measures the second region's lag under pgbench's TPC-B, and the commits lost in a
+//! switchover and in a promotion after the first cluster was killed.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | this one | the measurements |
-//! | `cluster` | two clusters that are started, killed and started again |
-//! | `load` | clients that commit rows and note when each was acknowledged |
+//! | `cluster` | starts, kills and restarts the two clusters |
+//! | `load` | clients that commit rows and record when each was acknowledged |
 
 mod cluster;
 mod load;
@@ -21,11 +21,11 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Workload, buckets, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
-/// Commits wait while the other region lacks something older.
+/// The replication lag bound: commits wait while the second region lags by more than this.
 const BOUND: Duration = Duration::from_secs(1);
-/// Commits go on for so long before each change.
+/// How long commits run before each switchover or promotion.
 const STEADY: Duration = Duration::from_secs(2);
-/// What clocks and the way of an answer may add to the bound.
+/// Tolerance added to the lag bound for clock error and reply latency.
 const GRACE: Duration = Duration::from_millis(100);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError> {
@@ -50,7 +50,7 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
     Ok(table)
 }
 
-/// From the acknowledgement of a commit to its being seen in the other region.
+/// Measures the time from a commit's acknowledgement until it is visible in the second region.
 fn behind(
     args: &BenchArgs,
     load: &Pgbench,
@@ -80,7 +80,8 @@ fn behind(
     Ok(())
 }
 
-/// By turns a switchover and a promotion after everything of the writing region was killed. An error if more is lost than was said.
+/// Alternates between a switchover and a promotion after killing the writing region. Fails if more commits are lost than the lag
+/// bound allows.
 fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut Table) -> Result<(), BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 2 } else { 10 }).max(1);
     let (mut switched, mut promoted) = (Vec::new(), Vec::new());
@@ -114,7 +115,7 @@ fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut Table) -> Re
         if missing.rows > 0 && missing.span > allowed {
             return Err(BenchError::Peer(format!(
                 "{} acknowledged rows were lost, the first of them {:.0} ms before the last acknowledgement, and {:.0} ms are allowed: \
-                 this is a fault of Sextant, please report it",
+                 this is a bug in Sextant, please report it",
                 missing.rows,
                 missing.span.as_secs_f64() * 1e3,
                 allowed.as_secs_f64() * 1e3
@@ -125,7 +126,7 @@ fn changes(args: &BenchArgs, regions: &mut [Region; 2], table: &mut Table) -> Re
         } else {
             promoted.push(gap);
             (lost, longest) = (lost + missing.rows, longest.max(missing.span));
-            // The one that was lost comes back, and begins anew as a copy.
+            // Restart the killed region and reinitialize it as a replica of the promoted one.
             regions[0].start(None)?;
             regions[0].until_whole()?;
             let other = regions[1].data();

@@ -1,14 +1,13 @@
-//! How long a crash is felt: a server is killed with transactions of many clients in flight, after so much log; another
-//! process opens the data. PostgreSQL alone replays its log since the last checkpoint beside it. Then one of our six
-//! storage nodes is killed under the same load.
+//! Measures crash recovery time. After a given amount of log, the server is killed with many transactions in flight and restarted.
+//! The baseline is standalone PostgreSQL, which replays its WAL since the last checkpoint. Then one of Sextant's six storage nodes
+//! is killed under the same load.
 //!
-//! After every crash the rows are counted: whoever lost a commit that was answered, or shows half a transaction, ends
-//! the benchmark.
+//! The rows are counted after every crash. A lost acknowledged commit or a partial transaction aborts the benchmark.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`writers`] | transactions in flight, what was answered, what must be there |
-//! | [`probe`] | the first commit and the first read after a moment |
+//! | [`writers`] | the workload, and the check that acknowledged commits survived |
+//! | [`probe`] | times the first successful commit and read after a crash |
 
 mod probe;
 mod writers;
@@ -22,16 +21,16 @@ use crate::table::Table;
 use crate::{BenchArgs, BenchError, process};
 use writers::Writers;
 
-/// A process that has lived so long is started again at once by its supervisor, without a pause that grows.
+/// The supervisor restarts a process without backoff if it has been running for at least this long.
 const STEADY: Duration = Duration::from_secs(10);
-/// How long the load goes on after a storage node was killed.
+/// How long the workload continues after a storage node is killed.
 const AFTER: Duration = Duration::from_secs(3);
-/// How long a killed process may take until it serves again: PostgreSQL replays gigabytes.
+/// Timeout for a killed process to serve again. It is long because PostgreSQL replays gigabytes of WAL.
 const BACK_LIMIT: Duration = Duration::from_secs(600);
-/// How long the log may take to grow as far as it must.
+/// Timeout for writing the required amount of log.
 const WRITE_LIMIT: Duration = Duration::from_secs(1800);
 
-/// Times of several crashes, in milliseconds.
+/// Per-crash measurements: MiB of log written, and milliseconds to the first commit.
 #[derive(Default)]
 struct Times {
     written_mib: Series,
@@ -118,7 +117,7 @@ fn wait_until_steady(pid: u32) -> Result<(), BenchError> {
     Ok(())
 }
 
-/// Starts the load and returns when so much log was written, with how much it was.
+/// Starts the workload and waits until `mib` MiB of log are written. Returns the running clients and the actual amount.
 fn write(peer: &dyn Peer, clients: u32, mib: u32) -> Result<(Writers, f64), BenchError> {
     let before = peer.written()?;
     let writers = Writers::start(&peer.target(), clients)?;

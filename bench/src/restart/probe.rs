@@ -1,5 +1,4 @@
-//! The first commit, and the first read, that succeeds: asked again every few milliseconds by a client that knows
-//! nothing of what happened.
+//! Times the first successful commit and read after a crash, by retrying on a new connection every few milliseconds.
 
 use std::time::{Duration, Instant};
 
@@ -11,15 +10,15 @@ use crate::workload::Target;
 use crate::{BenchError, sql};
 
 const AGAIN_AFTER: Duration = Duration::from_millis(2);
-/// An attempt that hangs for so long is given up.
+/// Timeout for a single attempt.
 const ATTEMPT: Duration = Duration::from_secs(5);
 
-/// The moment at which a new client's commit was answered.
+/// Returns the time at which a commit on a new connection first succeeds.
 pub(super) fn commit(target: &Target, limit: Duration) -> Result<Instant, BenchError> {
     sql::block_on(first(target, limit, async |client| client.execute(WRITE, &[]).await.map(|_| ())))
 }
 
-/// The moments at which a new client's commit and another's read were answered.
+/// Returns the times at which a commit and a read, each on its own new connection, first succeed.
 pub(super) fn commit_and_read(target: &Target, limit: Duration) -> Result<(Instant, Instant), BenchError> {
     sql::block_on(async {
         let read = first(target, limit, async |client| client.query_one(READ, &[]).await.map(|_| ()));
@@ -44,5 +43,5 @@ async fn first(
         }
         sleep(AGAIN_AFTER).await;
     }
-    Err(BenchError::Peer(format!("nothing succeeded within {limit:?} after the kill; at last: {last}")))
+    Err(BenchError::Peer(format!("nothing succeeded within {limit:?} after the kill; last error: {last}")))
 }

@@ -1,6 +1,6 @@
-//! The load: each client inserts and updates wide rows of its own in transactions, and remembers how many were
-//! answered. What must be there afterwards follows from that number alone. Most of it are updates, so that gigabytes of
-//! log fit on the disk of a laptop, six copies of their pages with them.
+//! The crash workload. Each client inserts and updates its own wide rows and counts its acknowledged transactions; that count
+//! alone determines which rows must survive. Most writes are updates, so that gigabytes of log and six copies of the pages fit on
+//! a laptop's disk.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -14,22 +14,22 @@ use crate::{BenchError, sql};
 
 /// Rows that a transaction inserts.
 const INSERTS: i64 = 10;
-/// Rows that it updates, among the client's newest.
+/// Rows that a transaction updates, chosen among the client's newest.
 const UPDATES: i64 = 50;
-/// So many of the newest.
+/// Number of newest rows from which updates are chosen.
 const RECENT: i64 = 1000;
-/// Bytes of a row's text.
+/// Size of a row's text column in bytes.
 const WIDTH: usize = 1000;
-/// The same in words.
+/// A description of the transaction, for the report.
 pub(super) const TRANSACTION: &str = "10 inserts of rows of 1 KB and 50 updates of recent ones";
-/// The probe's commit and read.
+/// The statement that the probe commits. `READ` is the probe's query.
 pub(super) const WRITE: &str = "update restart_probe set n = n + 1";
 pub(super) const READ: &str = "select n from restart_probe";
 
-/// How often the answers are looked at for a stall.
+/// Interval at which the commit counters are polled to detect stalls.
 const LOOK_EVERY: Duration = Duration::from_millis(1);
 
-/// Clients at work.
+/// A handle to the running clients.
 pub(super) struct Writers {
     shared: Arc<Shared>,
     thread: JoinHandle<Result<(), BenchError>>,
@@ -38,7 +38,7 @@ pub(super) struct Writers {
 #[derive(Default)]
 struct Shared {
     stop: AtomicBool,
-    /// Transactions answered, by client.
+    /// Number of acknowledged transactions per client.
     answered: Vec<AtomicU64>,
 }
 
@@ -52,13 +52,13 @@ impl Shared {
     }
 }
 
-/// Transactions that were answered, by client, when the load ended.
+/// The number of acknowledged transactions per client when the workload ended.
 pub(super) struct Answered(Vec<u64>);
 
 impl Writers {
-    /// Makes the tables anew and sets the clients to work.
+    /// Recreates the tables and starts the clients.
     pub(super) fn start(target: &Target, clients: u32) -> Result<Writers, BenchError> {
-        sql::block_on(async { tables(target).await.map_err(sql::failed("cannot make the tables")) })?;
+        sql::block_on(async { tables(target).await.map_err(sql::failed("cannot create the tables")) })?;
         let answered = (0..clients).map(|_| AtomicU64::new(0)).collect();
         let shared = Arc::new(Shared { answered, ..Shared::default() });
         let (target, of_thread) = (target.clone(), Arc::clone(&shared));
@@ -66,12 +66,12 @@ impl Writers {
         Ok(Writers { shared, thread })
     }
 
-    /// False when they have ended by themselves.
+    /// Whether the clients are still running.
     pub(super) fn run(&self) -> bool {
         !self.thread.is_finished()
     }
 
-    /// The longest time within the next `time` in which no client got an answer.
+    /// Observes the clients for `time` and returns the longest interval without an acknowledged commit.
     pub(super) fn longest_stall(&self, time: Duration) -> Duration {
         let started = Instant::now();
         let (mut sum, mut since, mut longest) = (self.shared.sum(), started, Duration::ZERO);
@@ -85,15 +85,15 @@ impl Writers {
         longest
     }
 
-    /// Waits for them after their server was killed: each has lost its connection.
+    /// Waits for the clients to exit after their server was killed, and returns their commit counts.
     pub(super) fn crashed(self) -> Answered {
         self.shared.stop.store(true, Ordering::Relaxed);
-        // What each of them died of is known.
+        // Ignore the clients' errors, which the kill caused.
         let _ = self.thread.join();
         self.shared.answered()
     }
 
-    /// Ends them; an error that one of them had is one.
+    /// Stops the clients and returns their commit counts. Fails if any client had an error.
     pub(super) fn stopped(self) -> Result<Answered, BenchError> {
         self.shared.stop.store(true, Ordering::Relaxed);
         self.thread.join().map_err(|_| BenchError::Peer("the load's thread panicked".into()))??;
@@ -156,7 +156,7 @@ async fn client(target: Target, shared: Arc<Shared>, number: usize) -> Result<()
 }
 
 impl Answered {
-    /// Reads how many rows each client has and holds it against what it was told.
+    /// Checks each client's row count against its acknowledged commits.
     pub(super) fn verify(&self, target: &Target) -> Result<(), BenchError> {
         let counted = async {
             let client = sql::connect(target).await?;
@@ -177,7 +177,8 @@ impl Answered {
         }
     }
 
-    /// What is wrong with so many rows of each client: a commit that was not answered may have succeeded, all of it.
+    /// Describes the first mismatch between the row counts `found` and the acknowledged commits. One unacknowledged transaction
+    /// per client may have committed, but only as a whole.
     fn wrong(&self, found: &[i64]) -> Option<String> {
         self.0.iter().zip(found).enumerate().find_map(|(client, (answered, found))| {
             let least = *answered as i64 * INSERTS;

@@ -1,4 +1,4 @@
-//! The rows of TPC-H's tables, as its own generator makes them.
+//! Generates the rows of the TPC-H tables, as the standard's generator does, and loads them with COPY.
 
 use std::fmt::Display;
 use std::pin::pin;
@@ -14,10 +14,10 @@ use tpchgen::generators::{
 use crate::BenchError;
 use crate::sql::failed;
 
-/// Bytes of a message with rows.
+/// Size of a CopyData message in bytes.
 const MESSAGE: usize = 64 << 10;
 
-/// Fills the tables, which are there and empty.
+/// Fills the tables, which must exist and be empty.
 pub(super) async fn copy(client: &Client, scale: f64) -> Result<(), BenchError> {
     fill(client, "region", RegionGenerator::new(scale, 1, 1).iter()).await?;
     fill(client, "nation", NationGenerator::new(scale, 1, 1).iter()).await?;
@@ -39,7 +39,7 @@ async fn fill(
     let mut sink = pin!(client.copy_in::<_, Bytes>(&copy).await.map_err(what())?);
     let mut message = BytesMut::with_capacity(MESSAGE + 1024);
     for row in rows {
-        // The generator ends each column with a bar, the last one too.
+        // The generator also writes a `|` after the last column, which COPY does not accept.
         message.put_slice(row.to_string().trim_end_matches('|').as_bytes());
         message.put_u8(b'\n');
         if message.len() >= MESSAGE {

@@ -1,8 +1,8 @@
-//! TPC-H: the 22 queries beside PostgreSQL, on the same rows, with the same indexes. The answers must be equal; what counts is how much
-//! longer each takes.
+//! Runs the 22 TPC-H queries on Sextant and PostgreSQL with the same rows and indexes. The results must be equal, and the times
+//! are compared.
 //!
 //! The queries and tables are those of the TPC Benchmark H, specification 3.0.1 (<https://www.tpc.org/tpch/>), with its validation
-//! parameters. These are no results in TPC's sense: there are no refresh functions, and nobody audited them.
+//! parameters. These are not official TPC results: there are no refresh functions and no audit.
 
 #[cfg(feature = "tpch")]
 mod data;
@@ -21,7 +21,7 @@ use crate::{BenchArgs, BenchError};
 const SCHEMA: &str = include_str!("schema.sql");
 const INDEXES: &str = include_str!("indexes.sql");
 
-/// Query n stands at n - 1.
+/// The query texts. Query n is at index n - 1.
 const QUERIES: [&str; 22] = [
     include_str!("queries/01.sql"),
     include_str!("queries/02.sql"),
@@ -47,15 +47,15 @@ const QUERIES: [&str; 22] = [
     include_str!("queries/22.sql"),
 ];
 
-/// A query that takes longer is given up.
+/// The statement timeout for each query.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Rows as text.
+/// A query's result rows as text.
 type Answer = Vec<Vec<Option<String>>>;
 
-/// A query's text for a scale factor.
+/// Returns the text of query `n` for a scale factor.
 fn query(n: usize, scale: f64) -> String {
-    // Clause 2.4.11.3: the share of the stock that counts as important.
+    // Clause 2.4.11.3: the FRACTION parameter of query 11 depends on the scale factor.
     QUERIES[n - 1].replace("{fraction}", &format!("{:.10}", 0.0001 / scale))
 }
 
@@ -94,15 +94,15 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<Table, BenchError>
 }
 
 async fn load(client: &Client, scale: f64) -> Result<(), BenchError> {
-    client.batch_execute(SCHEMA).await.map_err(failed("cannot make TPC-H's tables"))?;
+    client.batch_execute(SCHEMA).await.map_err(failed("cannot create the TPC-H tables"))?;
     #[cfg(feature = "tpch")]
     data::copy(client, scale).await?;
     #[cfg(not(feature = "tpch"))]
     let _ = scale;
-    client.batch_execute(INDEXES).await.map_err(failed("cannot make TPC-H's indexes"))?;
+    client.batch_execute(INDEXES).await.map_err(failed("cannot create the TPC-H indexes"))?;
     client.batch_execute("ANALYZE").await.map_err(failed("cannot analyze TPC-H's tables"))?;
     let limit = format!("SET statement_timeout = '{}s'", PATIENCE.as_secs());
-    client.batch_execute(&limit).await.map_err(failed("cannot bound the time of queries"))
+    client.batch_execute(&limit).await.map_err(failed("cannot set statement_timeout"))
 }
 
 async fn compare(
@@ -154,7 +154,7 @@ async fn compare(
     Ok(())
 }
 
-/// Runs a query, and adds how many milliseconds it took.
+/// Runs a query, appends its duration in milliseconds to `times`, and returns its rows.
 async fn answer(client: &Client, text: &str, times: &mut Series) -> Result<Answer, tokio_postgres::Error> {
     let began = Instant::now();
     let messages = client.simple_query(text).await;

@@ -1,10 +1,10 @@
-//! Loads: unmodified programs that everybody has and one that follows a standard, and what they report.
+//! The benchmark workloads and their measurements.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`pgbench`] | TPC-B and select-only of PostgreSQL's own pgbench |
-//! | [`sysbench`] | the `oltp_*` and `select_random_*` scripts of sysbench |
-//! | [`tpcc`] | the five transactions of TPC-C |
+//! | [`pgbench`] | the TPC-B and select-only scripts of PostgreSQL's pgbench, unmodified |
+//! | [`sysbench`] | the `oltp_*` and `select_random_*` scripts of sysbench, unmodified |
+//! | [`tpcc`] | a built-in implementation of the five TPC-C transactions |
 
 pub mod pgbench;
 pub mod sysbench;
@@ -16,62 +16,61 @@ use serde::Serialize;
 
 use crate::{BenchArgs, BenchError, BenchName};
 
-/// Where a server listens.
+/// The connection parameters of a server.
 #[derive(Debug, Clone, Serialize)]
 pub struct Target {
     /// TCP port on 127.0.0.1.
     pub port: u16,
     /// Role to log in as.
     pub user: String,
-    /// Database.
     pub database: String,
 }
 
-/// What one run of a load measured.
+/// The measurements of one run of a workload.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Measured {
-    /// Transactions a second over the whole run.
+    /// Transactions per second over the whole run.
     pub tps: f64,
     /// Mean latency in milliseconds.
     pub latency_ms: f64,
-    /// Transactions that failed for good.
+    /// Number of transactions that failed and were not retried.
     pub failed: u64,
-    /// Transactions a second, one figure a second.
+    /// Throughput in each second of the run.
     pub by_second: Vec<f64>,
-    /// Latencies: upper bound in milliseconds, transactions up to it and above the bound before. Perhaps a sample.
+    /// A latency histogram, as pairs of a bucket's upper bound in milliseconds and its count. It may cover only a sample of the
+    /// transactions.
     pub latencies: Vec<(f64, u64)>,
-    /// Its kinds of transactions, where it has several. The first is the one by which it is compared.
+    /// Measurements per transaction type, if the workload has several. Systems are compared by the first type.
     pub parts: Vec<Part>,
-    /// Transactions that were aborted and tried again, by SQLSTATE, where the load counts them.
+    /// Counts of aborted and retried transactions by SQLSTATE, if the workload counts them.
     pub aborts: BTreeMap<String, u64>,
 }
 
-/// One kind of transaction of a load that has several.
+/// The measurements of one transaction type in a mixed workload.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Part {
-    /// How it is called.
     pub name: &'static str,
-    /// So many a second.
+    /// Transactions of this type per second.
     pub per_s: f64,
-    /// As those of the load.
+    /// A latency histogram in the format of [`Measured::latencies`].
     pub latencies: Vec<(f64, u64)>,
 }
 
 impl Measured {
-    /// The latency that `share` of the transactions did not exceed, in milliseconds.
+    /// Returns the latency percentile `share` (0 to 1) in milliseconds.
     #[must_use]
     pub fn percentile_ms(&self, share: f64) -> f64 {
         percentile_ms(&self.latencies, share)
     }
 
-    /// What it is compared by: its first kind of transactions a second, or all of them.
+    /// Returns the rate used to compare systems: that of the first transaction type, or the total if there is only one type.
     #[must_use]
     pub fn rate(&self) -> f64 {
         self.parts.first().map_or(self.tps, |part| part.per_s)
     }
 }
 
-/// The latency that `share` of those in the buckets did not exceed.
+/// Returns the percentile `share` (0 to 1) of a latency histogram.
 pub(crate) fn percentile_ms(latencies: &[(f64, u64)], share: f64) -> f64 {
     let total: u64 = latencies.iter().map(|(_, count)| count).sum();
     let wanted = (total as f64 * share).ceil() as u64;
@@ -83,21 +82,21 @@ pub(crate) fn percentile_ms(latencies: &[(f64, u64)], share: f64) -> f64 {
     reached.map_or(0.0, |(bound, _)| *bound)
 }
 
-/// A load that can be put on any server that speaks PostgreSQL's protocol.
+/// A workload that can run against any server that speaks PostgreSQL's protocol.
 pub trait Workload {
-    /// One line for the report.
+    /// Returns a one-line description for the report.
     fn title(&self) -> String;
-    /// Makes and fills its tables; they may be there from an earlier load.
+    /// Creates and fills the workload's tables, which may already exist from an earlier run.
     fn load(&self, target: &Target) -> Result<(), BenchError>;
-    /// Runs it for so many seconds.
+    /// Runs the workload for `seconds`.
     fn run(&self, target: &Target, seconds: u32) -> Result<Measured, BenchError>;
-    /// After the last round: whether the database is as it must be after such a load, where the load can tell.
+    /// Checks the database's consistency after the last round. Returns a summary, or `None` if the workload has no check.
     fn check(&self, _: &Target) -> Result<Option<String>, BenchError> {
         Ok(None)
     }
 }
 
-/// The load that `name` stands for.
+/// Returns the workload that `name` selects.
 pub fn of(name: BenchName, args: &BenchArgs) -> Result<Box<dyn Workload>, BenchError> {
     use pgbench::Script;
     Ok(match name {
@@ -108,7 +107,7 @@ pub fn of(name: BenchName, args: &BenchArgs) -> Result<Box<dyn Workload>, BenchE
     })
 }
 
-/// Counts latencies, in milliseconds, into buckets whose bounds grow by a tenth.
+/// Builds a histogram of latencies in milliseconds. Each bucket's bound is 10% above the previous one.
 pub(crate) fn buckets(latencies_ms: impl IntoIterator<Item = f64>) -> Vec<(f64, u64)> {
     let mut counts = std::collections::BTreeMap::new();
     for latency in latencies_ms {

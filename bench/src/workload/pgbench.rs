@@ -1,4 +1,4 @@
-//! PostgreSQL's own pgbench, unmodified, with prepared statements.
+//! Runs PostgreSQL's pgbench, unmodified, with prepared statements.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -8,10 +8,10 @@ use super::{Measured, Target, Workload, buckets};
 use crate::BenchArgs;
 use crate::command::{self, BenchError, Output};
 
-/// Every so many-th transaction's latency is kept.
+/// The fraction of transactions whose latency pgbench logs.
 const SAMPLED: &str = "0.1";
 
-/// Which of its built-in scripts.
+/// A built-in script of pgbench.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Script {
     /// Three updates, a select and an insert.
@@ -20,7 +20,7 @@ pub enum Script {
     SelectOnly,
 }
 
-/// pgbench on this machine.
+/// The pgbench workload and its parameters.
 #[derive(Debug, Clone)]
 pub struct Pgbench {
     program: PathBuf,
@@ -30,7 +30,7 @@ pub struct Pgbench {
 }
 
 impl Pgbench {
-    /// Finds it.
+    /// Locates the pgbench program and takes the parameters from `args`.
     pub fn new(script: Script, args: &BenchArgs) -> Result<Pgbench, BenchError> {
         let program = command::find("pgbench", "postgresql-contrib")?;
         Ok(Pgbench { program, script, scale: args.scale, clients: args.clients })
@@ -65,7 +65,7 @@ impl Workload for Pgbench {
 }
 
 impl Pgbench {
-    /// Runs the script that `script`, options of pgbench, chooses.
+    /// Runs pgbench with the extra options `script`, which select the script to run.
     pub(crate) fn run_script(
         &self,
         target: &Target,
@@ -101,13 +101,13 @@ fn parse(output: &Output) -> Result<Measured, BenchError> {
     })
 }
 
-/// `progress: 1.0 s, 3746.1 tps, lat ...`
+/// Parses the throughput from a line such as `progress: 1.0 s, 3746.1 tps, lat ...`.
 fn progress(line: &str) -> Option<f64> {
     let rest = line.strip_prefix("progress:")?.split(',').nth(1)?;
     rest.trim().strip_suffix("tps")?.trim().parse().ok()
 }
 
-/// The third column of each line of each log: microseconds.
+/// Returns the latencies in pgbench's logs, in milliseconds. The logs have microseconds in their third column.
 fn logged_latencies(folder: &Path) -> Result<Vec<f64>, BenchError> {
     let what = || format!("cannot read pgbench's logs in {}", folder.display());
     let mut latencies = Vec::new();

@@ -1,4 +1,4 @@
-//! sysbench's scripts for databases, unmodified.
+//! Runs sysbench's database scripts, unmodified.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -7,7 +7,7 @@ use super::{Measured, Target, Workload};
 use crate::command::{self, BenchError, Output};
 use crate::{BenchArgs, BenchName};
 
-/// A script of sysbench with its tables.
+/// A sysbench workload and its parameters.
 #[derive(Debug, Clone)]
 pub struct Sysbench {
     program: PathBuf,
@@ -18,13 +18,13 @@ pub struct Sysbench {
 }
 
 impl Sysbench {
-    /// Finds it.
+    /// Locates the sysbench program and takes the parameters from `args`.
     pub fn new(name: BenchName, args: &BenchArgs) -> Result<Sysbench, BenchError> {
         let program = command::find("sysbench", "sysbench")?;
         let script = name
             .script()
-            .ok_or_else(|| BenchError::Peer(format!("{} is no script of sysbench", name.short())))?;
-        // Those two know one table only.
+            .ok_or_else(|| BenchError::Peer(format!("{} is not a sysbench script", name.short())))?;
+        // The `select_random_*` scripts use only one table.
         let tables = if script.starts_with("select_random") { 1 } else { args.tables };
         Ok(Sysbench { program, script, tables, rows: args.rows(), threads: args.clients })
     }
@@ -47,7 +47,7 @@ impl Workload for Sysbench {
     }
 
     fn load(&self, target: &Target) -> Result<(), BenchError> {
-        // Nothing there yet is no error to sysbench.
+        // `cleanup` succeeds even if the tables do not exist.
         self.call(target, "cleanup", &[])?;
         self.call(target, "prepare", &[]).map(|_| ())
     }
@@ -70,7 +70,7 @@ fn parse(output: &Output) -> Result<Measured, BenchError> {
     Ok(Measured {
         tps: word("transactions per second", "transactions:", 1)?,
         latency_ms: word("mean latency", "avg:", 0)?,
-        // What sysbench ignores it has rolled back and tried again; anything else ends it.
+        // sysbench rolls back and retries on the errors that it ignores, and exits on any other error.
         failed: 0,
         by_second: lines().filter_map(interval).collect(),
         latencies: lines().filter_map(bucket).collect(),
@@ -78,13 +78,13 @@ fn parse(output: &Output) -> Result<Measured, BenchError> {
     })
 }
 
-/// `[ 1s ] thds: 16 tps: 1934.52 qps: ...`
+/// Parses the throughput from a line such as `[ 1s ] thds: 16 tps: 1934.52 qps: ...`.
 fn interval(line: &str) -> Option<f64> {
     let rest = line.strip_prefix('[')?;
     rest.split("tps:").nth(1)?.split_whitespace().next()?.parse().ok()
 }
 
-/// `0.054 |**************** 123`
+/// Parses a histogram line such as `0.054 |**************** 123`.
 fn bucket(line: &str) -> Option<(f64, u64)> {
     let (bound, rest) = line.split_once('|')?;
     Some((bound.trim().parse().ok()?, rest.trim_start_matches('*').trim().parse().ok()?))

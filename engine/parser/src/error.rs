@@ -1,33 +1,33 @@
-//! Why a text is no SQL.
+//! The errors that the lexer and parser report.
 
-/// A refusal, with its place.
+/// A parse error with its SQLSTATE and source position.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SyntaxError {
-    /// In PostgreSQL's words: `syntax error at or near "x"`.
+    /// The message, worded as in PostgreSQL: `syntax error at or near "x"`.
     pub message: String,
-    /// What PostgreSQL would answer.
+    /// The SQLSTATE that PostgreSQL reports for this error.
     pub code: SyntaxErrorCode,
-    /// Byte offset into the parsed text; `None` where PostgreSQL names no place.
+    /// The byte offset into the parsed text, or `None` where PostgreSQL reports no position.
     pub at: Option<usize>,
-    /// More words, where PostgreSQL has some.
+    /// The HINT field, if any.
     pub hint: Option<String>,
 }
 
-/// The SQLSTATEs that a parser answers.
+/// The SQLSTATE of a parse error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SyntaxErrorCode {
-    /// 42601
+    /// 42601: syntax error.
     Syntax,
     /// 54001: nested too deeply.
     TooComplex,
     /// 0A000: SQL that PostgreSQL does not implement either.
     Unsupported,
-    /// 42622, 22025, 22P06 and others that a literal or name gives: the five characters.
+    /// Any other five-character SQLSTATE, such as 42622, 22025 or 22P06 for an invalid literal or name.
     Other(&'static str),
 }
 
 impl SyntaxErrorCode {
-    /// The SQLSTATE.
+    /// Returns the five-character SQLSTATE.
     #[must_use]
     pub fn sqlstate(self) -> &'static str {
         match self {
@@ -39,23 +39,23 @@ impl SyntaxErrorCode {
     }
 }
 
-/// An error as the parser passes it on: boxed, so that results stay small.
+/// A parse error, boxed so that the parser's results stay small.
 pub(crate) type Refusal = Box<SyntaxError>;
 
 impl SyntaxError {
-    /// One without a place.
+    /// Creates an error without a source position.
     pub(crate) fn new(message: impl Into<String>, code: SyntaxErrorCode) -> Refusal {
         Box::new(SyntaxError { message: message.into(), code, at: None, hint: None })
     }
 
-    /// A syntax error at a place.
+    /// Creates a syntax error at byte offset `at`.
     pub(crate) fn at(message: impl Into<String>, at: usize) -> Refusal {
         let mut error = SyntaxError::new(message, SyntaxErrorCode::Syntax);
         error.at = Some(at);
         error
     }
 
-    /// A syntax error that quotes the text between two places.
+    /// Creates an "at or near" syntax error that quotes `text[start..end]`.
     pub(crate) fn near(message: &str, text: &str, start: usize, end: usize) -> Refusal {
         if start >= text.len() {
             return SyntaxError::at(format!("{message} at end of input"), start);

@@ -1,4 +1,4 @@
-//! SQL text to syntax trees: PostgreSQL 15's grammar.
+//! Parses SQL text into syntax trees, following PostgreSQL 15's grammar.
 //!
 //! ```
 //! let parsed = sextant_parser::parse("SELECT 1; DELETE FROM t WHERE a = 'it''s'")?;
@@ -6,9 +6,9 @@
 //! # Ok::<(), sextant_parser::SyntaxError>(())
 //! ```
 //!
-//! A text's length is not bounded, its nesting is: about 500 expressions or 250 queries inside of each other, deeper ones are
-//! refused (54001). To parse, write, clone, compare or drop the deepest trees takes up to 1.25 MiB of stack in builds with
-//! little optimisation. Operators side by side (`a || b || c ...`), lists and set operations are no nesting.
+//! Nesting is limited to about 500 expressions or 250 queries; deeper statements fail with 54001. Parsing, rendering, cloning,
+//! comparing or dropping the deepest trees takes up to 1.25 MiB of stack in lightly optimized builds. Operator chains (`a || b ||
+//! c ...`), lists and set operations do not count as nesting, so their length is not limited.
 
 pub mod ast;
 mod error;
@@ -28,21 +28,20 @@ pub use lexer::truncate_identifier;
 pub use render::quote_identifier;
 pub use walk::{Node, walk_expression, walk_query, walk_statement};
 
-/// A statement and where it stands.
+/// A parsed statement and its byte range in the source.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Parsed {
-    /// The statement.
     pub statement: ast::Statement,
-    /// Its bytes in the parsed text, from its first word to its last, without the semicolon.
+    /// The statement's byte range in the source, from its first token to its last, without the semicolon.
     pub text: Range<usize>,
 }
 
-/// Reads all statements of a text. Empty ones, as between `;;`, are left out.
+/// Parses all statements in `text`. Empty statements, as in `;;`, are skipped.
 pub fn parse(text: &str) -> Result<Vec<Parsed>, SyntaxError> {
     statements(text, false)
 }
 
-/// The same where plain strings have escapes, as `standard_conforming_strings = off` wants it: `'it\'s'`.
+/// Like [`parse`], but plain strings have backslash escapes (`'it\'s'`), as with `standard_conforming_strings = off`.
 pub fn parse_with_backslashes(text: &str) -> Result<Vec<Parsed>, SyntaxError> {
     statements(text, true)
 }
@@ -66,28 +65,28 @@ fn statements(text: &str, backslashes: bool) -> Result<Vec<Parsed>, SyntaxError>
     })
 }
 
-/// Reads one expression, as DEFAULT and CHECK have it.
+/// Parses a single expression, such as that of a DEFAULT or CHECK clause.
 pub fn parse_expression(text: &str) -> Result<ast::Expr, SyntaxError> {
     read(text, Parser::expression)
 }
 
-/// Reads one query without a semicolon.
+/// Parses a single query without a trailing semicolon.
 pub fn parse_query(text: &str) -> Result<ast::Query, SyntaxError> {
     read(text, Parser::query).map(|query| *query)
 }
 
-/// Reads types between commas: `int, numeric(10, 2)[]`.
+/// Parses a comma-separated list of type names, such as `int, numeric(10, 2)[]`.
 pub fn parse_types(text: &str) -> Result<Vec<ast::TypeName>, SyntaxError> {
     read(text, |p| p.comma_list(Parser::type_name))
 }
 
-/// All keywords as `pg_get_keywords()` lists them: the word, its category, and whether it may name a column of a select list
-/// without AS.
+/// Returns all keywords as `pg_get_keywords()` lists them: the word, its category, and whether it can be a column label without
+/// AS.
 pub fn keywords() -> impl Iterator<Item = (&'static str, KeywordCategory, bool)> {
     Keyword::all().map(|word| (word.word(), word.category(), word.is_bare_label()))
 }
 
-/// Reads all of a text.
+/// Parses the whole of `text` with `rule`.
 fn read<'a, T>(text: &'a str, rule: impl FnOnce(&mut Parser<'a>) -> Parse<T>) -> Result<T, SyntaxError> {
     read_with(text, false, rule)
 }

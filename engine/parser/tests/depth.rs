@@ -1,13 +1,13 @@
-//! Long and deep statements: length costs time, depth is refused where the stack of a thread could end.
+//! Tests that long statements are accepted, and that deeply nested ones are rejected before they can overflow the stack.
 
 use std::thread;
 
 use sextant_parser::{SyntaxErrorCode, parse};
 
-/// What the parser promises to need, of the usual 2 MiB of a thread.
+/// The parser's documented maximum stack use. A thread usually has 2 MiB.
 const STACK_BYTES: usize = 5 << 18;
 
-/// Parts of statements that may stand inside of themselves: what opens one, what closes it.
+/// Constructs that can be nested, as pairs of opening and closing text.
 const NESTED: &[(&str, &str)] = &[
     ("(", ")"),
     ("(1 + ", ")"),
@@ -49,12 +49,12 @@ const NESTED: &[(&str, &str)] = &[
     ("(a, b) OVERLAPS (c, ", ")"),
 ];
 
-/// Does something with the stack that callers must have.
+/// Runs `work` on a thread with only the documented amount of stack.
 fn with_small_stack(work: impl FnOnce() + Send + 'static) {
     thread::Builder::new().stack_size(STACK_BYTES).spawn(work).unwrap().join().unwrap();
 }
 
-/// Parses, renders, clones, compares and drops the deepest statement of a kind; gives its levels.
+/// Parses, renders, clones, compares and drops the deepest accepted statement of a kind. Returns its nesting depth.
 fn deepest(text: impl Fn(usize) -> String) -> usize {
     let (mut possible, mut refused) = (1, 1 << 17);
     while refused - possible > 1 {

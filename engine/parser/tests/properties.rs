@@ -1,9 +1,9 @@
-//! What holds of any text: the parser answers, and what it read it can write and read again.
+//! Property tests: the parser never panics, and rendering a parsed tree gives text that parses to the same tree.
 
 use proptest::prelude::*;
 use sextant_parser::parse;
 
-/// Pieces that statements are made of, with those among them that begin what must end.
+/// Tokens from which random statements are built, including openers that need a matching close.
 const PIECES: &[&str] = &[
     "SELECT",
     "FROM",
@@ -142,7 +142,7 @@ const PIECES: &[&str] = &[
     "\n",
 ];
 
-/// What is read must be written as a text that reads the same.
+/// Checks that `text`, if it parses, survives a round trip through rendering and parsing.
 fn check(text: &str) {
     let Ok(parsed) = parse(text) else { return };
     for one in parsed {
@@ -153,7 +153,7 @@ fn check(text: &str) {
     }
 }
 
-/// Expressions that are well-formed but for operators that must not stand side by side.
+/// Generates expressions that are well-formed except that they may chain non-associative operators.
 fn expression() -> impl Strategy<Value = String> {
     let operand = prop::sample::select(vec![
         "a",

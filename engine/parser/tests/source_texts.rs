@@ -1,9 +1,9 @@
-//! Trees keep the text of statements inside them as it was written: views, cursors and prepared statements show it.
+//! Tests that syntax trees preserve the source text of nested statements, which views, cursors and prepared statements display.
 
 use sextant_parser::ast::{CopySource, CreateTableSource, Statement};
 use sextant_parser::parse;
 
-/// The statement inside the only one of a text.
+/// Returns the source text of the statement nested in the single statement of `text`.
 fn inner_text(text: &str) -> String {
     let mut parsed = parse(text).unwrap();
     assert_eq!(parsed.len(), 1);

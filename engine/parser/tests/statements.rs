@@ -1,8 +1,8 @@
-//! Statements with their recorded answers: `tests/statements/*.sql`.
+//! Checks the parser against the expected results recorded in `tests/statements/*.sql`.
 //!
-//! Below a statement stands what its tree renders as (`-->`), or why it is refused (`--!`: SQLSTATE, place, words, hint). What
-//! is rendered must read as an equal tree again; its line feeds are recorded as `\n`. PostgreSQL 15 gave the refusals.
-//! `UPDATE_ANSWERS=1 cargo test -p sextant-parser` writes what the parser answers now.
+//! Each statement is followed by its rendered tree (`-->`) or by its error (`--!`: SQLSTATE, position, message, hint). The
+//! rendered text must parse to an equal tree; its line feeds are recorded as `\n`. The errors were recorded from PostgreSQL 15.
+//! `UPDATE_ANSWERS=1 cargo test -p sextant-parser` rewrites the files with the parser's current results.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -29,7 +29,7 @@ fn statements_have_their_recorded_answers() {
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// The same text with the answers of today.
+/// Returns the file's contents with the recorded results replaced by the current ones.
 fn answer_all(recorded: &str) -> String {
     let (mut answered, mut statement) = (String::new(), String::new());
     for line in recorded.lines() {
@@ -44,7 +44,7 @@ fn answer_all(recorded: &str) -> String {
     answered
 }
 
-/// What becomes of a text.
+/// Returns the result to record for `text`: its rendering or its error.
 fn answer(text: &str) -> String {
     let parsed = match parse(text) {
         Ok(parsed) => parsed,

@@ -1,5 +1,5 @@
-//! Consistency conditions 1 to 4 (clauses 3.3.2.1 to 3.3.2.4), asked of the database when the load is over. A database
-//! that does not fulfil them has lost or made up something: its figures are worth nothing.
+//! Checks TPC-C consistency conditions 1 to 4 (clauses 3.3.2.1 to 3.3.2.4) after the run. A violation means that the database lost
+//! or invented data, which invalidates its results.
 
 use tokio_postgres::types::FromSqlOwned;
 use tokio_postgres::{Client, Error};
@@ -8,10 +8,10 @@ use super::decimal::Decimal;
 use crate::workload::Target;
 use crate::{BenchError, sql};
 
-/// Warehouse and district.
+/// A warehouse ID and a district ID.
 type District = (i32, i32);
 
-/// What the conditions speak of; every list in the order of warehouse and district.
+/// The aggregates that the consistency conditions compare. Every list is sorted by warehouse and district.
 #[derive(Debug, Clone, Default)]
 struct State {
     warehouse_ytd: Vec<(i32, Decimal)>,
@@ -20,14 +20,14 @@ struct State {
     last_order: Vec<(District, i64)>,
     lines_ordered: Vec<(District, i64)>,
     lines: Vec<(District, i64)>,
-    /// Lowest, highest, how many; districts without new orders are missing.
+    /// The minimum, maximum and count of new-order IDs. Districts without new orders are omitted.
     new_orders: Vec<(District, [i64; 3])>,
 }
 
-/// Reads the state and checks it.
+/// Reads the aggregates from the database and checks the consistency conditions.
 pub(super) async fn check(target: &Target) -> Result<String, BenchError> {
     let read = async { read(&sql::connect(target).await?).await };
-    let state = read.await.map_err(sql::failed("cannot read what the consistency conditions speak of"))?;
+    let state = read.await.map_err(sql::failed("cannot read the data for the TPC-C consistency check"))?;
     violated(&state).map_or_else(
         || Ok(format!("conditions 3.3.2.1 to 3.3.2.4 hold in {} districts", state.next_order.len())),
         |what| Err(BenchError::Peer(format!("TPC-C's data is not consistent: {what}"))),
@@ -73,7 +73,7 @@ async fn by_district_of(client: &Client, sql: &str) -> Result<Vec<(District, i64
     rows.iter().map(|row| Ok(((row.try_get(0)?, row.try_get(1)?), row.try_get(2)?))).collect()
 }
 
-/// The first condition that does not hold, and where.
+/// Describes the first violated condition, if any.
 fn violated(state: &State) -> Option<String> {
     if state.warehouse_ytd.is_empty() || state.next_order.is_empty() {
         return Some("there is no warehouse".into());

@@ -1,5 +1,5 @@
-//! `numeric` with four places, as PostgreSQL's binary format has it: sixteen-bit digits of base 10,000, so that one
-//! digit is exactly what stands behind the point.
+//! A `numeric` with four decimal places, in PostgreSQL's binary format. That format uses 16-bit digits of base 10,000, so the
+//! fraction is exactly one digit.
 
 use std::error::Error;
 
@@ -9,12 +9,12 @@ use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, accepts, to_sql_checke
 const BASE: i64 = 10_000;
 const NEGATIVE: u16 = 0x4000;
 
-/// A number in ten-thousandths.
+/// A fixed-point number in units of 1/10,000.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Decimal(i64);
 
 impl Decimal {
-    /// So many hundredths.
+    /// Creates a number from hundredths.
     pub(super) fn cents(cents: i64) -> Decimal {
         Decimal(cents * 100)
     }
@@ -35,7 +35,7 @@ impl ToSql for Decimal {
             digits.insert(0, (rest % BASE as u64) as i16);
             rest /= BASE as u64;
         }
-        // The last digit stands behind the point: its weight is -1.
+        // The last digit is the fraction, with weight -1.
         let weight = digits.len() as i16 - 2;
         out.put_i16(digits.len() as i16);
         out.put_i16(weight);
@@ -93,10 +93,10 @@ mod tests {
 
     #[test]
     fn bytes_are_those_of_postgresql() {
-        // select numeric_send(-10250.25)
+        // The bytes that PostgreSQL returns for `select numeric_send(-10250.25)`.
         let sent = [0, 3, 0, 1, 0x40, 0, 0, 2, 0, 1, 0, 250, 0x09, 0xc4];
         assert_eq!(bytes(Decimal::cents(-1_025_025))[..], sent);
-        // select numeric_send(30000): digits of no worth at the end are left out.
+        // The bytes for `select numeric_send(30000)`: trailing zero digits are omitted.
         let short = [0, 1, 0, 1, 0, 0, 0, 0, 0, 3];
         assert_eq!(Decimal::from_sql(&Type::NUMERIC, &short).expect("whole"), Decimal::cents(3_000_000));
     }

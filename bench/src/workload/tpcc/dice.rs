@@ -1,10 +1,10 @@
-//! The standard's random numbers, strings and last names (clauses 2.1.6, 4.3.2, 4.3.3).
+//! Generates TPC-C's random numbers, strings and last names (clauses 2.1.6, 4.3.2, 4.3.3).
 
 use std::fmt::Write;
 
 use super::size::Size;
 
-/// Constants C of NURand. Between load and run that of last names must differ by 65 to 119, but not by 96 or 112.
+/// The constants C of NURand. For last names, the load-time and run-time values must differ by 65 to 119, but not by 96 or 112.
 const C_LAST_LOAD: i32 = 157;
 const C_LAST_RUN: i32 = 223;
 const C_CUSTOMER: i32 = 259;
@@ -14,7 +14,7 @@ const SYLLABLES: [&str; 10] =
     ["BAR", "OUGHT", "ABLE", "PRI", "PRES", "ESE", "ANTI", "CALLY", "ATION", "EING"];
 const LETTERS: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 
-/// A source of numbers that gives the same ones for the same seed.
+/// A deterministic, seeded random number generator.
 #[derive(Debug)]
 pub(super) struct Dice(fastrand::Rng);
 
@@ -23,17 +23,17 @@ impl Dice {
         Dice(fastrand::Rng::with_seed(seed))
     }
 
-    /// Evenly from `low` to `high`, both included.
+    /// Returns a uniform random number in `low..=high`.
     pub(super) fn between(&mut self, low: i32, high: i32) -> i32 {
         self.0.i32(low..=high)
     }
 
-    /// True in so many of a hundred cases.
+    /// Returns true with a probability of `of_hundred` percent.
     pub(super) fn percent(&mut self, of_hundred: i32) -> bool {
         self.between(1, 100) <= of_hundred
     }
 
-    /// NURand(A, x, y) of clause 2.1.6: some numbers come up much more often than others.
+    /// Returns a non-uniform random number: NURand(A, x, y) of clause 2.1.6.
     fn uneven(&mut self, a: i32, low: i32, high: i32, c: i32) -> i32 {
         let mixed = self.between(0, a) | self.between(low, high);
         (mixed + c) % (high - low + 1) + low
@@ -47,23 +47,24 @@ impl Dice {
         self.uneven(8191, 1, size.items, C_ITEM)
     }
 
-    /// A last name that some customer of each district has.
+    /// Returns a random last name that exists in every district.
     pub(super) fn last_name(&mut self, size: Size) -> String {
         last_name(self.uneven(255, 0, 999.min(size.customers - 1), C_LAST_RUN))
     }
 
-    /// The last name of customer `c_id` at load: every name once, then unevenly.
+    /// Returns the initial last name of customer `c_id`. The first 1,000 customers get each name once, and the rest get
+    /// non-uniform random names.
     pub(super) fn last_name_at_load(&mut self, c_id: i32) -> String {
         last_name(if c_id <= 1000 { c_id - 1 } else { self.uneven(255, 0, 999, C_LAST_LOAD) })
     }
 
-    /// Letters and digits, so many at least and at most.
+    /// Returns a random alphanumeric string of `least` to `most` characters.
     pub(super) fn text(&mut self, least: i32, most: i32) -> String {
         let letter = |dice: &mut fastrand::Rng| LETTERS[dice.usize(..LETTERS.len())] as char;
         (0..self.between(least, most)).map(|_| letter(&mut self.0)).collect()
     }
 
-    /// `text` of 26 to 50 letters, in a tenth of cases with ORIGINAL somewhere in it.
+    /// Returns a random string of 26 to 50 characters, which contains `ORIGINAL` in 10% of cases.
     pub(super) fn data(&mut self) -> String {
         let mut data = self.text(26, 50);
         if self.percent(10) {
@@ -73,12 +74,12 @@ impl Dice {
         data
     }
 
-    /// A zip code: four digits and 11111.
+    /// Returns a zip code: four random digits followed by 11111.
     pub(super) fn zip(&mut self) -> String {
         format!("{:04}11111", self.between(0, 9999))
     }
 
-    /// Sixteen digits.
+    /// Returns a phone number of sixteen random digits.
     pub(super) fn phone(&mut self) -> String {
         (0..16).fold(String::new(), |mut phone, _| {
             let _ = write!(phone, "{}", self.between(0, 9));
@@ -86,7 +87,7 @@ impl Dice {
         })
     }
 
-    /// 1 to `n` in any order.
+    /// Returns a random permutation of `1..=n`.
     pub(super) fn permutation(&mut self, n: i32) -> Vec<i32> {
         let mut numbers: Vec<i32> = (1..=n).collect();
         self.0.shuffle(&mut numbers);
@@ -94,7 +95,7 @@ impl Dice {
     }
 }
 
-/// Three syllables, one a digit of `number`.
+/// Builds a last name of three syllables, one for each digit of `number`.
 fn last_name(number: i32) -> String {
     let syllable = |digit: i32| SYLLABLES[(digit % 10) as usize];
     [syllable(number / 100), syllable(number / 10), syllable(number)].concat()

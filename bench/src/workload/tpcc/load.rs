@@ -1,4 +1,4 @@
-//! Fills the tables as clause 4.3.3 says, by COPY.
+//! Populates the TPC-C tables with COPY, as specified in clause 4.3.3.
 
 use std::fmt::{Arguments, Write};
 use std::pin::Pin;
@@ -13,12 +13,12 @@ use super::size::{DISTRICTS, Size};
 use crate::workload::Target;
 use crate::{BenchError, sql};
 
-/// What is sent to the server at once.
+/// Bytes of COPY data sent in one message.
 const CHUNK: usize = 256 << 10;
-/// When everything that is there at first was made.
+/// The timestamp of all initial rows.
 const THEN: &str = "2026-01-01 00:00:00";
 
-/// Drops the tables, makes and fills them.
+/// Drops, recreates and fills the tables.
 pub(super) async fn load(target: &Target, size: Size) -> Result<(), BenchError> {
     let filled = async {
         let client = sql::connect(target).await?;
@@ -42,7 +42,7 @@ pub(super) async fn load(target: &Target, size: Size) -> Result<(), BenchError> 
     filled.await.map_err(sql::failed("cannot load TPC-C's tables"))
 }
 
-/// Rows on their way into a table.
+/// A buffered COPY into one table.
 struct Filling {
     sink: Pin<Box<CopyInSink<Bytes>>>,
     rows: String,
@@ -54,9 +54,9 @@ impl Filling {
         Ok(Filling { sink: Box::pin(sink), rows: String::with_capacity(2 * CHUNK) })
     }
 
-    /// Columns with tabs between them.
+    /// Appends a row of tab-separated columns.
     fn add(&mut self, row: Arguments<'_>) {
-        // A String takes everything.
+        // Writing to a `String` cannot fail.
         let _ = writeln!(self.rows, "{row}");
     }
 
@@ -75,13 +75,13 @@ impl Filling {
     }
 }
 
-/// Two streets, city, state, zip.
+/// Returns random address columns: two streets, city, state and zip code.
 fn address(dice: &mut Dice) -> String {
     let (streets, city) = ((dice.text(10, 20), dice.text(10, 20)), dice.text(10, 20));
     format!("{}\t{}\t{city}\t{}\t{}", streets.0, streets.1, dice.text(2, 2), dice.zip())
 }
 
-/// 0.0000 to `most` ten-thousandths.
+/// Returns a random rate from 0.0000 to `most` / 10,000.
 fn rate(dice: &mut Dice, most: i32) -> String {
     format!("0.{:04}", dice.between(0, most))
 }
@@ -116,7 +116,7 @@ async fn stock(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Resul
     rows.finish().await
 }
 
-/// Districts' customers and the payment that each has made.
+/// Loads a warehouse's customers, with one history row for each.
 async fn customers(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Result<(), Error> {
     let mut rows = Filling::of(client, "customer").await?;
     for (d_id, c_id) in each(size) {
@@ -140,12 +140,12 @@ async fn customers(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> R
     rows.finish().await
 }
 
-/// District and number of each customer, or order, of a warehouse.
+/// Iterates over the (district ID, customer or order ID) pairs of a warehouse.
 fn each(size: Size) -> impl Iterator<Item = (i32, i32)> {
     (1..=DISTRICTS).flat_map(move |d_id| (1..=size.customers).map(move |c_id| (d_id, c_id)))
 }
 
-/// Districts, and one order of each customer, the newest of them not delivered.
+/// Loads a warehouse's districts and one order per customer. The newest orders are undelivered.
 async fn orders(client: &Client, dice: &mut Dice, w_id: i32, size: Size) -> Result<(), Error> {
     let first_new = size.customers - size.undelivered() + 1;
     let mut districts = Filling::of(client, "district").await?;

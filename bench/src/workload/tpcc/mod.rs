@@ -1,18 +1,18 @@
-//! TPC-C's five transactions, loader and consistency conditions, after the standard's revision 5.11, without think and
-//! keying times. It is no TPC result: nothing here was audited, and terminals never wait.
+//! TPC-C's five transactions, loader and consistency conditions, following revision 5.11 of the standard but without think and
+//! keying times. The results are not official TPC results: they are not audited, and terminals never wait.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`size`] | how much data, and what is left out when it is less than the standard's |
+//! | [`size`] | the data size, which can be smaller than the standard's |
 //! | [`dice`] | the standard's random numbers, strings and last names |
-//! | [`decimal`] | `numeric` with four places on the wire |
-//! | [`schema`], [`load`] | the tables and what is in them at first |
-//! | [`transactions`] | the five |
-//! | [`terminal`] | one client: what it runs next, what it counts, what it tries again |
-//! | [`consistency`] | conditions 1 to 4 of clause 3.3.2, asked at the end |
+//! | [`decimal`] | the wire format of `numeric` with four decimal places |
+//! | [`schema`], [`load`] | the tables and their initial contents |
+//! | [`transactions`] | the five transactions |
+//! | [`terminal`] | one client: chooses, retries and counts transactions |
+//! | [`consistency`] | conditions 1 to 4 of clause 3.3.2, checked at the end |
 //!
-//! Where a statement of the standard's sample programs joins two tables by keys that the terminal knows, the terminal
-//! sends two statements instead, to every server the same.
+//! Where the standard's sample programs join two tables on keys that the terminal knows, the terminal sends two statements
+//! instead, to all systems alike.
 
 mod consistency;
 mod decimal;
@@ -30,7 +30,7 @@ use crate::{BenchArgs, BenchError, sql};
 use size::Size;
 use terminal::{Tally, Terminal};
 
-/// See the module.
+/// The TPC-C workload and its parameters.
 #[derive(Debug, Clone)]
 pub struct Tpcc {
     size: Size,
@@ -38,7 +38,7 @@ pub struct Tpcc {
 }
 
 impl Tpcc {
-    /// With the size that `args` names.
+    /// Creates the workload with the data size and client count from `args`.
     #[must_use]
     pub fn new(args: &BenchArgs) -> Tpcc {
         Tpcc { size: Size::of(args), clients: args.clients.max(1) }

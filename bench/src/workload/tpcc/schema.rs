@@ -1,4 +1,5 @@
-//! The nine tables (clause 1.3). Foreign keys are left out on every server; keys and indexes come after the rows.
+//! The nine TPC-C tables (clause 1.3). Foreign keys are omitted on all systems. Primary keys and indexes are created after
+//! loading.
 
 pub(super) const DROP: &str = "drop table if exists \
     warehouse, district, customer, history, new_order, orders, order_line, item, stock";

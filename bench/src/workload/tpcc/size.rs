@@ -1,29 +1,29 @@
-//! How much data there is. What the standard fixes can be made smaller; the report then says so.
+//! The size of the TPC-C data. Sizes that the standard fixes can be reduced, and the report then notes this.
 
 use std::fmt;
 
 use crate::BenchArgs;
 
-/// Districts of a warehouse.
+/// Districts per warehouse.
 pub(super) const DISTRICTS: i32 = 10;
-/// Items (clause 1.2.1).
+/// The standard's number of items (clause 1.2.1).
 const ITEMS: u32 = 100_000;
-/// Customers and first orders of a district (clause 1.2.1).
+/// The standard's number of customers, and of initial orders, per district (clause 1.2.1).
 const CUSTOMERS: u32 = 3_000;
 
-/// See the module.
+/// The row counts of a TPC-C database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Size {
     pub(super) warehouses: i32,
-    /// Of all warehouses: items are the same everywhere.
+    /// Number of items, which all warehouses share.
     pub(super) items: i32,
-    /// Of each district; as many orders it has at first.
+    /// Customers per district. This is also the initial number of orders per district.
     pub(super) customers: i32,
 }
 
 impl Size {
     pub(super) fn of(args: &BenchArgs) -> Size {
-        // Too few to draw fifteen distinct items or a middle customer from would be another load.
+        // The minimums ensure that there are enough rows to choose fifteen distinct items or a middle customer.
         let at_least = |given: Option<u32>, full: u32, least: u32| given.unwrap_or(full).clamp(least, full);
         Size {
             warehouses: args.warehouses.clamp(1, 10_000) as i32,
@@ -32,7 +32,7 @@ impl Size {
         }
     }
 
-    /// Orders of a district that nobody has delivered at first: the newest three tenths (clause 4.3.3.1).
+    /// Returns the number of initially undelivered orders per district: the newest 30% (clause 4.3.3.1).
     pub(super) fn undelivered(self) -> i32 {
         self.customers * 3 / 10
     }

@@ -1,4 +1,4 @@
-//! One client: draws a transaction, runs it until it succeeds, counts it, draws the next.
+//! A TPC-C terminal: a client that repeatedly picks a random transaction, retries it until it succeeds, and counts it.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -12,10 +12,10 @@ use super::transactions::{Job, NAMES, Prepared};
 use crate::workload::{Measured, Part, Target, buckets};
 use crate::{BenchError, sql};
 
-/// Times that one transaction is tried: a server that refuses it more often makes no progress.
+/// Maximum number of attempts per transaction. A server that aborts it more often is considered stuck.
 const TRIES: u32 = 100;
 
-/// See the module.
+/// One TPC-C client, with its connection and its home warehouse and district.
 pub(super) struct Terminal {
     client: Client,
     prepared: Prepared,
@@ -26,7 +26,7 @@ pub(super) struct Terminal {
 }
 
 impl Terminal {
-    /// Terminals sit in warehouses by turns and keep their district.
+    /// Connects terminal `number`. Terminals are assigned to warehouses round-robin, and each has a fixed district.
     pub(super) async fn connect(target: &Target, size: Size, number: u32) -> Result<Terminal, BenchError> {
         let connected = async {
             let client = sql::connect(target).await?;
@@ -39,7 +39,7 @@ impl Terminal {
         Ok(Terminal { client, prepared, dice: Dice::new(1000 + u64::from(number)), size, w_id, d_id })
     }
 
-    /// Works until so long after `started`.
+    /// Runs transactions until `until` has elapsed since `started`.
     pub(super) async fn run(mut self, started: Instant, until: Duration) -> Result<Tally, BenchError> {
         let mut tally = Tally::new(until);
         while started.elapsed() < until {
@@ -51,7 +51,7 @@ impl Terminal {
         Ok(tally)
     }
 
-    /// The same again after each abort that says so.
+    /// Runs `job`, retrying after serialization failures and deadlocks.
     async fn succeed(&mut self, job: &Job, tally: &mut Tally) -> Result<(), BenchError> {
         for _ in 0..TRIES {
             match self.prepared.run(&mut self.client, job).await {
@@ -68,18 +68,18 @@ impl Terminal {
     }
 }
 
-/// The code of an error after which the same transaction may succeed.
+/// Returns the error's SQLSTATE if retrying the transaction may succeed.
 fn retryable(error: &Error) -> Option<String> {
     let code = error.code()?;
     let again = [SqlState::T_R_SERIALIZATION_FAILURE, SqlState::T_R_DEADLOCK_DETECTED];
     again.contains(code).then(|| code.code().to_owned())
 }
 
-/// What terminals have counted.
+/// The latencies, throughput and aborts recorded by terminals.
 #[derive(Debug)]
 pub(super) struct Tally {
     time: Duration,
-    /// Milliseconds that each transaction took, aborts and new tries included, by kind.
+    /// The latency of each transaction in milliseconds, including retries, by transaction type.
     latencies_ms: [Vec<f64>; 5],
     by_second: Vec<f64>,
     aborts: BTreeMap<String, u64>,
@@ -91,7 +91,7 @@ impl Tally {
         Tally { time, latencies_ms: Default::default(), by_second, aborts: BTreeMap::new() }
     }
 
-    /// What ends after the time is over does not count.
+    /// Records a transaction, unless it ended after the measurement period.
     fn count(&mut self, kind: usize, began: Duration, ended: Duration) {
         if ended < self.time {
             self.latencies_ms[kind].push((ended - began).as_secs_f64() * 1e3);

@@ -1,20 +1,19 @@
-//! ALTER TABLE, and what other relations share with it.
+//! Syntax trees of ALTER TABLE and of the equivalent commands for other relation kinds.
 
 use super::{
     ColumnDefinition, ConstraintTiming, DefinitionOption, Expr, ObjectKind, ObjectName, PartitionBound,
     RelationName, RoleName, SequenceOption, TableConstraint, TypeName,
 };
 
-/// ALTER of TABLE, INDEX, VIEW, MATERIALIZED VIEW, FOREIGN TABLE, SEQUENCE (what is not a sequence's own).
+/// ALTER TABLE, INDEX, VIEW, MATERIALIZED VIEW, FOREIGN TABLE or SEQUENCE (except for sequence options).
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterTable {
-    /// What it was called.
+    /// The kind of relation named in the statement.
     pub kind: ObjectKind,
     /// IF EXISTS.
     pub if_exists: bool,
-    /// Which one.
     pub table: RelationName,
-    /// In order.
+    /// The actions in the order written.
     pub actions: Vec<AlterTableAction>,
 }
 
@@ -59,7 +58,7 @@ pub enum AlterTableAction {
         always: bool,
         options: Vec<SequenceOption>,
     },
-    /// `always` is SET GENERATED.
+    /// Alters an identity column. `always` is set by SET GENERATED ALWAYS (true) or BY DEFAULT (false).
     SetIdentity {
         column: String,
         always: Option<bool>,
@@ -73,7 +72,7 @@ pub enum AlterTableAction {
         column: String,
         target: i32,
     },
-    /// Of an index's column, which has a number only.
+    /// SET STATISTICS for an index column, which is identified by number.
     SetStatisticsByNumber {
         number: i16,
         target: i32,
@@ -147,7 +146,7 @@ pub enum AlterTableAction {
         concurrently: bool,
         finalize: bool,
     },
-    /// OWNER TO among other actions; alone it is [`super::Statement::SetOwner`].
+    /// OWNER TO in a list of several actions. On its own it is parsed as [`super::Statement::SetOwner`].
     SetOwner(RoleName),
     /// OPTIONS of a foreign table.
     AlterForeignOptions(Vec<ForeignOptionChange>),
@@ -156,18 +155,18 @@ pub enum AlterTableAction {
 /// The triggers that ENABLE and DISABLE TRIGGER name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TriggerSelection {
-    /// One of them.
+    /// A single trigger, by name.
     Name(String),
-    /// ALL: those that check foreign keys, too.
+    /// ALL, which includes the internal triggers for foreign keys.
     All,
-    /// USER: all but those.
+    /// USER: all triggers except the internal ones for foreign keys.
     User,
 }
 
-/// A change to the options of something foreign.
+/// One entry in the OPTIONS clause of ALTER for a foreign table or one of its columns.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ForeignOptionChange {
-    /// ADD, which need not be written.
+    /// ADD, which is the default if no keyword is written.
     Add(String, String),
     /// SET.
     Set(String, String),

@@ -1,18 +1,18 @@
-//! Expressions.
+//! Syntax trees of expressions.
 
 use super::{At, FunctionCall, ObjectName, Operator, Query, TypeName, XmlFunction};
 
-/// An expression.
+/// An expression with its source position.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Expr {
-    /// What it is.
     pub kind: ExprKind,
-    /// Its decisive token: an operator's sign, a function's name, a literal's start.
+    /// The position that errors point at: the operator, the function name, or the start of the literal.
     pub at: At,
 }
 
 impl Expr {
-    /// Where its text starts, opening parentheses left out: what PostgreSQL points at when it means all of it.
+    /// Returns the position of the expression's first token, ignoring opening parentheses. PostgreSQL uses this position for
+    /// errors about the whole expression.
     #[must_use]
     pub fn leftmost(&self) -> At {
         let mut expr = self;
@@ -49,174 +49,151 @@ impl Expr {
 /// The kinds of expressions.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ExprKind {
-    /// `column`, `table.column`, `schema.table.column`: names of an unsubscripted reference, never empty.
+    /// A column reference without subscripts: `column`, `table.column` or `schema.table.column`. The list is never empty.
     Column(Vec<String>),
-    /// `*` (empty), `table.*`: in a select list, `count(*)` excepted.
+    /// `*` (an empty list) or `table.*` in a select list. `count(*)` does not use this node.
     Star(Vec<String>),
     /// A constant.
     Literal(Literal),
-    /// `$1` is 1.
+    /// A parameter reference, numbered from 1 as in `$1`.
     Parameter(u32),
     /// `CAST(x AS t)`, `x::t`, `t 'x'`.
     Cast {
-        /// What is cast.
         arg: Box<Expr>,
-        /// To what.
+        /// The target type.
         ty: Box<TypeName>,
     },
     /// A prefix operator.
     Unary {
-        /// The operator.
         op: Operator,
-        /// Its operand.
         arg: Box<Expr>,
     },
-    /// Infix operators, AND and OR excepted, applied from left to right: `a + b * c - d` is `a`, `+ (b * c)`, `- d`.
-    /// However long a text of them is, the tree stays flat.
+    /// A chain of infix operators other than AND and OR, applied from left to right: `a + b * c - d` is `a`, `+ (b * c)`, `- d`.
+    /// The tree stays flat however long the chain is.
     Infix {
-        /// The leftmost operand; never a node of this kind.
+        /// The leftmost operand, which is never itself an `Infix` node.
         first: Box<Expr>,
-        /// Each operator with its right operand, at least one.
+        /// Each operator with its right operand. There is at least one.
         rest: Vec<Operation>,
     },
-    /// Two conditions or more: `a AND b AND c` is one node.
+    /// AND of two or more conditions: `a AND b AND c` is one node.
     And(Vec<Expr>),
-    /// The same for OR.
+    /// OR of two or more conditions: `a OR b OR c` is one node.
     Or(Vec<Expr>),
-    /// NOT.
     Not(Box<Expr>),
     /// IS [NOT] NULL, ISNULL, NOTNULL.
     IsNull {
-        /// What is looked at.
         arg: Box<Expr>,
-        /// NOT.
+        /// True for IS NOT NULL and NOTNULL.
         negated: bool,
     },
     /// IS [NOT] TRUE, FALSE or UNKNOWN (`None`).
     IsBool {
-        /// What is looked at.
         arg: Box<Expr>,
-        /// What it is compared with.
+        /// The truth value tested for; `None` for UNKNOWN.
         value: Option<bool>,
-        /// NOT.
+        /// True for IS NOT.
         negated: bool,
     },
     /// IS [NOT] DISTINCT FROM.
     IsDistinct {
-        /// One side.
         left: Box<Expr>,
-        /// The other.
         right: Box<Expr>,
-        /// NOT.
+        /// True for IS NOT DISTINCT FROM.
         negated: bool,
     },
     /// `x [NOT] IN (a, b)`.
     InList {
-        /// What is looked for.
         arg: Box<Expr>,
-        /// Where.
         list: Vec<Expr>,
-        /// NOT.
+        /// True for NOT IN.
         negated: bool,
     },
     /// `x [NOT] IN (SELECT ...)`.
     InQuery {
-        /// What is looked for; a [`ExprKind::Row`] for several columns.
+        /// The left operand. It is an [`ExprKind::Row`] if several columns are compared.
         arg: Box<Expr>,
-        /// Where.
         query: Box<Query>,
-        /// NOT.
+        /// True for NOT IN.
         negated: bool,
     },
-    /// `x op ANY (...)`, `x op ALL (...)`; SOME is ANY.
+    /// `x op ANY (...)` or `x op ALL (...)`. SOME is parsed as ANY.
     Quantified(Box<Quantified>),
     /// `x [NOT] BETWEEN [SYMMETRIC] a AND b`.
     Between {
-        /// What is looked at.
         arg: Box<Expr>,
-        /// From.
+        /// The inclusive lower bound.
         low: Box<Expr>,
-        /// To, inclusive.
+        /// The inclusive upper bound.
         high: Box<Expr>,
-        /// SYMMETRIC: the bounds may be exchanged.
+        /// SYMMETRIC: the bounds may be in either order.
         symmetric: bool,
-        /// NOT.
+        /// True for NOT BETWEEN.
         negated: bool,
     },
     /// LIKE, ILIKE and SIMILAR TO.
     Like {
-        /// Which of them.
+        /// The pattern-matching operator.
         matching: Matching,
-        /// What is looked at.
         arg: Box<Expr>,
-        /// The pattern.
         pattern: Box<Expr>,
-        /// ESCAPE.
+        /// The ESCAPE character.
         escape: Option<Box<Expr>>,
-        /// NOT.
+        /// True if NOT precedes the operator.
         negated: bool,
     },
-    /// CASE.
+    /// A CASE expression.
     Case {
-        /// What is compared with each condition, if anything.
+        /// The `x` of `CASE x WHEN ...`, which is compared with each WHEN value.
         operand: Option<Box<Expr>>,
-        /// WHEN and THEN.
+        /// The WHEN and THEN expressions of each branch.
         whens: Vec<(Expr, Expr)>,
-        /// ELSE.
+        /// The ELSE result.
         otherwise: Option<Box<Expr>>,
     },
     /// A function call, aggregates and window functions included.
     Call(Box<FunctionCall>),
-    /// CURRENT_DATE and the like: functions without parentheses.
+    /// An SQL value function without parentheses, such as CURRENT_DATE.
     Keyword(KeywordValue),
-    /// XMLELEMENT and its siblings.
+    /// An SQL/XML function such as XMLELEMENT.
     Xml(Box<XmlFunction>),
-    /// COALESCE.
     Coalesce(Vec<Expr>),
-    /// NULLIF.
     NullIf(Box<Expr>, Box<Expr>),
-    /// GREATEST.
     Greatest(Vec<Expr>),
-    /// LEAST.
     Least(Vec<Expr>),
     /// GROUPING(a, b).
     Grouping(Vec<Expr>),
     /// `(a, b)`, `ROW(a, b)`.
     Row {
-        /// The fields.
         fields: Vec<Expr>,
-        /// ROW was written.
+        /// Whether the keyword ROW was written.
         explicit: bool,
     },
-    /// `ARRAY[a, b]`; elements that are written as bare `[c, d]` are nodes of this kind, too.
+    /// `ARRAY[a, b]`. Nested elements written as a bare `[c, d]` are also `Array` nodes.
     Array(Vec<Expr>),
     /// `ARRAY(SELECT ...)`.
     ArrayQuery(Box<Query>),
-    /// EXISTS.
+    /// `EXISTS (SELECT ...)`.
     Exists(Box<Query>),
-    /// A sub-query whose value counts.
+    /// A scalar subquery.
     Subquery(Box<Query>),
-    /// `a[1]`, `a[2:3]`, `a[1][2]`: neighbours are one node.
+    /// `a[1]`, `a[2:3]` or `a[1][2]`. Consecutive subscripts form one node.
     Subscript {
-        /// What is looked into.
+        /// The subscripted value.
         arg: Box<Expr>,
-        /// Where.
         subscripts: Vec<Subscript>,
     },
-    /// `(x).field`; of a plain name see [`ExprKind::Column`].
+    /// Field selection, `(x).field`. A dotted name without parentheses is an [`ExprKind::Column`].
     Field {
-        /// The row.
+        /// The composite value.
         arg: Box<Expr>,
-        /// Its field.
         field: String,
     },
     /// `(x).*`.
     AllFields(Box<Expr>),
-    /// COLLATE.
+    /// `x COLLATE name`.
     Collate {
-        /// What is compared otherwise.
         arg: Box<Expr>,
-        /// How.
         collation: ObjectName,
     },
     /// DEFAULT, as a value of INSERT or UPDATE.
@@ -228,67 +205,58 @@ pub enum ExprKind {
 /// A constant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Literal {
-    /// Digits that fit into 32 bits.
+    /// An integer that fits into 32 bits.
     Integer(i32),
-    /// All other numbers, as they were written.
+    /// Any other number, as written in the source.
     Number(String),
-    /// A string of any spelling, unescaped.
+    /// A string constant in any quoting style, with escapes resolved.
     String(String),
     /// `B'01'`.
     Bits(String),
     /// `X'1F'`.
     HexBits(String),
-    /// TRUE and FALSE.
     Bool(bool),
-    /// NULL.
     Null,
 }
 
 /// An infix operator and its right operand.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Operation {
-    /// The operator.
     pub op: Operator,
-    /// Where it stands.
+    /// The operator's source position.
     pub at: At,
-    /// Its right operand.
     pub right: Expr,
 }
 
-/// A comparison with any or all of several values.
+/// A comparison with ANY or ALL.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Quantified {
-    /// The left side.
     pub left: Expr,
-    /// How each element is compared; LIKE is `~~`, NOT LIKE `!~~`, ILIKE `~~*`, NOT ILIKE `!~~*`.
+    /// The operator applied to each element. LIKE is `~~`, NOT LIKE `!~~`, ILIKE `~~*`, and NOT ILIKE `!~~*`.
     pub op: Operator,
-    /// ALL, not ANY.
+    /// True for ALL, false for ANY.
     pub all: bool,
-    /// The right side.
     pub right: Elements,
 }
 
 /// The right side of ANY and ALL.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Elements {
-    /// An array.
     Array(Box<Expr>),
     /// The rows of a query.
     Query(Box<Query>),
 }
 
-/// How LIKE and its siblings match.
+/// A pattern-matching operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Matching {
-    /// LIKE.
     Like,
-    /// ILIKE.
     ILike,
     /// SIMILAR TO.
     Similar,
 }
 
-/// One pair of brackets.
+/// One array subscript or slice.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Subscript {
     /// `[1]`
@@ -297,7 +265,7 @@ pub enum Subscript {
     Slice(Option<Expr>, Option<Expr>),
 }
 
-/// Functions that are called by a keyword alone. Times carry their precision.
+/// An SQL value function, which is called by a keyword alone. The time variants carry their optional precision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum KeywordValue {

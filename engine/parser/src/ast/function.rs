@@ -1,14 +1,12 @@
-//! Calls of functions, and windows.
+//! Syntax trees of function calls and window specifications.
 
 use super::{At, Expr, ObjectName, SortBy};
 
-/// A call. Forms with a syntax of their own are calls of the function that PostgreSQL takes for them, with `spelled` set:
-/// `EXTRACT(f FROM x)` is `pg_catalog.extract('f', x)`, `x AT TIME ZONE z` is `pg_catalog.timezone(z, x)`.
+/// A function call. Special SQL syntax is parsed into the function call that PostgreSQL uses for it, with `spelled` set:
+/// `EXTRACT(f FROM x)` is `pg_catalog.extract('f', x)`, and `x AT TIME ZONE z` is `pg_catalog.timezone(z, x)`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FunctionCall {
-    /// Its name.
     pub name: ObjectName,
-    /// In order.
     pub args: Vec<Argument>,
     /// `f(*)`.
     pub star: bool,
@@ -22,24 +20,23 @@ pub struct FunctionCall {
     pub within_group: Vec<SortBy>,
     /// `FILTER (WHERE x)`.
     pub filter: Option<Expr>,
-    /// OVER.
+    /// The OVER clause of a window function.
     pub over: Option<Over>,
-    /// How it was written, where that is not `f(x)`.
+    /// The special SQL syntax that the call was written in, or `None` for plain `f(x)`.
     pub spelled: Option<Spelling>,
 }
 
-/// An argument.
+/// An argument of a function call.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Argument {
-    /// `name => value`.
+    /// The parameter name in named notation, `name => value`.
     pub name: Option<String>,
-    /// Its value.
     pub value: Expr,
-    /// Where it starts.
+    /// The source position of the argument's start.
     pub at: At,
 }
 
-/// Calls with a syntax of their own (PostgreSQL's COERCE_SQL_SYNTAX).
+/// The special SQL syntax in which a function call was written (PostgreSQL's COERCE_SQL_SYNTAX).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is named after its keyword")]
 pub enum Spelling {
@@ -61,7 +58,7 @@ pub enum Spelling {
     XmlExists,
 }
 
-/// What a window function looks at.
+/// The OVER clause of a window function call.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Over {
     /// `OVER w`.
@@ -70,35 +67,32 @@ pub enum Over {
     Window(Box<Window>),
 }
 
-/// A window.
+/// A window specification.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Window {
-    /// The window that this one refines.
+    /// The name of an existing window that this one extends.
     pub base: Option<String>,
     /// PARTITION BY.
     pub partition_by: Vec<Expr>,
     /// ORDER BY.
     pub order_by: Vec<SortBy>,
-    /// The frame, if one was written.
+    /// The frame clause, if one was written.
     pub frame: Option<Frame>,
-    /// Where it starts.
+    /// The source position of the specification's start.
     pub at: At,
 }
 
-/// The rows around the current one.
+/// A window frame clause.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Frame {
-    /// What is counted.
     pub units: FrameUnits,
-    /// From.
     pub start: FrameBound,
-    /// To; CURRENT ROW when BETWEEN was not written.
+    /// The frame end. It is CURRENT ROW if BETWEEN was not written.
     pub end: FrameBound,
-    /// EXCLUDE.
     pub exclude: FrameExclusion,
 }
 
-/// What a frame counts.
+/// The mode of a window frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum FrameUnits {
@@ -107,7 +101,7 @@ pub enum FrameUnits {
     Groups,
 }
 
-/// One end of a frame.
+/// The start or end of a window frame.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum FrameBound {
@@ -118,7 +112,7 @@ pub enum FrameBound {
     UnboundedFollowing,
 }
 
-/// What a frame leaves out.
+/// The EXCLUDE option of a window frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum FrameExclusion {

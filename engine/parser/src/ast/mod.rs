@@ -1,8 +1,9 @@
-//! Syntax trees. They say what was written, not what it means: names are not looked up, types not computed.
+//! Raw syntax trees. They represent the text as written: names are not resolved and types are not computed.
 //!
-//! Nodes carry the names of PostgreSQL's grammar where it has one. What must hold: identifiers are already folded to
-//! lower case (unless quoted) and cut to 63 bytes; parentheses leave no node; two trees are equal when they were written
-//! alike, wherever they stood.
+//! Nodes are named after PostgreSQL's grammar where it has a name for them.
+//!
+//! Invariants: identifiers are already folded to lower case (unless quoted) and truncated to 63 bytes; parentheses produce no
+//! node; equality of trees ignores source positions.
 
 mod alter_table;
 mod expr;

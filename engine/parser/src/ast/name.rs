@@ -1,12 +1,12 @@
-//! Places in the text, names, names of types.
+//! Source positions, qualified names, type names and operator names.
 
 use std::borrow::Cow;
 
 use super::Expr;
 
-/// The byte offset at which a node's decisive token starts: what PostgreSQL's error positions point at.
+/// A byte offset into the SQL text, used for error positions. It points at the same token as PostgreSQL's errors do.
 ///
-/// Every place equals every other, so that trees compare by what was written.
+/// All positions compare equal, so that comparing trees ignores them.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct At(pub u32);
 
@@ -21,40 +21,39 @@ impl Eq for At {}
 /// A name of up to three parts: `[database.][schema.]name`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ObjectName {
-    /// Its parts, never empty.
+    /// The parts of the name. There is always at least one.
     pub parts: Vec<String>,
-    /// Where it starts.
+    /// The source position of the name's start.
     pub at: At,
 }
 
 impl ObjectName {
-    /// The last part.
+    /// Returns the unqualified name, which is the last part.
     #[must_use]
     pub fn name(&self) -> &str {
         self.parts.last().map_or("", String::as_str)
     }
 
-    /// The part before the last one, if there is one.
+    /// Returns the schema qualifier, if there is one.
     #[must_use]
     pub fn schema(&self) -> Option<&str> {
         self.parts.len().checked_sub(2).map(|n| self.parts[n].as_str())
     }
 }
 
-/// The name of a type with what stands around it: `setof pg_catalog.numeric(10, 2)[]`.
+/// A type name with its modifiers, as in `setof pg_catalog.numeric(10, 2)[]`.
 ///
-/// Types that the grammar spells in keywords have their catalog names: `int` is `pg_catalog.int4`, `character varying` is
-/// `pg_catalog.varchar`, `timestamp with time zone` is `pg_catalog.timestamptz`, `char` without a length is
+/// Types that the grammar spells with keywords get their catalog names: `int` is `pg_catalog.int4`, `character varying` is
+/// `pg_catalog.varchar`, `timestamp with time zone` is `pg_catalog.timestamptz`, and `char` without a length is
 /// `pg_catalog.bpchar` with the modifier 1.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TypeName {
-    /// Its name.
     pub name: ObjectName,
-    /// `(10, 2)`.
+    /// The type modifiers, such as `(10, 2)`.
     pub modifiers: Vec<Expr>,
     /// The fields of an interval type: `interval day to second`.
     pub interval: Option<IntervalFields>,
-    /// One for each pair of brackets, with the size that it names and PostgreSQL ignores.
+    /// One entry per array dimension, with the declared size if any. PostgreSQL ignores the size.
     pub array_bounds: Vec<Option<i32>>,
     /// SETOF, in a function's result.
     pub set_of: bool,
@@ -62,7 +61,7 @@ pub struct TypeName {
     pub of_column: bool,
 }
 
-/// What an interval type keeps.
+/// The field restriction of an interval type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum IntervalFields {
@@ -84,8 +83,8 @@ pub enum IntervalFields {
 /// An operator: `+`, or `OPERATOR(pg_catalog.+)`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Operator {
-    /// The names before it: its schema, and the database's before that. Mostly empty.
+    /// The qualifier of `OPERATOR(...)`: `[database.]schema`. It is usually empty.
     pub qualifier: Vec<String>,
-    /// Its characters; `!=` is `<>` already.
+    /// The operator's symbol. `!=` is already normalized to `<>`.
     pub symbol: Cow<'static, str>,
 }

@@ -1,4 +1,5 @@
-//! What is done to any object alike; types, domains, collations, extensions.
+//! Syntax trees of commands common to all object kinds (DROP, RENAME, COMMENT and others), and of DDL for types, domains,
+//! collations and extensions.
 
 use super::{
     ColumnConstraint, ColumnDeclaration, DefinitionOption, Expr, FunctionSignature, ObjectName,
@@ -32,7 +33,7 @@ pub enum ObjectKind {
     Operator,
     OperatorClass,
     OperatorFamily,
-    /// A setting, in GRANT.
+    /// A configuration parameter, in GRANT.
     Parameter,
     Policy,
     Procedure,
@@ -57,7 +58,7 @@ pub enum ObjectKind {
     View,
 }
 
-/// The kinds with their words.
+/// The SQL keywords of each object kind.
 const KINDS: &[(ObjectKind, &str)] = &[
     (ObjectKind::AccessMethod, "ACCESS METHOD"),
     (ObjectKind::Aggregate, "AGGREGATE"),
@@ -107,34 +108,33 @@ const KINDS: &[(ObjectKind, &str)] = &[
 ];
 
 impl ObjectKind {
-    /// Every kind.
+    /// Iterates over all object kinds.
     pub fn all() -> impl Iterator<Item = ObjectKind> {
         KINDS.iter().map(|&(kind, _)| kind)
     }
 
-    /// As SQL names it: `MATERIALIZED VIEW`.
+    /// Returns the kind's SQL keywords, such as `MATERIALIZED VIEW`.
     #[must_use]
     pub fn words(self) -> &'static str {
         KINDS.iter().find(|&&(kind, _)| kind == self).map_or("", |&(_, words)| words)
     }
 }
 
-/// An object as statements of many kinds name it.
+/// A reference to an object in a generic command such as DROP or COMMENT.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ObjectReference {
-    /// By its name; a column has its table's before it.
+    /// A qualified name. A column's name is qualified by its table.
     Name(ObjectName),
-    /// By a type's name.
+    /// A type name.
     Type(TypeName),
     /// A function, procedure or aggregate.
     Function(FunctionSignature),
-    /// An operator.
+    /// An operator with its operand types.
     Operator(OperatorSignature),
     /// A trigger, rule, policy or constraint on a relation (or a domain).
     On {
-        /// Its name.
         name: String,
-        /// Of what.
+        /// The relation or domain that the object belongs to.
         relation: ObjectName,
     },
     /// CAST (a AS b).
@@ -143,20 +143,18 @@ pub enum ObjectReference {
     Using(ObjectName, String),
     /// A transform FOR a type LANGUAGE name.
     Transform(TypeName, String),
-    /// A large object.
+    /// A large object, by OID.
     LargeObject(u32),
 }
 
-/// DROP.
+/// A DROP statement.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Drop {
-    /// Of what kind.
     pub kind: ObjectKind,
     /// CONCURRENTLY.
     pub concurrently: bool,
     /// IF EXISTS.
     pub if_exists: bool,
-    /// Which ones.
     pub objects: Vec<ObjectReference>,
     /// CASCADE.
     pub cascade: bool,
@@ -165,33 +163,29 @@ pub struct Drop {
 /// ALTER ... RENAME.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rename {
-    /// What is renamed: [`ObjectKind::Column`], [`ObjectKind::Constraint`], [`ObjectKind::Attribute`] and
+    /// The kind of item renamed. [`ObjectKind::Column`], [`ObjectKind::Constraint`], [`ObjectKind::Attribute`] and
     /// [`ObjectKind::DomainConstraint`] are parts of `object`.
     pub kind: ObjectKind,
-    /// What the statement called the object; TABLE may be a view.
+    /// The object kind written after ALTER. ALTER TABLE may also name a view.
     pub of: ObjectKind,
     /// IF EXISTS.
     pub if_exists: bool,
-    /// ONLY: a column or constraint of the tables that inherit it keeps its name.
+    /// ONLY: do not rename the column or constraint in child tables.
     pub only: bool,
-    /// The object.
     pub object: ObjectReference,
-    /// The part that is renamed.
+    /// The old name of the column, constraint or attribute, if one of these is renamed.
     pub part: Option<String>,
-    /// TO.
     pub new_name: String,
-    /// CASCADE, of a composite type's attribute.
+    /// CASCADE, when renaming an attribute of a composite type.
     pub cascade: bool,
 }
 
 /// ALTER ... SET SCHEMA.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetSchema {
-    /// Of what kind.
     pub kind: ObjectKind,
     /// IF EXISTS.
     pub if_exists: bool,
-    /// Which one.
     pub object: ObjectReference,
     /// The new schema.
     pub schema: String,
@@ -200,11 +194,9 @@ pub struct SetSchema {
 /// ALTER ... OWNER TO.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetOwner {
-    /// Of what kind.
     pub kind: ObjectKind,
     /// IF EXISTS.
     pub if_exists: bool,
-    /// Which one.
     pub object: ObjectReference,
     /// The new owner.
     pub owner: RoleName,
@@ -213,50 +205,41 @@ pub struct SetOwner {
 /// ALTER ... DEPENDS ON EXTENSION.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DependsOnExtension {
-    /// Of what kind.
     pub kind: ObjectKind,
-    /// Which object.
     pub object: ObjectReference,
-    /// NO: it does so no longer.
+    /// True for NO DEPENDS ON EXTENSION, which removes the dependency.
     pub no: bool,
-    /// The extension.
     pub extension: String,
 }
 
 /// COMMENT ON.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Comment {
-    /// Of what kind.
     pub kind: ObjectKind,
-    /// On what.
     pub object: ObjectReference,
-    /// The text; `None` takes it away.
+    /// The comment text. `None` removes the comment.
     pub text: Option<String>,
 }
 
 /// SECURITY LABEL.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SecurityLabel {
-    /// FOR.
+    /// The label provider named after FOR.
     pub provider: Option<String>,
-    /// Of what kind.
     pub kind: ObjectKind,
-    /// On what.
     pub object: ObjectReference,
-    /// The label; `None` takes it away.
+    /// The label. `None` removes it.
     pub label: Option<String>,
 }
 
 /// CREATE TYPE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateType {
-    /// Its name.
     pub name: ObjectName,
-    /// What it is.
     pub definition: TypeDefinition,
 }
 
-/// What a new type is.
+/// The form of a CREATE TYPE statement.
 #[derive(Debug, Clone, PartialEq)]
 pub enum TypeDefinition {
     /// AS ENUM.
@@ -265,18 +248,16 @@ pub enum TypeDefinition {
     Composite(Vec<ColumnDeclaration>),
     /// AS RANGE.
     Range(Vec<DefinitionOption>),
-    /// With functions of its own.
+    /// A base type, defined by its I/O functions and other options.
     Base(Vec<DefinitionOption>),
-    /// A name alone, to be defined later.
+    /// A shell type: only a name, to be defined later.
     Shell,
 }
 
 /// ALTER TYPE ... ADD VALUE, RENAME VALUE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AlterEnum {
-    /// Which type.
     pub name: ObjectName,
-    /// What is changed.
     pub change: EnumChange,
 }
 
@@ -287,16 +268,13 @@ pub enum EnumChange {
     Add {
         /// IF NOT EXISTS.
         if_not_exists: bool,
-        /// The label.
         label: String,
-        /// BEFORE (true) or AFTER another one; last when there is none.
+        /// BEFORE (true) or AFTER (false) an existing label. `None` adds the label at the end.
         beside: Option<(bool, String)>,
     },
     /// RENAME VALUE.
     Rename {
-        /// The label.
         from: String,
-        /// Its new name.
         to: String,
     },
 }
@@ -304,13 +282,12 @@ pub enum EnumChange {
 /// ALTER TYPE ... ADD, DROP, ALTER ATTRIBUTE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterCompositeType {
-    /// Which type.
     pub name: ObjectName,
-    /// In order.
+    /// The changes in the order written.
     pub changes: Vec<AttributeChange>,
 }
 
-/// A change to an attribute of a composite type; each may CASCADE.
+/// A change to an attribute of a composite type.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum AttributeChange {
@@ -319,34 +296,29 @@ pub enum AttributeChange {
     SetType { attribute: ColumnDeclaration, cascade: bool },
 }
 
-/// ALTER TYPE ... SET, of a base type.
+/// ALTER TYPE ... SET for a base type.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterBaseType {
-    /// Which type.
     pub name: ObjectName,
-    /// RECEIVE, STORAGE ...; without a value for NONE.
+    /// Options such as RECEIVE and STORAGE. An option set to NONE has no value.
     pub options: Vec<DefinitionOption>,
 }
 
 /// CREATE DOMAIN.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateDomain {
-    /// Its name.
     pub name: ObjectName,
-    /// The type below it.
+    /// The domain's base type.
     pub ty: TypeName,
-    /// COLLATE.
     pub collation: Option<ObjectName>,
-    /// In order; DEFAULT, NOT NULL, NULL, CHECK.
+    /// The DEFAULT, NOT NULL, NULL and CHECK clauses in the order written.
     pub constraints: Vec<ColumnConstraint>,
 }
 
-/// ALTER DOMAIN, what is not common to all objects.
+/// ALTER DOMAIN, except for the generic RENAME, OWNER TO and SET SCHEMA forms.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterDomain {
-    /// Which one.
     pub name: ObjectName,
-    /// What is changed.
     pub change: DomainChange,
 }
 
@@ -358,7 +330,7 @@ pub enum DomainChange {
     DropDefault,
     SetNotNull,
     DropNotNull,
-    /// The grammar lets every constraint of a table pass; a domain has CHECK only.
+    /// The grammar accepts any table constraint here, but only CHECK is valid for a domain.
     AddConstraint(TableConstraint),
     DropConstraint {
         if_exists: bool,
@@ -373,11 +345,10 @@ pub enum DomainChange {
 pub struct CreateCollation {
     /// IF NOT EXISTS.
     pub if_not_exists: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// FROM.
+    /// The existing collation to copy, named after FROM.
     pub from: Option<ObjectName>,
-    /// LOCALE, PROVIDER ...
+    /// Options such as LOCALE and PROVIDER.
     pub options: Vec<DefinitionOption>,
 }
 
@@ -386,22 +357,17 @@ pub struct CreateCollation {
 pub struct CreateExtension {
     /// IF NOT EXISTS.
     pub if_not_exists: bool,
-    /// Its name.
     pub name: String,
-    /// SCHEMA.
     pub schema: Option<String>,
-    /// VERSION.
     pub version: Option<String>,
     /// CASCADE.
     pub cascade: bool,
 }
 
-/// ALTER EXTENSION, what is not common to all objects.
+/// ALTER EXTENSION ... UPDATE, ADD or DROP.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterExtension {
-    /// Its name.
     pub name: String,
-    /// What is changed.
     pub change: ExtensionChange,
 }
 
@@ -410,8 +376,8 @@ pub struct AlterExtension {
 pub enum ExtensionChange {
     /// UPDATE TO; `None` for the newest version.
     Update(Option<String>),
-    /// ADD: the object becomes a part of the extension.
+    /// ADD: makes the object a member of the extension.
     Add(ObjectKind, ObjectReference),
-    /// DROP: the object stays, by itself.
+    /// DROP: removes the object from the extension without dropping it.
     Drop(ObjectKind, ObjectReference),
 }

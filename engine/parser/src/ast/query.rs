@@ -1,55 +1,51 @@
-//! Queries: SELECT, VALUES, TABLE, set operations, WITH.
+//! Syntax trees of queries: SELECT, VALUES, TABLE, set operations and WITH.
 
 use super::{At, Expr, FunctionCall, ObjectName, Persistence, Statement, TypeName, Window};
 
-/// A query with what applies to its whole result.
+/// A query body with the clauses that apply to its whole result.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Query {
-    /// WITH.
+    /// The WITH clause.
     pub with: Option<With>,
-    /// What gives the rows.
     pub body: QueryBody,
-    /// ORDER BY.
+    /// The ORDER BY clause.
     pub order_by: Vec<SortBy>,
-    /// LIMIT and FETCH FIRST.
+    /// The LIMIT or FETCH FIRST clause.
     pub limit: Option<Box<Limit>>,
-    /// OFFSET.
+    /// The OFFSET clause.
     pub offset: Option<Box<Expr>>,
-    /// FOR UPDATE and its siblings.
+    /// Row-locking clauses such as FOR UPDATE.
     pub locking: Vec<LockingClause>,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// What gives a query's rows.
+/// The part of a query that produces rows.
 #[derive(Debug, Clone, PartialEq)]
 pub enum QueryBody {
-    /// SELECT; `TABLE t` is `SELECT * FROM t`.
+    /// A SELECT. `TABLE t` is parsed as `SELECT * FROM t`.
     Select(Box<Select>),
-    /// VALUES.
     Values(Vec<Vec<Expr>>),
-    /// UNION, INTERSECT, EXCEPT, applied from left to right: however many there are, the tree stays flat. A side with a
-    /// clause of its own stood in parentheses.
+    /// A chain of UNION, INTERSECT and EXCEPT, applied from left to right. The tree stays flat however long the chain is. An
+    /// operand with its own clauses, such as ORDER BY, was written in parentheses.
     SetOperations {
-        /// The leftmost query; a node of this kind only with a clause of its own.
+        /// The leftmost operand. It is itself a set operation only if it has its own clauses, such as ORDER BY.
         first: Box<Query>,
-        /// Each operation with its right side, at least one.
+        /// Each operation with its right operand. There is at least one.
         rest: Vec<SetOperation>,
     },
 }
 
-/// A set operation and its right side.
+/// A set operation and its right operand.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetOperation {
-    /// Which one.
     pub op: SetOperator,
-    /// ALL.
+    /// Whether ALL is specified.
     pub all: bool,
-    /// The right side.
     pub right: Box<Query>,
 }
 
-/// The operations on whole queries.
+/// A set operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum SetOperator {
@@ -58,31 +54,31 @@ pub enum SetOperator {
     Except,
 }
 
-/// SELECT.
+/// The syntax tree of SELECT.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Select {
-    /// DISTINCT.
+    /// The DISTINCT clause.
     pub distinct: Option<Distinct>,
-    /// The select list; PostgreSQL allows an empty one.
+    /// The select list, which may be empty as in PostgreSQL.
     pub targets: Vec<Target>,
-    /// SELECT INTO.
+    /// The target table of SELECT INTO.
     pub into: Option<IntoTable>,
-    /// FROM; a comma is a list, a join one item.
+    /// The comma-separated items of the FROM clause. An explicit JOIN is a single item.
     pub from: Vec<FromItem>,
-    /// WHERE.
+    /// The WHERE clause.
     pub filter: Option<Expr>,
-    /// GROUP BY.
+    /// The GROUP BY clause.
     pub group_by: Option<GroupBy>,
-    /// HAVING.
+    /// The HAVING clause.
     pub having: Option<Expr>,
-    /// WINDOW.
+    /// The WINDOW clause.
     pub windows: Vec<(String, Box<Window>)>,
 }
 
-/// DISTINCT.
+/// The syntax tree of DISTINCT.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Distinct {
-    /// Whole rows.
+    /// Plain DISTINCT, which compares whole rows.
     Rows,
     /// DISTINCT ON.
     On(Vec<Expr>),
@@ -91,40 +87,34 @@ pub enum Distinct {
 /// An item of a select list, or of RETURNING.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Target {
-    /// Its value; [`super::ExprKind::Star`] for `*`.
+    /// The expression, or [`super::ExprKind::Star`] for `*`.
     pub value: Expr,
-    /// AS.
     pub alias: Option<String>,
 }
 
-/// The table that SELECT INTO makes.
+/// The table that SELECT INTO creates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IntoTable {
-    /// Its name.
     pub name: ObjectName,
-    /// TEMPORARY, UNLOGGED.
     pub persistence: Persistence,
 }
 
-/// GROUP BY.
+/// The syntax tree of GROUP BY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GroupBy {
-    /// GROUP BY DISTINCT.
+    /// Whether GROUP BY DISTINCT is specified.
     pub distinct: bool,
-    /// In order.
     pub items: Vec<GroupingItem>,
 }
 
 /// One item of GROUP BY, or of GROUPING SETS.
 #[derive(Debug, Clone, PartialEq)]
 pub enum GroupingItem {
-    /// One expression; a [`super::ExprKind::Row`] without ROW is several at once.
+    /// One expression. A parenthesized list (a [`super::ExprKind::Row`] without the keyword ROW) groups by all its fields.
     Expr(Expr),
-    /// `()`.
+    /// The empty grouping set, `()`.
     Empty,
-    /// ROLLUP.
     Rollup(Vec<Expr>),
-    /// CUBE.
     Cube(Vec<Expr>),
     /// GROUPING SETS.
     Sets(Vec<GroupingItem>),
@@ -133,39 +123,38 @@ pub enum GroupingItem {
 /// An item of ORDER BY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SortBy {
-    /// What is compared.
+    /// The sort key.
     pub value: Expr,
-    /// DESC.
+    /// Whether DESC is specified.
     pub descending: bool,
-    /// USING, instead of ASC and DESC.
+    /// The ordering operator of `USING op`, an alternative to ASC and DESC.
     pub using: Option<super::Operator>,
-    /// NULLS FIRST (true), NULLS LAST (false); last by default, first with DESC.
+    /// NULLS FIRST (true) or NULLS LAST (false). By default, nulls sort last with ASC and first with DESC.
     pub nulls_first: Option<bool>,
 }
 
-/// LIMIT.
+/// The syntax tree of LIMIT.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Limit {
-    /// So many rows; `None` for ALL.
+    /// The maximum number of rows, or `None` for LIMIT ALL.
     pub count: Option<Expr>,
     /// FETCH FIRST ... WITH TIES.
     pub with_ties: bool,
 }
 
-/// FOR UPDATE and its siblings.
+/// A row-locking clause such as FOR UPDATE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LockingClause {
-    /// How strong.
     pub strength: LockStrength,
-    /// OF; all tables when empty.
+    /// The tables listed after OF. An empty list means all tables.
     pub of: Vec<ObjectName>,
-    /// What to do about rows that others hold.
+    /// The behaviour when a row is locked by another transaction.
     pub wait: LockWait,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// Row locks, weakest first.
+/// Row lock modes, weakest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum LockStrength {
@@ -175,10 +164,10 @@ pub enum LockStrength {
     Update,
 }
 
-/// What to do about rows that others hold.
+/// The behaviour when another transaction holds a conflicting lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LockWait {
-    /// Wait for them.
+    /// Wait for the lock (the default).
     Block,
     /// SKIP LOCKED.
     Skip,
@@ -186,123 +175,112 @@ pub enum LockWait {
     Error,
 }
 
-/// WITH.
+/// The syntax tree of WITH.
 #[derive(Debug, Clone, PartialEq)]
 pub struct With {
-    /// RECURSIVE.
+    /// Whether RECURSIVE is specified.
     pub recursive: bool,
-    /// In order.
     pub queries: Vec<CommonTable>,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// One query of WITH.
+/// A common table expression (CTE): one query of a WITH clause.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CommonTable {
-    /// Its name.
     pub name: String,
-    /// The names of its columns, as far as they were given.
+    /// The explicit column names, if any.
     pub columns: Vec<String>,
     /// MATERIALIZED (true), NOT MATERIALIZED (false).
     pub materialized: Option<bool>,
     /// A query, INSERT, UPDATE or DELETE.
     pub statement: Box<Statement>,
-    /// SEARCH.
+    /// The SEARCH clause.
     pub search: Option<Search>,
-    /// CYCLE.
+    /// The CYCLE clause.
     pub cycle: Option<Cycle>,
-    /// Where its name stands.
+    /// The source position of the name.
     pub at: At,
 }
 
-/// SEARCH BREADTH | DEPTH FIRST BY columns SET column.
+/// The clause `SEARCH {BREADTH | DEPTH} FIRST BY columns SET column` of a recursive CTE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Search {
-    /// BREADTH.
+    /// True for BREADTH FIRST, false for DEPTH FIRST.
     pub breadth: bool,
-    /// BY.
+    /// The columns listed after BY.
     pub columns: Vec<String>,
-    /// SET.
+    /// The name of the sequence column, given after SET.
     pub sequence: String,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
 /// CYCLE columns SET mark [TO value DEFAULT value] USING path.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cycle {
-    /// What is compared.
+    /// The columns compared to detect a cycle.
     pub columns: Vec<String>,
-    /// SET.
+    /// The name of the cycle mark column, given after SET.
     pub mark: String,
-    /// TO and DEFAULT; true and false when they were not written.
+    /// The mark values given after TO and DEFAULT. If they are omitted, true and false apply.
     pub values: Option<Box<(Expr, Expr)>>,
-    /// USING.
+    /// The name of the path column, given after USING.
     pub path: String,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
 /// An item of FROM.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FromItem {
-    /// A table, a view or a query of WITH.
+    /// A table, view or CTE.
     Table {
-        /// Which one.
         relation: RelationName,
-        /// AS.
         alias: Option<Alias>,
-        /// TABLESAMPLE.
+        /// The TABLESAMPLE clause.
         sample: Option<Box<TableSample>>,
     },
-    /// Functions: one, or those of ROWS FROM.
+    /// A function in FROM, or the functions of ROWS FROM.
     Function {
-        /// LATERAL.
+        /// Whether LATERAL is specified.
         lateral: bool,
-        /// With the columns that each declares. A call, or what the grammar calls one ([`super::ExprKind::Keyword`],
-        /// [`super::ExprKind::Coalesce`] ...).
+        /// Each function with its column definition list. The expression is a call or a function-like node such as
+        /// [`super::ExprKind::Keyword`] or [`super::ExprKind::Coalesce`].
         functions: Vec<(Expr, Vec<ColumnDeclaration>)>,
-        /// ROWS FROM was written.
+        /// Whether ROWS FROM was written.
         rows_from: bool,
-        /// WITH ORDINALITY.
+        /// Whether WITH ORDINALITY is specified.
         ordinality: bool,
-        /// AS.
         alias: Option<Alias>,
-        /// `AS t(a int, b text)`.
+        /// The column definition list, as in `AS t(a int, b text)`.
         columns: Vec<ColumnDeclaration>,
     },
-    /// XMLTABLE.
     XmlTable(Box<super::XmlTable>),
-    /// A sub-query.
+    /// A subquery.
     Query {
-        /// LATERAL.
+        /// Whether LATERAL is specified.
         lateral: bool,
-        /// The query.
         query: Box<Query>,
-        /// AS; PostgreSQL 15 insists on it.
+        /// The subquery's alias, which PostgreSQL 15 requires.
         alias: Option<Alias>,
-        /// Where it starts.
+        /// The source position of the first token.
         at: At,
     },
-    /// A join.
     Join {
-        /// Which one.
         kind: JoinKind,
-        /// A chain is deep on this side.
+        /// The left input. Chains of joins are left-deep.
         left: Box<FromItem>,
-        /// The right side.
         right: Box<FromItem>,
-        /// What belongs together.
         condition: JoinCondition,
         /// `(a JOIN b) AS x`.
         alias: Option<Alias>,
-        /// The JOIN.
+        /// The source position of the JOIN.
         at: At,
     },
 }
 
-/// The kinds of joins; CROSS JOIN is an inner one without a condition.
+/// The join type. CROSS JOIN is an inner join without a condition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum JoinKind {
@@ -312,53 +290,47 @@ pub enum JoinKind {
     Full,
 }
 
-/// What belongs together in a join.
+/// The condition of a join.
 #[derive(Debug, Clone, PartialEq)]
 pub enum JoinCondition {
     /// CROSS JOIN.
     None,
-    /// ON.
     On(Expr),
-    /// USING, with the alias of the merged columns.
+    /// The columns of USING, with the optional alias for the merged columns.
     Using(Vec<String>, Option<String>),
-    /// NATURAL.
     Natural,
 }
 
-/// A table that is named in FROM, UPDATE, DELETE, TRUNCATE ...
+/// A table reference in FROM, UPDATE, DELETE, TRUNCATE and similar commands.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RelationName {
-    /// Its name.
     pub name: ObjectName,
-    /// ONLY: without the tables that inherit from it.
+    /// ONLY: exclude child tables.
     pub only: bool,
 }
 
-/// AS name (columns).
+/// A table alias: `AS name (columns)`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alias {
-    /// The name.
     pub name: String,
-    /// Those of the columns, as far as they were given.
+    /// The column aliases, if any.
     pub columns: Vec<String>,
 }
 
-/// A column of a function that gives rows of any shape.
+/// A column name and type, as in the column definition list of a function that returns `record`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ColumnDeclaration {
-    /// Its name.
     pub name: String,
-    /// Its type.
     pub ty: TypeName,
-    /// COLLATE.
+    /// The COLLATE clause.
     pub collation: Option<ObjectName>,
 }
 
 /// TABLESAMPLE method (arguments) REPEATABLE (seed).
 #[derive(Debug, Clone, PartialEq)]
 pub struct TableSample {
-    /// The method with its arguments.
+    /// The sampling method with its arguments.
     pub method: Box<FunctionCall>,
-    /// REPEATABLE.
+    /// The REPEATABLE clause.
     pub seed: Option<Expr>,
 }

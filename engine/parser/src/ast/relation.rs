@@ -1,120 +1,112 @@
-//! Relations that are no tables, and what is done to whole relations.
+//! Syntax trees for indexes, views, sequences, schemas and statistics, and for TRUNCATE, LOCK and CLUSTER.
 
 use super::{
     DefinitionOption, Expr, FromItem, LockWait, ObjectName, Persistence, Query, RelationName, RoleName,
     SourceText, Statement, TypeName,
 };
 
-/// CREATE INDEX.
+/// The syntax tree of CREATE INDEX.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateIndex {
-    /// UNIQUE.
+    /// Whether UNIQUE is specified.
     pub unique: bool,
-    /// CONCURRENTLY.
+    /// Whether CONCURRENTLY is specified.
     pub concurrently: bool,
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
-    /// Its name, if it was given one.
+    /// The index name, if one was given.
     pub name: Option<String>,
-    /// The table.
     pub table: RelationName,
-    /// USING.
+    /// The USING clause.
     pub access_method: Option<String>,
-    /// The key.
+    /// The key columns.
     pub columns: Vec<IndexColumn>,
-    /// INCLUDE.
+    /// The INCLUDE clause.
     pub include: Vec<IndexColumn>,
-    /// NULLS NOT DISTINCT.
+    /// Whether NULLS NOT DISTINCT is specified.
     pub nulls_not_distinct: bool,
-    /// WITH.
+    /// The storage parameters of the WITH clause.
     pub options: Vec<DefinitionOption>,
-    /// TABLESPACE.
+    /// The TABLESPACE clause.
     pub tablespace: Option<String>,
-    /// WHERE.
+    /// The WHERE predicate of a partial index.
     pub filter: Option<Expr>,
 }
 
-/// A part of an index's key.
+/// A key column or expression of an index.
 #[derive(Debug, Clone, PartialEq)]
 pub struct IndexColumn {
-    /// A column by its name, or an expression.
+    /// A column reference or an expression.
     pub value: Expr,
-    /// COLLATE.
+    /// The COLLATE clause.
     pub collation: Option<ObjectName>,
     /// The operator class.
     pub operator_class: Option<ObjectName>,
-    /// Its parameters.
+    /// The parameters of the operator class.
     pub class_options: Vec<DefinitionOption>,
-    /// DESC.
+    /// Whether DESC is specified.
     pub descending: bool,
     /// NULLS FIRST (true), NULLS LAST (false).
     pub nulls_first: Option<bool>,
 }
 
-/// CREATE VIEW.
+/// The syntax tree of CREATE VIEW.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateView {
-    /// OR REPLACE.
+    /// Whether OR REPLACE is specified.
     pub or_replace: bool,
-    /// TEMPORARY; the grammar lets UNLOGGED pass.
+    /// Whether the view is temporary. The grammar also accepts UNLOGGED.
     pub persistence: Persistence,
-    /// RECURSIVE: the name stands for the view itself in its query.
+    /// RECURSIVE: the query can refer to the view itself.
     pub recursive: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// The names of its columns, as far as they were given.
+    /// The explicit column names, if any.
     pub columns: Vec<String>,
-    /// WITH.
+    /// The WITH clause.
     pub options: Vec<DefinitionOption>,
-    /// What it shows.
+    /// The view's defining query.
     pub query: Box<Query>,
-    /// The query as it was written.
+    /// The source text of the query.
     pub text: SourceText,
-    /// WITH CHECK OPTION.
+    /// The WITH CHECK OPTION clause.
     pub check: Option<CheckOption>,
 }
 
-/// Which views' conditions rows must meet that are written through a view.
+/// The scope of WITH CHECK OPTION: which views' conditions a written row must satisfy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CheckOption {
-    /// Its own.
+    /// Check only this view's condition.
     Local,
-    /// Those of the views below, too.
+    /// Also check the conditions of the underlying views.
     Cascaded,
 }
 
-/// REFRESH MATERIALIZED VIEW.
+/// The syntax tree of REFRESH MATERIALIZED VIEW.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RefreshMaterializedView {
-    /// CONCURRENTLY.
+    /// Whether CONCURRENTLY is specified.
     pub concurrently: bool,
-    /// Which one.
     pub name: ObjectName,
-    /// WITH DATA.
+    /// False for WITH NO DATA.
     pub with_data: bool,
 }
 
-/// CREATE SEQUENCE.
+/// The syntax tree of CREATE SEQUENCE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateSequence {
-    /// TEMPORARY, UNLOGGED.
     pub persistence: Persistence,
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// In order.
     pub options: Vec<SequenceOption>,
 }
 
-/// ALTER SEQUENCE.
+/// The syntax tree of ALTER SEQUENCE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterSequence {
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
-    /// Which one.
     pub name: ObjectName,
-    /// In order.
     pub options: Vec<SequenceOption>,
 }
 
@@ -129,34 +121,32 @@ pub enum SequenceOption {
     /// `None` for NO MAXVALUE.
     MaxValue(Option<i64>),
     Start(i64),
-    /// Without a number at the start.
+    /// RESTART. `None` restarts at the sequence's start value.
     Restart(Option<i64>),
     Cache(i64),
     Cycle(bool),
-    /// OWNED BY; `None` for NONE. The last part is a column.
+    /// OWNED BY, or `None` for OWNED BY NONE. The last part of the name is the column.
     OwnedBy(Option<ObjectName>),
     /// SEQUENCE NAME, which pg_dump writes.
     SequenceName(ObjectName),
     Logged(bool),
 }
 
-/// TRUNCATE.
+/// The syntax tree of TRUNCATE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Truncate {
-    /// The tables.
     pub tables: Vec<RelationName>,
-    /// RESTART IDENTITY.
+    /// Whether RESTART IDENTITY is specified.
     pub restart_identity: bool,
-    /// CASCADE.
+    /// Whether CASCADE is specified.
     pub cascade: bool,
 }
 
-/// LOCK TABLE.
+/// The syntax tree of LOCK TABLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LockTable {
-    /// The tables.
     pub tables: Vec<RelationName>,
-    /// How strong; ACCESS EXCLUSIVE when it was not written.
+    /// The lock mode, which defaults to ACCESS EXCLUSIVE.
     pub mode: TableLockMode,
     /// NOWAIT is [`LockWait::Error`].
     pub wait: LockWait,
@@ -176,52 +166,50 @@ pub enum TableLockMode {
     AccessExclusive,
 }
 
-/// CREATE SCHEMA.
+/// The syntax tree of CREATE SCHEMA.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateSchema {
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
-    /// Its name; the owner's when it was not written.
+    /// The schema name. If omitted, the schema is named after its owner.
     pub name: Option<String>,
-    /// AUTHORIZATION.
+    /// The AUTHORIZATION clause.
     pub owner: Option<RoleName>,
-    /// What is made in it at once.
+    /// The embedded CREATE and GRANT statements.
     pub elements: Vec<Statement>,
 }
 
-/// CREATE STATISTICS.
+/// The syntax tree of CREATE STATISTICS.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateStatistics {
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// `ndistinct`, `dependencies`, `mcv`; all when empty.
+    /// The statistics kinds: `ndistinct`, `dependencies` or `mcv`. An empty list means all.
     pub kinds: Vec<String>,
-    /// ON.
+    /// The ON clause.
     pub columns: Vec<Expr>,
-    /// FROM.
+    /// The FROM clause.
     pub from: Vec<FromItem>,
 }
 
 /// ALTER STATISTICS ... SET STATISTICS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AlterStatistics {
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
-    /// Which one.
     pub name: ObjectName,
-    /// The new target.
+    /// The new statistics target.
     pub target: i32,
 }
 
-/// CLUSTER.
+/// The syntax tree of CLUSTER.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cluster {
-    /// In parentheses, or VERBOSE.
+    /// The parenthesized options, or a bare VERBOSE.
     pub options: Vec<DefinitionOption>,
-    /// All that were clustered before when there is none.
+    /// The table to cluster. `None` means all previously clustered tables.
     pub table: Option<ObjectName>,
-    /// USING.
+    /// The USING clause.
     pub index: Option<String>,
 }

@@ -1,8 +1,8 @@
-//! Roles, privileges, databases.
+//! Syntax trees for roles, privileges and databases.
 
 use super::{At, DefinitionOption, ObjectKind, ObjectReference, SetVariable};
 
-/// A role as statements name it.
+/// A role specification: a name, or a keyword such as CURRENT_USER.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum RoleName {
@@ -16,24 +16,20 @@ pub enum RoleName {
 /// CREATE ROLE, USER, GROUP.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateRole {
-    /// CREATE USER: it may log in.
+    /// True for CREATE USER, which implies LOGIN.
     pub user: bool,
-    /// Its name.
     pub name: String,
-    /// In order.
     pub options: Vec<RoleOption>,
 }
 
 /// ALTER ROLE, USER, GROUP.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterRole {
-    /// Which one.
     pub role: RoleName,
-    /// In order.
     pub options: Vec<RoleOption>,
 }
 
-/// What CREATE ROLE and ALTER ROLE say of a role.
+/// An option of CREATE ROLE or ALTER ROLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum RoleOption {
@@ -45,15 +41,15 @@ pub enum RoleOption {
     Replication(bool),
     BypassRowSecurity(bool),
     ConnectionLimit(i32),
-    /// `None` for NULL.
+    /// `None` for PASSWORD NULL.
     Password(Option<String>),
     ValidUntil(String),
     InRole(Vec<RoleName>),
-    /// ROLE and USER: its members; ADD USER of ALTER GROUP, too.
+    /// The members to add, from ROLE, USER or ALTER GROUP ... ADD USER.
     Members(Vec<RoleName>),
-    /// ADMIN: members that may grant it on.
+    /// ADMIN: members to add with the admin option.
     Admins(Vec<RoleName>),
-    /// DROP USER of ALTER GROUP.
+    /// The members to remove, from ALTER GROUP ... DROP USER.
     RemoveMembers(Vec<RoleName>),
     SystemId(u32),
 }
@@ -61,145 +57,134 @@ pub enum RoleOption {
 /// ALTER ROLE ... [IN DATABASE d] SET, RESET.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterRoleSet {
-    /// `None` for ALL.
+    /// The role, or `None` for ALTER ROLE ALL.
     pub role: Option<RoleName>,
-    /// IN DATABASE.
+    /// The IN DATABASE clause.
     pub database: Option<String>,
-    /// What is set (RESET sets a default); `None` for RESET ALL.
+    /// The setting, or `None` for RESET ALL. RESET of one setting is represented as SET ... TO DEFAULT.
     pub variable: Option<SetVariable>,
 }
 
-/// DROP ROLE.
+/// The syntax tree of DROP ROLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DropRole {
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
-    /// Which ones.
     pub roles: Vec<RoleName>,
 }
 
 /// GRANT and REVOKE of privileges.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Grant {
-    /// GRANT, not REVOKE.
+    /// True for GRANT, false for REVOKE.
     pub grant: bool,
-    /// All when empty.
+    /// The privileges. An empty list means ALL PRIVILEGES.
     pub privileges: Vec<Privilege>,
-    /// On what.
     pub on: GrantTarget,
-    /// TO, FROM.
+    /// The grantees.
     pub roles: Vec<RoleName>,
-    /// WITH GRANT OPTION, GRANT OPTION FOR.
+    /// WITH GRANT OPTION in GRANT, or GRANT OPTION FOR in REVOKE.
     pub grant_option: bool,
-    /// GRANTED BY.
+    /// The GRANTED BY clause.
     pub granted_by: Option<RoleName>,
-    /// CASCADE.
+    /// Whether CASCADE is specified.
     pub cascade: bool,
 }
 
-/// A privilege.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Privilege {
-    /// `select`, `insert` ... in lower case.
+    /// The privilege name in lower case, such as `select`.
     pub name: String,
-    /// Of these columns alone.
+    /// The columns that the privilege is limited to, if any.
     pub columns: Vec<String>,
 }
 
-/// What privileges are granted on.
+/// The objects of a GRANT or REVOKE.
 #[derive(Debug, Clone, PartialEq)]
 pub enum GrantTarget {
-    /// These objects.
+    /// Explicitly named objects.
     Objects(ObjectKind, Vec<ObjectReference>),
     /// ALL ... IN SCHEMA.
     AllInSchemas(ObjectKind, Vec<String>),
-    /// All that is made later: of [`AlterDefaultPrivileges`].
+    /// Objects created in the future, in [`AlterDefaultPrivileges`].
     Later(ObjectKind),
 }
 
-/// GRANT and REVOKE of roles.
+/// GRANT and REVOKE of role membership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GrantRole {
-    /// GRANT, not REVOKE.
+    /// True for GRANT, false for REVOKE.
     pub grant: bool,
-    /// What is granted.
+    /// The roles in which membership is granted or revoked.
     pub granted: Vec<String>,
-    /// To whom.
+    /// The grantees.
     pub roles: Vec<RoleName>,
-    /// WITH ADMIN OPTION, ADMIN OPTION FOR.
+    /// WITH ADMIN OPTION in GRANT, or ADMIN OPTION FOR in REVOKE.
     pub admin_option: bool,
-    /// GRANTED BY.
+    /// The GRANTED BY clause.
     pub granted_by: Option<RoleName>,
-    /// CASCADE.
+    /// Whether CASCADE is specified.
     pub cascade: bool,
 }
 
-/// ALTER DEFAULT PRIVILEGES.
+/// The syntax tree of ALTER DEFAULT PRIVILEGES.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterDefaultPrivileges {
-    /// FOR ROLE.
+    /// The FOR ROLE clause.
     pub roles: Vec<RoleName>,
-    /// IN SCHEMA.
+    /// The IN SCHEMA clause.
     pub schemas: Vec<String>,
-    /// What is granted or revoked.
     pub grant: Grant,
 }
 
-/// DROP OWNED BY.
+/// The syntax tree of DROP OWNED BY.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DropOwned {
-    /// Whose.
+    /// The roles whose objects are dropped.
     pub roles: Vec<RoleName>,
-    /// CASCADE.
+    /// Whether CASCADE is specified.
     pub cascade: bool,
 }
 
-/// REASSIGN OWNED BY.
+/// The syntax tree of REASSIGN OWNED BY.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReassignOwned {
-    /// Whose.
+    /// The current owners.
     pub roles: Vec<RoleName>,
-    /// TO.
     pub new_owner: RoleName,
 }
 
-/// CREATE DATABASE.
+/// The syntax tree of CREATE DATABASE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateDatabase {
-    /// Its name.
     pub name: String,
-    /// OWNER, TEMPLATE, ENCODING, CONNECTION_LIMIT ...; without a value for DEFAULT.
+    /// Options such as OWNER, TEMPLATE, ENCODING and CONNECTION_LIMIT. An option set to DEFAULT has no value.
     pub options: Vec<DefinitionOption>,
 }
 
-/// ALTER DATABASE, what is not common to all objects.
+/// ALTER DATABASE, except for the generic RENAME and OWNER TO forms.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterDatabase {
-    /// Which one.
     pub name: String,
-    /// What is changed.
     pub change: DatabaseChange,
 }
 
 /// A change to a database.
 #[derive(Debug, Clone, PartialEq)]
 pub enum DatabaseChange {
-    /// CONNECTION LIMIT, SET TABLESPACE ...
+    /// Options such as CONNECTION LIMIT and SET TABLESPACE.
     Options(Vec<DefinitionOption>),
-    /// SET; RESET sets a default.
+    /// SET of a configuration parameter. RESET is represented as SET ... TO DEFAULT.
     Set(SetVariable),
-    /// RESET ALL.
     ResetAll,
-    /// REFRESH COLLATION VERSION.
     RefreshCollationVersion,
 }
 
-/// DROP DATABASE.
+/// The syntax tree of DROP DATABASE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DropDatabase {
-    /// IF EXISTS.
+    /// Whether IF EXISTS is specified.
     pub if_exists: bool,
-    /// Which one.
     pub name: String,
     /// WITH (FORCE).
     pub force: bool,

@@ -1,4 +1,4 @@
-//! Functions, procedures, aggregates, operators, casts.
+//! Syntax trees for functions, procedures, aggregates, operators and casts.
 
 use super::{
     ColumnDeclaration, DefinitionOption, Expr, ObjectKind, ObjectName, Operator, SetVariable, Statement,
@@ -8,36 +8,31 @@ use super::{
 /// CREATE FUNCTION, CREATE PROCEDURE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateFunction {
-    /// PROCEDURE.
+    /// True for CREATE PROCEDURE.
     pub procedure: bool,
-    /// OR REPLACE.
+    /// Whether OR REPLACE is specified.
     pub or_replace: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// In order.
     pub parameters: Vec<FunctionParameter>,
-    /// RETURNS.
+    /// The RETURNS clause.
     pub returns: Option<FunctionResult>,
-    /// LANGUAGE, IMMUTABLE, AS ...
+    /// Options such as LANGUAGE, IMMUTABLE and AS.
     pub options: Vec<FunctionOption>,
-    /// A body in SQL: RETURN x, BEGIN ATOMIC ... END.
+    /// An SQL-standard body: `RETURN x` or `BEGIN ATOMIC ... END`.
     pub body: Option<FunctionBody>,
 }
 
 /// A parameter of a function.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FunctionParameter {
-    /// IN, OUT ...
     pub mode: ParameterMode,
-    /// Its name.
     pub name: Option<String>,
-    /// Its type.
     pub ty: TypeName,
-    /// DEFAULT.
+    /// The DEFAULT clause.
     pub default: Option<Expr>,
 }
 
-/// Which way a parameter goes.
+/// The mode of a function parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum ParameterMode {
@@ -47,29 +42,28 @@ pub enum ParameterMode {
     Variadic,
 }
 
-/// What a function returns.
+/// The RETURNS clause of a function.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FunctionResult {
-    /// RETURNS type, SETOF included.
+    /// RETURNS [SETOF] type.
     Type(TypeName),
     /// RETURNS TABLE.
     Table(Vec<ColumnDeclaration>),
 }
 
-/// A body that is SQL, not a string.
+/// An SQL-standard function body, which is parsed rather than given as a string.
 #[derive(Debug, Clone, PartialEq)]
 pub enum FunctionBody {
-    /// RETURN.
     Return(Expr),
     /// BEGIN ATOMIC ... END.
     Atomic(Vec<Statement>),
 }
 
-/// What CREATE FUNCTION and ALTER FUNCTION say of a function.
+/// An option of CREATE FUNCTION or ALTER FUNCTION.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum FunctionOption {
-    /// One string, or the object file and the symbol.
+    /// The function body as one string, or an object file and a link symbol.
     As(Vec<String>),
     Language(String),
     Transform(Vec<TypeName>),
@@ -86,23 +80,22 @@ pub enum FunctionOption {
     Support(ObjectName),
     /// `safe`, `restricted`, `unsafe`.
     Parallel(String),
-    /// SET; RESET is SET ... TO DEFAULT.
+    /// SET of a configuration parameter. RESET is represented as SET ... TO DEFAULT.
     Set(SetVariable),
-    /// RESET ALL.
     ResetAll,
 }
 
-/// `name(types)`.
+/// A function name with an optional parameter list, as in DROP FUNCTION.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FunctionSignature {
-    /// Its name.
     pub name: ObjectName,
-    /// Its parameters as they were written, OUT included (only a procedure's count); `None` when no parentheses were.
+    /// The parameters as written, or `None` if there were no parentheses. OUT parameters are included, but matter only for
+    /// procedures.
     pub parameters: Option<Vec<FunctionParameter>>,
 }
 
 impl FunctionSignature {
-    /// The types that calls are matched with; `None` when the name alone says which function is meant.
+    /// Returns the types of the input parameters, or `None` if the function is identified by name alone.
     #[must_use]
     pub fn input_types(&self) -> Option<Vec<&TypeName>> {
         let parameters = self.parameters.as_ref()?;
@@ -110,81 +103,72 @@ impl FunctionSignature {
     }
 }
 
-/// An operator and the types of its sides.
+/// An operator with its operand types.
 #[derive(Debug, Clone, PartialEq)]
 pub struct OperatorSignature {
-    /// The operator.
     pub operator: Operator,
-    /// The left side; `None` for NONE.
+    /// The left operand type, or `None` for NONE.
     pub left: Option<TypeName>,
-    /// The right side; `None` for NONE.
+    /// The right operand type, or `None` for NONE.
     pub right: Option<TypeName>,
 }
 
-/// ALTER FUNCTION, what is not common to all objects.
+/// ALTER FUNCTION, except for generic forms such as RENAME and OWNER TO.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterFunction {
     /// FUNCTION, PROCEDURE, ROUTINE.
     pub kind: ObjectKind,
-    /// Which one.
     pub function: FunctionSignature,
-    /// In order.
     pub options: Vec<FunctionOption>,
 }
 
-/// CREATE AGGREGATE.
+/// The syntax tree of CREATE AGGREGATE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateAggregate {
-    /// OR REPLACE.
+    /// Whether OR REPLACE is specified.
     pub or_replace: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// What it takes.
     pub parameters: AggregateParameters,
-    /// SFUNC, STYPE ...
+    /// Options such as SFUNC and STYPE.
     pub options: Vec<DefinitionOption>,
 }
 
-/// What an aggregate takes.
+/// The parameter list of an aggregate.
 #[derive(Debug, Clone, PartialEq)]
 pub enum AggregateParameters {
-    /// `(*)`: rows.
+    /// `(*)`: the aggregate has no arguments.
     Star,
-    /// Those before ORDER BY; and those behind it, of an ordered-set aggregate.
+    /// The parameters before ORDER BY and, for an ordered-set aggregate, those after it.
     List(Vec<FunctionParameter>, Option<Vec<FunctionParameter>>),
-    /// The old style, whose BASETYPE is an option.
+    /// The old syntax, in which the BASETYPE option gives the input type.
     BaseType,
 }
 
-/// CREATE OPERATOR.
+/// The syntax tree of CREATE OPERATOR.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateOperator {
-    /// The operator.
     pub operator: Operator,
-    /// LEFTARG, FUNCTION ...
+    /// Options such as LEFTARG and FUNCTION.
     pub options: Vec<DefinitionOption>,
 }
 
 /// ALTER OPERATOR ... SET.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterOperator {
-    /// Which one.
     pub operator: OperatorSignature,
-    /// RESTRICT and JOIN; without a value for NONE.
+    /// The RESTRICT and JOIN options. An option set to NONE has no value.
     pub options: Vec<DefinitionOption>,
 }
 
-/// CREATE CAST.
+/// The syntax tree of CREATE CAST.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateCast {
-    /// From.
     pub from: TypeName,
-    /// To.
     pub to: TypeName,
     /// WITH FUNCTION; `None` for WITHOUT FUNCTION and WITH INOUT.
     pub function: Option<FunctionSignature>,
-    /// WITH INOUT.
+    /// Whether WITH INOUT is specified.
     pub inout: bool,
-    /// AS IMPLICIT is `i`, AS ASSIGNMENT `a`, neither `e`: as `pg_cast.castcontext`.
+    /// The cast context as in `pg_cast.castcontext`: `i` for AS IMPLICIT, `a` for AS ASSIGNMENT, and otherwise `e`.
     pub context: char,
 }

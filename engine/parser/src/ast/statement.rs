@@ -1,4 +1,4 @@
-//! Statements.
+//! The top-level syntax tree of an SQL statement.
 
 use super::*;
 
@@ -51,13 +51,13 @@ pub enum Statement {
     CreateExtension(Box<CreateExtension>),
     AlterExtension(Box<AlterExtension>),
 
-    /// DROP of everything.
+    /// DROP of any object kind that has no variant of its own.
     Drop(Box<Drop>),
-    /// ALTER ... RENAME of everything.
+    /// ALTER ... RENAME for any object kind.
     Rename(Box<Rename>),
-    /// ALTER ... SET SCHEMA of everything.
+    /// ALTER ... SET SCHEMA for any object kind.
     SetSchema(Box<SetSchema>),
-    /// ALTER ... OWNER TO of everything.
+    /// ALTER ... OWNER TO for any object kind.
     SetOwner(Box<SetOwner>),
     DependsOnExtension(Box<DependsOnExtension>),
     Comment(Box<Comment>),
@@ -77,7 +77,6 @@ pub enum Statement {
     DropDatabase(DropDatabase),
 
     Begin(TransactionModes),
-    /// START TRANSACTION.
     StartTransaction(TransactionModes),
     Commit(TransactionEnd),
     Rollback(TransactionEnd),
@@ -123,27 +122,26 @@ pub enum Statement {
     Checkpoint,
     Load(String),
     Do(Box<Do>),
-    /// CALL.
     Call(Box<FunctionCall>),
     /// RETURN, between BEGIN ATOMIC and END.
     Return(Box<Expr>),
 
-    /// A statement that PostgreSQL knows and this parser only names.
+    /// A PostgreSQL statement that this parser recognizes but does not parse in detail.
     Other(Box<OtherStatement>),
 }
 
-/// A statement whose first words are all that this parser reads.
+/// A statement that is recognized by its leading keywords only. The rest is skipped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OtherStatement {
-    /// Which one: `CREATE SUBSCRIPTION`.
+    /// The command tag, such as `CREATE SUBSCRIPTION`.
     pub tag: &'static str,
-    /// The whole of it, as it was written.
+    /// The source text of the whole statement.
     pub text: String,
 }
 
-/// A part of the source as it was written.
+/// A verbatim fragment of the SQL source.
 ///
-/// Every text equals every other, as places do: the tree beside it says what was written.
+/// All fragments compare equal, like source positions, so that only the accompanying syntax tree affects equality.
 #[derive(Debug, Clone, Default)]
 pub struct SourceText(pub String);
 

@@ -1,29 +1,25 @@
-//! CREATE TABLE: columns, constraints, partitions.
+//! Syntax trees of CREATE TABLE: columns, constraints and partitions.
 
 use super::{
     At, Execute, Expr, IndexColumn, ObjectName, Operator, Query, SequenceOption, SourceText, TypeName,
 };
 
-/// How long a relation lives, and what a crash leaves of it.
+/// The persistence of a relation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Persistence {
-    /// An ordinary one.
     #[default]
     Permanent,
-    /// UNLOGGED.
     Unlogged,
-    /// TEMPORARY.
     Temporary,
 }
 
-/// `name = value`, as in WITH (fillfactor = 70); names may have a namespace (`toast.autovacuum_enabled`).
+/// A `name = value` option, as in `WITH (fillfactor = 70)`. The name may have a namespace (`toast.autovacuum_enabled`).
 #[derive(Debug, Clone, PartialEq)]
 pub struct DefinitionOption {
-    /// Its name, dots included.
+    /// The option name, including any namespace and dot.
     pub name: String,
-    /// Its value, if it has one.
     pub value: Option<OptionValue>,
-    /// Where its name stands.
+    /// The source position of the name.
     pub at: At,
 }
 
@@ -34,12 +30,10 @@ pub enum OptionValue {
     String(String),
     /// A number, with its sign.
     Number(String),
-    /// One word: `true`, `on`, `myfunction`. Keywords in lower case.
+    /// A single word such as `true`, `on` or `myfunction`. Keywords are in lower case.
     Word(String),
-    /// The name of a type or function that is more than one word, or a type's that the grammar knows: `int`,
-    /// `public.f`, `numeric(10, 2)`.
+    /// A qualified name, a type with modifiers, or a type spelled with keywords: `public.f`, `numeric(10, 2)`, `int`.
     Type(TypeName),
-    /// An operator.
     Operator(Operator),
     /// `(a, 'b', *)`, as in FORCE_QUOTE.
     List(Vec<OptionValue>),
@@ -48,7 +42,7 @@ pub enum OptionValue {
 }
 
 impl OptionValue {
-    /// The text of a string, a number or a single word.
+    /// Returns the value's text if it is a string, a number or a single word.
     #[must_use]
     pub fn text(&self) -> Option<&str> {
         match self {
@@ -58,36 +52,34 @@ impl OptionValue {
     }
 }
 
-/// CREATE TABLE.
+/// The syntax tree of CREATE TABLE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateTable {
-    /// TEMPORARY, UNLOGGED.
     pub persistence: Persistence,
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// Columns, constraints, LIKE.
+    /// The columns, table constraints and LIKE clauses.
     pub elements: Vec<TableElement>,
-    /// INHERITS.
+    /// The INHERITS clause.
     pub inherits: Vec<ObjectName>,
-    /// PARTITION OF, and the partition's part.
+    /// The parent table and partition bound of PARTITION OF.
     pub partition_of: Option<(ObjectName, PartitionBound)>,
     /// OF type.
     pub of_type: Option<ObjectName>,
-    /// PARTITION BY.
+    /// The PARTITION BY clause.
     pub partition_by: Option<PartitionBy>,
-    /// USING.
+    /// The USING clause.
     pub access_method: Option<String>,
-    /// WITH.
+    /// The storage parameters of the WITH clause.
     pub options: Vec<DefinitionOption>,
-    /// ON COMMIT.
+    /// The ON COMMIT clause.
     pub on_commit: Option<OnCommit>,
-    /// TABLESPACE.
+    /// The TABLESPACE clause.
     pub tablespace: Option<String>,
 }
 
-/// What COMMIT does with a temporary table.
+/// The ON COMMIT action of a temporary table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum OnCommit {
@@ -99,39 +91,33 @@ pub enum OnCommit {
 /// An element of CREATE TABLE.
 #[derive(Debug, Clone, PartialEq)]
 pub enum TableElement {
-    /// A column.
     Column(ColumnDefinition),
-    /// A constraint of the table.
     Constraint(TableConstraint),
-    /// LIKE.
     Like(LikeClause),
 }
 
-/// LIKE table INCLUDING ...
+/// The clause `LIKE table [INCLUDING | EXCLUDING ...]` of CREATE TABLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LikeClause {
-    /// The table.
     pub table: ObjectName,
-    /// INCLUDING (true) and EXCLUDING, in order; words in lower case: `all`, `defaults`, `indexes` ...
+    /// The INCLUDING (true) and EXCLUDING (false) options in the order written, in lower case, such as `all` or `indexes`.
     pub options: Vec<(bool, String)>,
 }
 
-/// A column.
+/// A column definition in CREATE TABLE or ADD COLUMN.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ColumnDefinition {
-    /// Its name.
     pub name: String,
-    /// Its type; `None` in a typed table or a partition.
+    /// The column type, or `None` in a typed table or a partition, where it is inherited.
     pub ty: Option<TypeName>,
-    /// COMPRESSION.
+    /// The COMPRESSION clause.
     pub compression: Option<String>,
-    /// OPTIONS, of a foreign table's column.
+    /// The OPTIONS of a foreign table's column.
     pub foreign_options: Vec<(String, String)>,
-    /// COLLATE.
+    /// The COLLATE clause.
     pub collation: Option<ObjectName>,
-    /// In order.
     pub constraints: Vec<ColumnConstraint>,
-    /// Where its name stands.
+    /// The source position of the name.
     pub at: At,
 }
 
@@ -140,71 +126,62 @@ pub struct ColumnDefinition {
 pub struct ColumnConstraint {
     /// CONSTRAINT name.
     pub name: Option<String>,
-    /// What it asks for.
     pub kind: ColumnConstraintKind,
-    /// DEFERRABLE and its siblings.
+    /// The DEFERRABLE, INITIALLY and NOT VALID attributes.
     pub timing: ConstraintTiming,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// What a column's constraint asks for.
+/// The kind of a column constraint.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ColumnConstraintKind {
-    /// NULL.
     Null,
-    /// NOT NULL.
     NotNull,
-    /// DEFAULT.
     Default(Expr),
-    /// CHECK.
     Check {
-        /// The condition.
         condition: Expr,
-        /// NO INHERIT.
+        /// Whether NO INHERIT is specified.
         no_inherit: bool,
     },
     /// GENERATED ALWAYS AS (x) STORED.
     Generated(Expr),
     /// GENERATED ... AS IDENTITY.
     Identity {
-        /// ALWAYS, not BY DEFAULT.
+        /// True for ALWAYS, false for BY DEFAULT.
         always: bool,
-        /// Those of its sequence.
+        /// The options of the identity sequence.
         options: Vec<SequenceOption>,
     },
-    /// PRIMARY KEY.
     PrimaryKey(IndexParameters),
-    /// UNIQUE.
     Unique {
-        /// NULLS NOT DISTINCT.
+        /// Whether NULLS NOT DISTINCT is specified.
         nulls_not_distinct: bool,
-        /// Of its index.
+        /// The options of the constraint's index.
         parameters: IndexParameters,
     },
-    /// REFERENCES.
     References(References),
 }
 
-/// Of the index behind a constraint.
+/// The options of the index that implements a constraint.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct IndexParameters {
-    /// INCLUDE.
+    /// The INCLUDE clause.
     pub include: Vec<String>,
-    /// WITH.
+    /// The WITH clause.
     pub options: Vec<DefinitionOption>,
-    /// USING INDEX TABLESPACE.
+    /// The USING INDEX TABLESPACE clause.
     pub tablespace: Option<String>,
 }
 
-/// When a constraint is checked, and for which rows.
+/// A constraint's deferrability, and whether existing rows are validated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ConstraintTiming {
     /// DEFERRABLE, which INITIALLY DEFERRED implies.
     pub deferrable: bool,
-    /// INITIALLY DEFERRED.
+    /// Whether INITIALLY DEFERRED is specified.
     pub initially_deferred: bool,
-    /// NOT VALID.
+    /// Whether NOT VALID is specified.
     pub not_valid: bool,
 }
 
@@ -213,78 +190,68 @@ pub struct ConstraintTiming {
 pub struct TableConstraint {
     /// CONSTRAINT name.
     pub name: Option<String>,
-    /// What it asks for.
     pub kind: TableConstraintKind,
-    /// DEFERRABLE and its siblings.
+    /// The DEFERRABLE, INITIALLY and NOT VALID attributes.
     pub timing: ConstraintTiming,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// What a table's constraint asks for.
+/// The kind of a table constraint.
 #[derive(Debug, Clone, PartialEq)]
 pub enum TableConstraintKind {
-    /// CHECK.
     Check {
-        /// The condition.
         condition: Expr,
-        /// NO INHERIT.
+        /// Whether NO INHERIT is specified.
         no_inherit: bool,
     },
     /// PRIMARY KEY, UNIQUE.
     Key {
-        /// PRIMARY KEY.
+        /// True for PRIMARY KEY, false for UNIQUE.
         primary: bool,
-        /// NULLS NOT DISTINCT.
+        /// Whether NULLS NOT DISTINCT is specified.
         nulls_not_distinct: bool,
-        /// The columns.
         columns: Vec<String>,
-        /// Of its index.
+        /// The options of the constraint's index.
         parameters: IndexParameters,
     },
     /// PRIMARY KEY, UNIQUE ... USING INDEX.
     KeyUsingIndex {
-        /// PRIMARY KEY.
+        /// True for PRIMARY KEY, false for UNIQUE.
         primary: bool,
-        /// The index.
         index: String,
     },
-    /// FOREIGN KEY.
     ForeignKey {
-        /// The columns.
         columns: Vec<String>,
-        /// What they refer to.
         references: References,
     },
-    /// EXCLUDE.
     Exclude {
-        /// USING.
+        /// The USING clause.
         access_method: Option<String>,
-        /// Each with its operator.
+        /// Each index element with its exclusion operator.
         elements: Vec<(IndexColumn, Operator)>,
-        /// Of its index.
+        /// The options of the constraint's index.
         parameters: IndexParameters,
-        /// WHERE.
+        /// The WHERE clause.
         filter: Option<Expr>,
     },
 }
 
-/// REFERENCES table (columns) ...
+/// The REFERENCES clause of a foreign key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct References {
-    /// The table.
     pub table: ObjectName,
-    /// Its columns; those of its primary key when empty.
+    /// The referenced columns. An empty list means the primary key.
     pub columns: Vec<String>,
-    /// MATCH.
+    /// The MATCH clause.
     pub matching: ForeignKeyMatch,
-    /// ON DELETE.
+    /// The ON DELETE clause.
     pub on_delete: ForeignKeyAction,
-    /// ON UPDATE.
+    /// The ON UPDATE clause.
     pub on_update: ForeignKeyAction,
 }
 
-/// How null columns of a foreign key count.
+/// The MATCH type of a foreign key, which determines how nulls are treated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum ForeignKeyMatch {
@@ -293,83 +260,72 @@ pub enum ForeignKeyMatch {
     Full,
 }
 
-/// What happens to the rows that refer to one.
+/// The ON DELETE or ON UPDATE action of a foreign key.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum ForeignKeyAction {
-    /// NO ACTION.
     #[default]
     NoAction,
-    /// RESTRICT.
     Restrict,
-    /// CASCADE.
     Cascade,
-    /// SET NULL, of these columns (of all when empty).
+    /// SET NULL on the listed columns, or on all key columns if the list is empty.
     SetNull(Vec<String>),
-    /// SET DEFAULT, of these columns (of all when empty).
+    /// SET DEFAULT on the listed columns, or on all key columns if the list is empty.
     SetDefault(Vec<String>),
 }
 
-/// PARTITION BY.
+/// The syntax tree of PARTITION BY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PartitionBy {
     /// `range`, `list`, `hash`.
     pub strategy: String,
-    /// The key: columns or expressions, with collation and operator class.
+    /// The partition key: columns or expressions, each with its collation and operator class.
     pub columns: Vec<IndexColumn>,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// FOR VALUES.
+/// A partition bound: FOR VALUES or DEFAULT.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PartitionBound {
-    /// IN.
     In(Vec<Expr>),
-    /// FROM and TO; MINVALUE and MAXVALUE are columns of these names.
+    /// The FROM and TO bounds. MINVALUE and MAXVALUE are represented as column references with those names.
     Range(Vec<Expr>, Vec<Expr>),
     /// WITH (MODULUS, REMAINDER).
     Hash {
-        /// MODULUS.
         modulus: i32,
-        /// REMAINDER.
         remainder: i32,
     },
-    /// DEFAULT.
     Default,
 }
 
 /// CREATE TABLE ... AS, CREATE MATERIALIZED VIEW.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateTableAs {
-    /// MATERIALIZED VIEW.
+    /// Whether MATERIALIZED VIEW is specified.
     pub materialized_view: bool,
-    /// TEMPORARY, UNLOGGED.
     pub persistence: Persistence,
-    /// IF NOT EXISTS.
+    /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
-    /// Its name.
     pub name: ObjectName,
-    /// The names of its columns, as far as they were given.
+    /// The explicit column names, if any.
     pub columns: Vec<String>,
-    /// USING.
+    /// The USING clause.
     pub access_method: Option<String>,
-    /// WITH.
+    /// The WITH clause.
     pub options: Vec<DefinitionOption>,
-    /// ON COMMIT.
+    /// The ON COMMIT clause.
     pub on_commit: Option<OnCommit>,
-    /// TABLESPACE.
+    /// The TABLESPACE clause.
     pub tablespace: Option<String>,
-    /// What gives the rows.
     pub source: CreateTableSource,
-    /// WITH DATA.
+    /// False for WITH NO DATA.
     pub with_data: bool,
 }
 
-/// What CREATE TABLE AS takes its rows from.
+/// The source of the rows of CREATE TABLE AS.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CreateTableSource {
-    /// A query, and its text.
+    /// A query and its source text.
     Query(Box<Query>, SourceText),
-    /// EXECUTE.
     Execute(Execute),
 }

@@ -1,35 +1,31 @@
-//! What happens along with a statement: triggers, rules, policies.
+//! Syntax trees for triggers, rules and row-level security policies.
 
 use super::{ConstraintTiming, Expr, FiringState, ObjectName, RoleName, Statement};
 
-/// CREATE TRIGGER.
+/// The syntax tree of CREATE TRIGGER.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateTrigger {
-    /// OR REPLACE.
+    /// Whether OR REPLACE is specified.
     pub or_replace: bool,
-    /// CONSTRAINT.
+    /// True for CREATE CONSTRAINT TRIGGER.
     pub constraint: bool,
-    /// Its name.
     pub name: String,
-    /// Before, after, or instead.
     pub time: TriggerTime,
     /// INSERT, UPDATE [OF], DELETE, TRUNCATE.
     pub events: Vec<TriggerEvent>,
-    /// ON.
     pub table: ObjectName,
-    /// FROM, of a constraint trigger.
+    /// The referenced table (FROM) of a constraint trigger.
     pub from: Option<ObjectName>,
-    /// DEFERRABLE and its siblings.
+    /// The DEFERRABLE, INITIALLY and NOT VALID attributes.
     pub timing: ConstraintTiming,
-    /// REFERENCING: NEW (true) or OLD TABLE, and the name.
+    /// The transition tables of REFERENCING: NEW TABLE (true) or OLD TABLE (false), each with its name.
     pub transition_tables: Vec<(bool, String)>,
-    /// FOR EACH ROW.
+    /// Whether FOR EACH ROW is specified.
     pub each_row: bool,
-    /// WHEN.
+    /// The WHEN clause.
     pub condition: Option<Expr>,
-    /// EXECUTE FUNCTION.
+    /// The trigger function.
     pub function: ObjectName,
-    /// Its arguments.
     pub args: Vec<String>,
 }
 
@@ -42,90 +38,78 @@ pub enum TriggerTime {
     InsteadOf,
 }
 
-/// What a trigger fires for.
+/// An event that fires a trigger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TriggerEvent {
-    /// INSERT.
     Insert,
-    /// UPDATE, of these columns (of any when empty).
+    /// UPDATE OF the listed columns, or of any column if the list is empty.
     Update(Vec<String>),
-    /// DELETE.
     Delete,
-    /// TRUNCATE.
     Truncate,
 }
 
-/// CREATE EVENT TRIGGER.
+/// The syntax tree of CREATE EVENT TRIGGER.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateEventTrigger {
-    /// Its name.
     pub name: String,
-    /// ON.
+    /// The event name given after ON.
     pub event: String,
-    /// WHEN variable IN (values) AND ...
+    /// The filters `WHEN variable IN (values) AND ...`.
     pub conditions: Vec<(String, Vec<String>)>,
-    /// EXECUTE FUNCTION.
+    /// The trigger function.
     pub function: ObjectName,
 }
 
 /// ALTER EVENT TRIGGER ... ENABLE, DISABLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AlterEventTrigger {
-    /// Which one.
     pub name: String,
-    /// When it fires.
     pub state: FiringState,
 }
 
-/// CREATE RULE.
+/// The syntax tree of CREATE RULE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreateRule {
-    /// OR REPLACE.
+    /// Whether OR REPLACE is specified.
     pub or_replace: bool,
-    /// Its name.
     pub name: String,
     /// `select`, `insert`, `update`, `delete`.
     pub event: String,
-    /// TO.
     pub table: ObjectName,
-    /// WHERE.
+    /// The WHERE clause.
     pub condition: Option<Expr>,
-    /// INSTEAD.
+    /// Whether INSTEAD is specified.
     pub instead: bool,
-    /// NOTHING when empty.
+    /// The rule's actions. An empty list means DO NOTHING.
     pub actions: Vec<Statement>,
 }
 
-/// CREATE POLICY.
+/// The syntax tree of CREATE POLICY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CreatePolicy {
-    /// Its name.
     pub name: String,
-    /// ON.
     pub table: ObjectName,
-    /// AS PERMISSIVE, not RESTRICTIVE.
+    /// True for AS PERMISSIVE, false for AS RESTRICTIVE.
     pub permissive: bool,
     /// FOR: `all`, `select`, `insert`, `update`, `delete`.
     pub command: String,
-    /// TO; PUBLIC when it was not written.
+    /// The roles that the policy applies to, by default PUBLIC.
     pub roles: Vec<RoleName>,
-    /// USING.
+    /// The USING clause.
     pub using: Option<Expr>,
-    /// WITH CHECK.
+    /// The WITH CHECK clause.
     pub check: Option<Expr>,
 }
 
-/// ALTER POLICY.
+/// The syntax tree of ALTER POLICY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AlterPolicy {
-    /// Its name.
     pub name: String,
-    /// ON.
     pub table: ObjectName,
-    /// TO; as they were when empty.
+    /// The new list of roles. An empty list leaves the roles unchanged.
     pub roles: Vec<RoleName>,
-    /// USING.
+    /// The USING clause.
     pub using: Option<Expr>,
-    /// WITH CHECK.
+    /// The WITH CHECK clause.
     pub check: Option<Expr>,
 }

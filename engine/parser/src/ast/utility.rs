@@ -1,11 +1,11 @@
-//! Statements that steer a session, move data in bulk, or look after the database.
+//! Syntax trees of utility statements: transaction control, settings, cursors, COPY and maintenance commands.
 
 use super::{DefinitionOption, Expr, ObjectName, Query, SourceText, Statement, TypeName};
 
-/// Transaction modes that were named; `None` where not.
+/// The transaction modes of BEGIN or SET TRANSACTION. Modes that were not specified are `None`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct TransactionModes {
-    /// ISOLATION LEVEL.
+    /// The ISOLATION LEVEL clause.
     pub isolation: Option<IsolationLevel>,
     /// READ ONLY (true), READ WRITE (false).
     pub read_only: Option<bool>,
@@ -13,7 +13,7 @@ pub struct TransactionModes {
     pub deferrable: Option<bool>,
 }
 
-/// The isolation levels of SQL, as they were written.
+/// An SQL isolation level, as written in the statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum IsolationLevel {
@@ -26,56 +26,54 @@ pub enum IsolationLevel {
 /// COMMIT, ROLLBACK.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct TransactionEnd {
-    /// AND CHAIN.
+    /// Whether AND CHAIN is specified.
     pub chain: bool,
 }
 
 /// SET TRANSACTION, SET SESSION CHARACTERISTICS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetTransaction {
-    /// For the session's transactions to come, not this one.
+    /// True for SET SESSION CHARACTERISTICS, which affects later transactions rather than the current one.
     pub session: bool,
-    /// The modes.
     pub modes: TransactionModes,
-    /// SET TRANSACTION SNAPSHOT.
+    /// The SET TRANSACTION SNAPSHOT clause.
     pub snapshot: Option<String>,
 }
 
-/// SET CONSTRAINTS.
+/// The syntax tree of SET CONSTRAINTS.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetConstraints {
-    /// All when empty.
+    /// The constraints. An empty list means ALL.
     pub names: Vec<ObjectName>,
-    /// DEFERRED, not IMMEDIATE.
+    /// True for DEFERRED, false for IMMEDIATE.
     pub deferred: bool,
 }
 
-/// SET name = value. `SET TIME ZONE` sets `timezone`, `SET NAMES` `client_encoding`, `SET ROLE` `role`, `SET SESSION
-/// AUTHORIZATION` `session_authorization`.
+/// `SET name = value`. Special forms map to settings: `SET TIME ZONE` to `timezone`, `SET NAMES` to `client_encoding`, `SET ROLE`
+/// to `role`, and `SET SESSION AUTHORIZATION` to `session_authorization`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SetVariable {
-    /// In lower case, dots included.
+    /// The setting's full dotted name, in lower case.
     pub name: String,
-    /// What it becomes.
     pub value: SetValue,
     /// SET LOCAL: until the transaction ends.
     pub local: bool,
 }
 
-/// What a setting becomes.
+/// The new value in a SET statement.
 #[derive(Debug, Clone, PartialEq)]
 pub enum SetValue {
-    /// DEFAULT, LOCAL time zone, RESET.
+    /// The default value, from DEFAULT, TIME ZONE LOCAL or RESET.
     Default,
     /// FROM CURRENT.
     Current,
-    /// One value or more: each a string, number or word as text.
+    /// One or more values, each the text of a string, number or word.
     Values(Vec<String>),
     /// SET TIME ZONE INTERVAL '...' [fields]: a literal with a cast.
     Interval(Box<Expr>),
 }
 
-/// What DISCARD forgets.
+/// The session state that DISCARD releases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum DiscardTarget {
@@ -85,114 +83,103 @@ pub enum DiscardTarget {
     Temporary,
 }
 
-/// PREPARE.
+/// The syntax tree of PREPARE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Prepare {
-    /// The name.
     pub name: String,
     /// Declared types of parameters.
     pub types: Vec<TypeName>,
-    /// What is prepared.
     pub statement: Statement,
-    /// Its text.
+    /// The source text of the nested statement.
     pub text: SourceText,
 }
 
-/// EXECUTE.
+/// The syntax tree of EXECUTE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Execute {
-    /// The name.
     pub name: String,
     /// The parameters.
     pub args: Vec<Expr>,
 }
 
-/// DECLARE CURSOR.
+/// The syntax tree of DECLARE CURSOR.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DeclareCursor {
-    /// The name.
     pub name: String,
-    /// BINARY.
+    /// Whether BINARY is specified.
     pub binary: bool,
     /// INSENSITIVE (true), ASENSITIVE (false).
     pub insensitive: Option<bool>,
     /// SCROLL (true), NO SCROLL (false).
     pub scroll: Option<bool>,
-    /// WITH HOLD.
+    /// Whether WITH HOLD is specified.
     pub hold: bool,
-    /// The query.
     pub query: Box<Query>,
-    /// Its text.
+    /// The source text of the nested statement.
     pub text: SourceText,
 }
 
 /// FETCH, MOVE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fetch {
-    /// MOVE: rows are passed over, not sent.
+    /// True for MOVE, which repositions the cursor without returning rows.
     pub is_move: bool,
-    /// The cursor.
     pub cursor: String,
-    /// Where to.
     pub direction: FetchDirection,
 }
 
-/// Where FETCH and MOVE go.
+/// The direction and distance of FETCH or MOVE.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FetchDirection {
-    /// So many rows on; backward when negative; `None` for ALL.
+    /// Forward by this many rows (backward if negative), or `None` for ALL.
     Forward(Option<i64>),
-    /// So many rows back; `None` for ALL.
+    /// Backward by this many rows, or `None` for ALL.
     Backward(Option<i64>),
-    /// To this row, from the end when negative. FIRST is 1, LAST -1.
+    /// An absolute row number, counted from the end if negative. FIRST is 1 and LAST is -1.
     Absolute(i64),
-    /// To the row so many further on.
+    /// A row offset from the current position.
     Relative(i64),
 }
 
-/// NOTIFY.
+/// The syntax tree of NOTIFY.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notify {
-    /// The channel.
     pub channel: String,
-    /// The payload.
     pub payload: Option<String>,
 }
 
-/// COPY.
+/// The syntax tree of COPY.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Copy {
-    /// What is copied.
     pub source: CopySource,
-    /// FROM, not TO.
+    /// True for COPY FROM, false for COPY TO.
     pub from: bool,
-    /// PROGRAM.
+    /// Whether PROGRAM is specified.
     pub program: bool,
-    /// A file or program; `None` for STDIN and STDOUT.
+    /// The file name or shell command, or `None` for STDIN and STDOUT.
     pub file: Option<String>,
-    /// Old spellings are translated: `CSV HEADER` is `format csv, header`.
+    /// The options. Legacy syntax is normalized, so `CSV HEADER` becomes `format csv, header`.
     pub options: Vec<DefinitionOption>,
-    /// WHERE.
+    /// The WHERE clause.
     pub filter: Option<Expr>,
 }
 
-/// What COPY copies.
+/// The table or query of a COPY statement.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CopySource {
-    /// A table's columns; all when empty.
+    /// A table and its column list. An empty list means all columns.
     Table(ObjectName, Vec<String>),
-    /// What a statement gives, and its text.
+    /// A statement whose result is copied, and its source text.
     Statement(Statement, SourceText),
 }
 
-/// EXPLAIN.
+/// The syntax tree of EXPLAIN.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Explain {
-    /// `ANALYZE VERBOSE` is `analyze, verbose`.
+    /// The options. The legacy form `ANALYZE VERBOSE` is normalized to `analyze, verbose`.
     pub options: Vec<DefinitionOption>,
-    /// What is explained.
     pub statement: Statement,
-    /// Its text.
+    /// The source text of the nested statement.
     pub text: SourceText,
 }
 
@@ -207,30 +194,29 @@ impl Explain {
 /// VACUUM, ANALYZE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Vacuum {
-    /// `VACUUM FULL` is `full`.
+    /// The options. The legacy form `VACUUM FULL` is normalized to the option `full`.
     pub options: Vec<DefinitionOption>,
-    /// The tables and their columns; all when empty.
+    /// The tables, each with its column list. An empty list means all.
     pub tables: Vec<(ObjectName, Vec<String>)>,
 }
 
-/// REINDEX.
+/// The syntax tree of REINDEX.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Reindex {
-    /// In parentheses.
+    /// The parenthesized options.
     pub options: Vec<DefinitionOption>,
     /// INDEX, TABLE, SCHEMA, DATABASE; `None` for SYSTEM.
     pub kind: Option<super::ObjectKind>,
-    /// CONCURRENTLY.
+    /// Whether CONCURRENTLY is specified.
     pub concurrently: bool,
-    /// Which one.
     pub name: Option<ObjectName>,
 }
 
-/// DO.
+/// The syntax tree of DO.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Do {
-    /// LANGUAGE.
+    /// The LANGUAGE clause.
     pub language: Option<String>,
-    /// The block.
+    /// The source code of the block.
     pub body: String,
 }

@@ -1,167 +1,157 @@
-//! INSERT, UPDATE, DELETE, MERGE.
+//! Syntax trees of INSERT, UPDATE, DELETE and MERGE.
 
 use super::{Alias, At, Expr, FromItem, ObjectName, Query, RelationName, Subscript, Target, With};
 
-/// INSERT.
+/// The syntax tree of INSERT.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Insert {
-    /// WITH.
+    /// The WITH clause.
     pub with: Option<With>,
-    /// Where to.
     pub table: ObjectName,
-    /// AS.
     pub alias: Option<String>,
-    /// The columns; all when empty.
+    /// The target columns. An empty list means all columns.
     pub columns: Vec<ColumnTarget>,
     /// OVERRIDING SYSTEM VALUE (true), USER VALUE (false).
     pub overriding_system: Option<bool>,
-    /// The rows; `None` for DEFAULT VALUES.
+    /// The query or VALUES list that supplies the rows, or `None` for DEFAULT VALUES.
     pub source: Option<Box<Query>>,
-    /// ON CONFLICT.
+    /// The ON CONFLICT clause.
     pub on_conflict: Option<OnConflict>,
-    /// RETURNING.
+    /// The RETURNING clause.
     pub returning: Vec<Target>,
 }
 
-/// A column that is written, or a part of its value.
+/// A target column of INSERT or UPDATE, or an element or field of one.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ColumnTarget {
-    /// Its name.
     pub name: String,
-    /// `a[1].field`.
+    /// The subscripts and field selections after the column name, as in `a[1].field`.
     pub path: Vec<PathStep>,
-    /// Where it stands.
+    /// The source position.
     pub at: At,
 }
 
-/// A step into a value.
+/// A subscript or field selection in an assignment target.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PathStep {
     /// `[1]`
     Subscript(Subscript),
     /// `.field`
     Field(String),
-    /// `.*`, last of all, which the grammar lets pass and nothing has a meaning for.
+    /// A trailing `.*`. The grammar accepts it, but it is never valid as a target.
     AllFields,
 }
 
-/// ON CONFLICT.
+/// The syntax tree of ON CONFLICT.
 #[derive(Debug, Clone, PartialEq)]
 pub struct OnConflict {
-    /// Which conflicts; all when there is none.
+    /// The conflict target. `None` matches any conflict.
     pub target: Option<ConflictTarget>,
     /// DO UPDATE; `None` for DO NOTHING.
     pub update: Option<ConflictUpdate>,
-    /// Where it starts.
+    /// The source position of the first token.
     pub at: At,
 }
 
-/// The conflicts that ON CONFLICT means.
+/// The conflict target of ON CONFLICT, which selects the arbiter indexes.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ConflictTarget {
-    /// Those of a unique index over these columns, with its predicate.
+    /// The columns and optional predicate from which a unique index is inferred.
     Columns(Vec<super::IndexColumn>, Option<Expr>),
     /// ON CONSTRAINT.
     Constraint(String),
 }
 
-/// DO UPDATE.
+/// The syntax tree of DO UPDATE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConflictUpdate {
-    /// SET.
+    /// The SET clause.
     pub assignments: Vec<Assignment>,
-    /// WHERE.
+    /// The WHERE clause.
     pub filter: Option<Expr>,
 }
 
-/// An item of SET.
+/// One assignment in a SET clause.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Assignment {
     /// `column = value`.
     Column(ColumnTarget, Expr),
-    /// `(a, b) = row or sub-query`.
+    /// `(a, b) = ...` with a row or a subquery on the right.
     Columns(Vec<ColumnTarget>, Expr),
 }
 
-/// UPDATE.
+/// The syntax tree of UPDATE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Update {
-    /// WITH.
+    /// The WITH clause.
     pub with: Option<With>,
-    /// Where.
     pub table: RelationName,
-    /// AS.
     pub alias: Option<Alias>,
-    /// SET.
+    /// The SET clause.
     pub assignments: Vec<Assignment>,
-    /// FROM.
+    /// The FROM clause.
     pub from: Vec<FromItem>,
-    /// WHERE.
+    /// The WHERE clause.
     pub filter: Option<Expr>,
-    /// RETURNING.
+    /// The RETURNING clause.
     pub returning: Vec<Target>,
 }
 
-/// DELETE.
+/// The syntax tree of DELETE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Delete {
-    /// WITH.
+    /// The WITH clause.
     pub with: Option<With>,
-    /// Where.
     pub table: RelationName,
-    /// AS.
     pub alias: Option<Alias>,
-    /// USING.
+    /// The USING clause.
     pub using: Vec<FromItem>,
-    /// WHERE.
+    /// The WHERE clause.
     pub filter: Option<Expr>,
-    /// RETURNING.
+    /// The RETURNING clause.
     pub returning: Vec<Target>,
 }
 
-/// MERGE.
+/// The syntax tree of MERGE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Merge {
-    /// WITH.
+    /// The WITH clause.
     pub with: Option<With>,
-    /// INTO.
+    /// The target table.
     pub table: RelationName,
-    /// AS.
     pub alias: Option<Alias>,
-    /// USING.
+    /// The USING clause.
     pub source: FromItem,
-    /// ON.
+    /// The ON clause.
     pub on: Expr,
-    /// WHEN, in order.
+    /// The WHEN clauses in the order written.
     pub whens: Vec<MergeWhen>,
 }
 
 /// WHEN [NOT] MATCHED [AND condition] THEN action.
 #[derive(Debug, Clone, PartialEq)]
 pub struct MergeWhen {
-    /// MATCHED.
+    /// True for WHEN MATCHED, false for WHEN NOT MATCHED.
     pub matched: bool,
-    /// AND.
+    /// The additional condition after AND.
     pub condition: Option<Expr>,
-    /// THEN.
     pub action: MergeAction,
 }
 
-/// What MERGE does with a row.
+/// The action of a WHEN clause in MERGE.
 #[derive(Debug, Clone, PartialEq)]
 pub enum MergeAction {
-    /// INSERT; DEFAULT VALUES when there are no values.
+    /// INSERT. `values` is `None` for DEFAULT VALUES.
     Insert {
-        /// The columns; all when empty.
+        /// The target columns. An empty list means all columns.
         columns: Vec<ColumnTarget>,
         /// OVERRIDING SYSTEM VALUE (true), USER VALUE (false).
         overriding_system: Option<bool>,
-        /// VALUES.
+        /// The VALUES clause.
         values: Option<Vec<Expr>>,
     },
     /// UPDATE SET.
     Update(Vec<Assignment>),
-    /// DELETE.
     Delete,
     /// DO NOTHING.
     Nothing,

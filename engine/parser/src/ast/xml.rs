@@ -1,37 +1,32 @@
-//! SQL's functions for XML that have a syntax of their own.
+//! Syntax trees of the SQL/XML functions, which have special syntax.
 
 use super::{Alias, Expr, TypeName};
 
-/// A call of one of them.
+/// A call of an SQL/XML function.
 #[derive(Debug, Clone, PartialEq)]
 pub enum XmlFunction {
     /// XMLCONCAT.
     Concat(Vec<Expr>),
     /// XMLELEMENT.
     Element {
-        /// Its name.
         name: String,
-        /// XMLATTRIBUTES.
+        /// The XMLATTRIBUTES clause.
         attributes: Vec<XmlAttribute>,
-        /// What is in it.
         content: Vec<Expr>,
     },
     /// XMLFOREST.
     Forest(Vec<XmlAttribute>),
     /// XMLPARSE.
     Parse {
-        /// DOCUMENT, not CONTENT.
+        /// True for DOCUMENT, false for CONTENT.
         document: bool,
-        /// The text.
         text: Expr,
-        /// PRESERVE WHITESPACE.
+        /// Whether PRESERVE WHITESPACE is specified.
         preserve_whitespace: bool,
     },
     /// XMLPI.
     ProcessingInstruction {
-        /// Its name.
         name: String,
-        /// What it says.
         content: Option<Expr>,
     },
     /// XMLROOT.
@@ -45,16 +40,16 @@ pub enum XmlFunction {
     },
     /// XMLSERIALIZE.
     Serialize {
-        /// DOCUMENT, not CONTENT.
+        /// True for DOCUMENT, false for CONTENT.
         document: bool,
-        /// What is written.
+        /// The XML value to serialize.
         value: Expr,
-        /// As what.
+        /// The result type.
         ty: TypeName,
     },
 }
 
-/// What XMLROOT says of STANDALONE.
+/// The STANDALONE option of XMLROOT.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum XmlStandalone {
@@ -66,40 +61,37 @@ pub enum XmlStandalone {
 /// `value AS name` in XMLATTRIBUTES and XMLFOREST.
 #[derive(Debug, Clone, PartialEq)]
 pub struct XmlAttribute {
-    /// Its value.
     pub value: Expr,
-    /// Its name; a column's own when it was not written.
+    /// The name after AS. If it is omitted, the name of the referenced column is used.
     pub name: Option<String>,
 }
 
 /// XMLTABLE, in FROM.
 #[derive(Debug, Clone, PartialEq)]
 pub struct XmlTable {
-    /// LATERAL.
+    /// Whether LATERAL is specified.
     pub lateral: bool,
     /// XMLNAMESPACES, each with its name; `None` for DEFAULT.
     pub namespaces: Vec<(Expr, Option<String>)>,
-    /// What gives a row for each node.
+    /// The XPath row expression. Each node that it matches produces a row.
     pub rows: Expr,
-    /// PASSING.
+    /// The PASSING clause.
     pub document: Expr,
-    /// COLUMNS.
+    /// The COLUMNS clause.
     pub columns: Vec<XmlTableColumn>,
-    /// AS.
     pub alias: Option<Alias>,
 }
 
 /// A column of XMLTABLE.
 #[derive(Debug, Clone, PartialEq)]
 pub struct XmlTableColumn {
-    /// Its name.
     pub name: String,
-    /// Its type; `None` for FOR ORDINALITY.
+    /// The column type, or `None` for FOR ORDINALITY.
     pub ty: Option<TypeName>,
-    /// PATH.
+    /// The PATH clause.
     pub path: Option<Expr>,
-    /// DEFAULT.
+    /// The DEFAULT clause.
     pub default: Option<Expr>,
-    /// NOT NULL.
+    /// Whether NOT NULL is specified.
     pub not_null: bool,
 }

@@ -1,70 +1,69 @@
-//! A place in a text's tokens, and how the grammar moves on from it.
+//! The parser's state: a cursor over the token list, with helpers for lookahead, errors and the nesting limit.
 
 use crate::ast::At;
 use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
 pub(crate) use crate::lexer::{Sign, TokenKind, keywords::Keyword};
 use crate::lexer::{Token, Tokens};
 
-/// What reading a part of a statement gives.
+/// The result of parsing part of a statement.
 pub(crate) type Parse<T> = Result<T, Refusal>;
 
-/// How deep a statement may nest. Whatever a text can repeat inside of itself counts one level for about each KiB of stack
-/// that it costs: operands behind an operator and arguments two, queries more. `tests/depth.rs` holds the sum to its promise.
+/// The maximum nesting depth of a statement. Each recursive construct counts one level per KiB of stack that it uses: two for
+/// operands after an operator and for arguments, more for queries. `tests/depth.rs` checks the resulting stack bound.
 const DEEPEST: u32 = 1000;
 
-/// A text that is being read.
+/// A recursive-descent parser over one SQL text.
 pub(crate) struct Parser<'a> {
-    /// All of it.
+    /// The complete source text.
     pub(crate) text: &'a str,
-    /// What it is made of.
     pub(super) tokens: Tokens,
-    /// The next token's place.
+    /// The index of the next token.
     next: usize,
-    /// How many levels the next node will be below the statement.
+    /// The nesting depth of the next node.
     depth: u32,
-    /// How many levels the lowest node is below the statement that [`Parser::wrap`] would push down.
+    /// The depth of the deepest node in the subtree that [`Parser::wrap`] would push down.
     lowest: u32,
-    /// See [`Parser::refuse_later`].
+    /// The first deferred error; see [`Parser::refuse_later`].
     pub(crate) later: Option<Refusal>,
 }
 
-/// What [`Parser::enter`] left behind.
+/// The state saved by [`Parser::enter`] and restored by [`Parser::leave`].
 #[must_use]
 pub(crate) struct Beside {
-    /// The lowest node of what was read before on the level above.
+    /// The depth of the deepest node parsed so far on the enclosing level.
     lowest: u32,
-    /// How many levels it is above.
+    /// The number of levels that were entered.
     levels: u32,
 }
 
 impl<'a> Parser<'a> {
-    /// Starts at a text's head.
+    /// Tokenizes `text` and positions the parser at its first token.
     pub(crate) fn new(text: &'a str, backslashes: bool) -> Parser<'a> {
         Parser { text, tokens: Tokens::of(text, backslashes), next: 0, depth: 0, lowest: 0, later: None }
     }
 
-    /// The next token.
+    /// Returns the next token without consuming it.
     pub(crate) fn token(&self) -> Token {
         self.tokens.list[self.next]
     }
 
-    /// What the next token is.
+    /// Returns the kind of the next token.
     pub(crate) fn kind(&self) -> TokenKind {
         self.token().kind
     }
 
-    /// What a token further on is; 0 is the next one.
+    /// Returns the kind of the token at lookahead `ahead`, where 0 is the next token.
     pub(crate) fn kind_at(&self, ahead: usize) -> TokenKind {
         self.tokens.list.get(self.next + ahead).map_or(TokenKind::End, |token| token.kind)
     }
 
-    /// A token's text further on; 0 is the next one.
+    /// Returns the text of the token at lookahead `ahead`, where 0 is the next token.
     pub(crate) fn text_at(&self, ahead: usize) -> &'a str {
         let token = self.tokens.list.get(self.next + ahead);
         token.map_or("", |token| &self.text[token.start as usize..token.end as usize])
     }
 
-    /// Moves on by one token, but never behind the end.
+    /// Consumes one token, unless it is the final one.
     pub(crate) fn advance(&mut self) {
         if self.next + 1 < self.tokens.list.len() {
             self.next += 1;
@@ -76,22 +75,22 @@ impl<'a> Parser<'a> {
         self.kind() == TokenKind::Keyword(word)
     }
 
-    /// Whether a token further on is this keyword.
+    /// Whether the token at lookahead `ahead` is the keyword `word`.
     pub(crate) fn is_at(&self, ahead: usize, word: Keyword) -> bool {
         self.kind_at(ahead) == TokenKind::Keyword(word)
     }
 
-    /// Whether these keywords follow.
+    /// Whether the next tokens are the keywords `words`.
     pub(crate) fn is_all(&self, words: &[Keyword]) -> bool {
         words.iter().enumerate().all(|(ahead, &word)| self.is_at(ahead, word))
     }
 
-    /// The next token, if it is a keyword.
+    /// Returns the next token's keyword, if it is one.
     pub(crate) fn keyword(&self) -> Option<Keyword> {
         self.keyword_at(0)
     }
 
-    /// A token further on, if it is a keyword.
+    /// Returns the keyword at lookahead `ahead`, if that token is one.
     pub(crate) fn keyword_at(&self, ahead: usize) -> Option<Keyword> {
         match self.kind_at(ahead) {
             TokenKind::Keyword(word) => Some(word),
@@ -99,7 +98,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Moves past this keyword, if it is next.
+    /// Consumes the keyword `word` if it is next. Returns whether it did.
     pub(crate) fn eat(&mut self, word: Keyword) -> bool {
         let found = self.is(word);
         if found {
@@ -108,7 +107,7 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// Moves past these keywords, if all of them follow; past none if not.
+    /// Consumes the keywords `words` only if all of them are next. Returns whether it did.
     pub(crate) fn eat_all(&mut self, words: &[Keyword]) -> bool {
         let found = self.is_all(words);
         if found {
@@ -117,27 +116,27 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// Moves past this keyword, which must be next.
+    /// Consumes the keyword `word`, or fails with a syntax error.
     pub(crate) fn expect(&mut self, word: Keyword) -> Parse<()> {
         if self.eat(word) { Ok(()) } else { Err(self.unexpected()) }
     }
 
-    /// Moves past these keywords, which must follow. The error is at the first one that does not.
+    /// Consumes the keywords `words`, or fails with a syntax error at the first mismatch.
     pub(crate) fn expect_all(&mut self, words: &[Keyword]) -> Parse<()> {
         words.iter().try_for_each(|&word| self.expect(word))
     }
 
-    /// Whether the next token is this sign.
+    /// Whether the next token is the punctuation `sign`.
     pub(crate) fn is_sign(&self, sign: Sign) -> bool {
         self.kind() == TokenKind::Sign(sign)
     }
 
-    /// Whether a token further on is this sign.
+    /// Whether the token at lookahead `ahead` is the punctuation `sign`.
     pub(crate) fn is_sign_at(&self, ahead: usize, sign: Sign) -> bool {
         self.kind_at(ahead) == TokenKind::Sign(sign)
     }
 
-    /// Moves past this sign, if it is next.
+    /// Consumes the punctuation `sign` if it is next. Returns whether it did.
     pub(crate) fn eat_sign(&mut self, sign: Sign) -> bool {
         let found = self.is_sign(sign);
         if found {
@@ -146,46 +145,46 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// Moves past this sign, which must be next.
+    /// Consumes the punctuation `sign`, or fails with a syntax error.
     pub(crate) fn expect_sign(&mut self, sign: Sign) -> Parse<()> {
         if self.eat_sign(sign) { Ok(()) } else { Err(self.unexpected()) }
     }
 
-    /// Whether nothing is left.
+    /// Whether the end of the input has been reached.
     pub(crate) fn is_end(&self) -> bool {
         self.kind() == TokenKind::End
     }
 
-    /// Where the next token starts.
+    /// Returns the source position of the next token.
     pub(crate) fn at(&self) -> At {
         At(self.token().start)
     }
 
-    /// How many tokens are behind.
+    /// Returns the number of tokens consumed so far.
     pub(super) fn tokens_read(&self) -> usize {
         self.next
     }
 
-    /// Where a token starts that is behind.
+    /// Returns the source position of the already consumed token with index `token`.
     pub(super) fn place(&self, token: usize) -> At {
         At(self.tokens.list[token].start)
     }
 
-    /// The text from a place to the end of the last token that was read.
+    /// Returns the source text from `start` to the end of the last consumed token.
     pub(crate) fn text_from(&self, start: At) -> &'a str {
         let end = self.next.checked_sub(1).map_or(0, |last| self.tokens.list[last].end);
         &self.text[start.0 as usize..end.max(start.0) as usize]
     }
 
-    /// The error that the next token is: `syntax error at or near "x"`, `syntax error at end of input`.
+    /// Returns a syntax error for the next token: `syntax error at or near "x"` or `syntax error at end of input`.
     pub(crate) fn unexpected(&self) -> Refusal {
         self.refuse_here("syntax error")
     }
 
-    /// An error that names the next token behind its words.
+    /// Returns the error `message`, followed by "at or near" the next token.
     pub(crate) fn refuse_here(&self, message: &str) -> Refusal {
         let token = self.token();
-        // PostgreSQL looks one word further behind these, and meets what cannot be cut there first.
+        // PostgreSQL looks one token ahead after NOT, NULLS and WITH, so a lexer error in that token is reported first.
         let peeks = self.is(Keyword::Not) || self.is(Keyword::Nulls) || self.is(Keyword::With);
         let stopped = token.kind == TokenKind::Invalid || peeks && self.kind_at(1) == TokenKind::Invalid;
         match &self.tokens.error {
@@ -194,7 +193,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// A syntax error in words of its own at a place before the next token, which PostgreSQL has cut already.
+    /// Returns a syntax error with a custom message at an earlier position. A lexer error in the next token takes precedence,
+    /// because PostgreSQL has already scanned that token.
     pub(crate) fn refuse(&self, message: impl Into<String>, at: At) -> Refusal {
         match &self.tokens.error {
             Some(error) if self.kind() == TokenKind::Invalid => error.clone(),
@@ -202,19 +202,19 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// An error that PostgreSQL finds when it looks at the tree: it counts only if the text has no other.
+    /// Records an error that PostgreSQL raises after parsing. It is reported only if the text has no other error.
     pub(crate) fn refuse_later(&mut self, error: Refusal) {
         self.later.get_or_insert(error);
     }
 
-    /// SQL that PostgreSQL 15 reads but does not have.
+    /// Returns a 0A000 error for syntax that PostgreSQL 15 parses but does not implement.
     pub(crate) fn unsupported(&self, message: &str, at: At) -> Refusal {
         let mut error = self.refuse(message, at);
         error.code = SyntaxErrorCode::Unsupported;
         error
     }
 
-    /// Items between commas, at least one.
+    /// Parses one or more comma-separated items.
     pub(crate) fn comma_list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Parse<T>) -> Parse<Vec<T>> {
         let mut items = vec![item(self)?];
         while self.eat_sign(Sign::Comma) {
@@ -223,7 +223,7 @@ impl<'a> Parser<'a> {
         Ok(items)
     }
 
-    /// What stands in parentheses, which must be next.
+    /// Parses `inner` enclosed in parentheses.
     pub(crate) fn parenthesised<T>(&mut self, inner: impl FnOnce(&mut Self) -> Parse<T>) -> Parse<T> {
         self.expect_sign(Sign::LeftParen)?;
         let inside = inner(self)?;
@@ -231,12 +231,12 @@ impl<'a> Parser<'a> {
         Ok(inside)
     }
 
-    /// A comma list in parentheses.
+    /// Parses a comma-separated list in parentheses.
     pub(crate) fn parenthesised_list<T>(&mut self, item: impl FnMut(&mut Self) -> Parse<T>) -> Parse<Vec<T>> {
         self.parenthesised(|p| p.comma_list(item))
     }
 
-    /// Reads something one level deeper.
+    /// Runs `inner` one nesting level deeper.
     pub(crate) fn nested<T>(&mut self, inner: impl FnOnce(&mut Self) -> Parse<T>) -> Parse<T> {
         let beside = self.enter(1)?;
         let inside = inner(self)?;
@@ -244,26 +244,27 @@ impl<'a> Parser<'a> {
         Ok(inside)
     }
 
-    /// Goes some levels deeper, until [`Parser::leave`] gets what this gives. Unlike [`Parser::nested`] it costs no stack.
+    /// Increases the nesting depth by `levels`, until the result is passed to [`Parser::leave`]. Unlike [`Parser::nested`], this
+    /// adds no stack frame.
     pub(crate) fn enter(&mut self, levels: u32) -> Parse<Beside> {
         self.depth += levels;
         self.check_depth(self.depth)?;
         Ok(Beside { lowest: std::mem::replace(&mut self.lowest, self.depth), levels })
     }
 
-    /// Goes up again.
+    /// Restores the nesting depth saved by [`Parser::enter`].
     pub(crate) fn leave(&mut self, beside: Beside) {
         self.lowest = self.lowest.max(beside.lowest);
         self.depth -= beside.levels;
     }
 
-    /// Notes that what has been read on this level becomes part of a new node: all of it is one level deeper now.
+    /// Records that the subtree parsed on this level becomes the child of a new node, and checks the depth limit.
     pub(crate) fn wrap(&mut self) -> Parse<()> {
         self.lowest += 1;
         self.check_depth(self.lowest)
     }
 
-    /// Refuses trees that are too deep.
+    /// Fails with 54001 if `depth` exceeds the nesting limit.
     fn check_depth(&self, depth: u32) -> Parse<()> {
         if depth <= DEEPEST { Ok(()) } else { Err(Self::too_deep()) }
     }
@@ -272,7 +273,7 @@ impl<'a> Parser<'a> {
     fn too_deep() -> Refusal {
         let mut error = SyntaxError::new("stack depth limit exceeded", SyntaxErrorCode::TooComplex);
         error.hint =
-            Some("Write the statement with fewer expressions and queries inside of each other.".to_owned());
+            Some("Reduce the nesting of expressions and subqueries in the statement.".to_owned());
         error
     }
 }

@@ -1,15 +1,15 @@
-//! Keys of indexes (index_elem).
+//! Parses index key columns and expressions (index_elem).
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign};
 use crate::ast::{Expr, ExprKind, IndexColumn};
 
 impl Parser<'_> {
-    /// `(a, lower(b), (c + 1))` (index_params).
+    /// Parses `(a, lower(b), (c + 1))` (index_params).
     pub(crate) fn index_columns(&mut self) -> Parse<Vec<IndexColumn>> {
         self.parenthesised_list(Self::index_column)
     }
 
-    /// A part of an index's key (index_elem).
+    /// Parses one index key with its collation, operator class and ordering (index_elem).
     pub(crate) fn index_column(&mut self) -> Parse<IndexColumn> {
         let value = self.index_value()?;
         let collation = if self.eat(K::Collate) { Some(self.object_name()?) } else { None };
@@ -29,7 +29,7 @@ impl Parser<'_> {
         Ok(IndexColumn { value, collation, operator_class, class_options, descending, nulls_first })
     }
 
-    /// A column, a call or an expression in parentheses: what an index, a partition's key or statistics are made of.
+    /// Parses a column, function call or parenthesized expression, as used in index keys, partition keys and statistics.
     pub(crate) fn index_value(&mut self) -> Parse<Expr> {
         if self.is_sign(Sign::LeftParen) {
             return self.parenthesised(Self::expression);

@@ -1,10 +1,10 @@
-//! MERGE.
+//! Parses MERGE.
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign};
 use crate::ast::{Merge, MergeAction, MergeWhen, With};
 
 impl Parser<'_> {
-    /// MERGE (MergeStmt).
+    /// Parses MERGE (MergeStmt).
     #[inline(never)]
     pub(super) fn merge(&mut self, with: Option<With>) -> Parse<Merge> {
         self.expect_all(&[K::Merge, K::Into])?;
@@ -20,7 +20,7 @@ impl Parser<'_> {
         Ok(Merge { with, table, alias, source, on, whens })
     }
 
-    /// `WHEN [NOT] MATCHED [AND condition] THEN action` (merge_when_clause).
+    /// Parses `WHEN [NOT] MATCHED [AND condition] THEN action` (merge_when_clause).
     fn merge_when(&mut self) -> Parse<MergeWhen> {
         self.expect(K::When)?;
         let matched = !self.eat(K::Not);
@@ -42,7 +42,7 @@ impl Parser<'_> {
         Ok(MergeWhen { matched, condition, action })
     }
 
-    /// What stands behind INSERT in MERGE.
+    /// Parses the rest of a MERGE action after INSERT.
     fn merge_insert(&mut self) -> Parse<MergeAction> {
         if self.eat(K::Default) {
             self.expect(K::Values)?;

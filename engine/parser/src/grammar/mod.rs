@@ -1,4 +1,5 @@
-//! Tokens to trees: PostgreSQL 15's grammar, by recursive descent. Each file says which of its rules it reads.
+//! A recursive-descent parser for PostgreSQL 15's grammar. Names in parentheses in the comments refer to rules in PostgreSQL's
+//! `gram.y`.
 
 pub(crate) mod cursor;
 mod ddl;

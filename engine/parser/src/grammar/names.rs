@@ -1,31 +1,31 @@
-//! Names, strings and numbers as single words: ColId, type_function_name, ColLabel, any_name, Sconst, SignedIconst.
+//! Parses names, strings and numbers: ColId, type_function_name, ColLabel, any_name, Sconst and SignedIconst.
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::ObjectName;
 use crate::lexer::{fold_identifier, keywords::Category};
 
 impl Parser<'_> {
-    /// A name of a column, a table and most other things (ColId).
+    /// Parses the name of a column, a table or most other objects (ColId).
     pub(crate) fn identifier(&mut self) -> Parse<String> {
         self.name_of(|word| matches!(word.category(), Category::Unreserved | Category::ColumnName))
     }
 
-    /// A name of a type or a function (type_function_name).
+    /// Parses a name of a type or a function (type_function_name).
     pub(crate) fn type_function_name(&mut self) -> Parse<String> {
         self.name_of(|word| matches!(word.category(), Category::Unreserved | Category::TypeOrFunctionName))
     }
 
-    /// Any word that is not reserved (NonReservedWord).
+    /// Parses any word that is not reserved (NonReservedWord).
     pub(crate) fn word(&mut self) -> Parse<String> {
         self.name_of(|word| word.category() != Category::Reserved)
     }
 
-    /// A name behind AS or a dot: any word (ColLabel).
+    /// Parses a name after AS or a dot, where any keyword is allowed (ColLabel).
     pub(crate) fn column_label(&mut self) -> Parse<String> {
         self.name_of(|_| true)
     }
 
-    /// A name of a column of a select list without AS (BareColLabel), if there is one.
+    /// Parses a select-list column label written without AS, if present (BareColLabel).
     pub(crate) fn bare_label(&mut self) -> Option<String> {
         if self.is_name_of(0, K::is_bare_label) { self.column_label().ok() } else { None }
     }
@@ -35,7 +35,7 @@ impl Parser<'_> {
         self.is_identifier_at(0)
     }
 
-    /// Whether a token further on can be a ColId.
+    /// Whether the token at lookahead `ahead` can be a ColId.
     pub(crate) fn is_identifier_at(&self, ahead: usize) -> bool {
         self.is_name_of(ahead, |word| matches!(word.category(), Category::Unreserved | Category::ColumnName))
     }
@@ -47,7 +47,7 @@ impl Parser<'_> {
         })
     }
 
-    /// Whether a token is an identifier or one of the keywords that `allowed` says.
+    /// Whether the token at lookahead `ahead` is an identifier or a keyword that `allowed` accepts.
     pub(crate) fn is_name_of(&self, ahead: usize, allowed: impl Fn(K) -> bool) -> bool {
         match self.kind_at(ahead) {
             TokenKind::Identifier | TokenKind::QuotedIdentifier => true,
@@ -56,8 +56,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether a token is this keyword and means something else because of the word behind it: PostgreSQL's NOT_LA,
-    /// NULLS_LA and WITH_LA, which are no names.
+    /// Whether the token at lookahead `ahead` is `word` and the next token turns it into one of PostgreSQL's lookahead tokens
+    /// NOT_LA, NULLS_LA or WITH_LA. These cannot be names.
     pub(super) fn is_bound_to_successor(&self, ahead: usize, word: K) -> bool {
         let successors: &[K] = match word {
             _ if !self.is_at(ahead, word) => return false,
@@ -69,7 +69,7 @@ impl Parser<'_> {
         successors.iter().any(|&successor| self.is_at(ahead + 1, successor))
     }
 
-    /// An identifier, or one of the keywords that `allowed` says.
+    /// Parses an identifier or a keyword that `allowed` accepts.
     fn name_of(&mut self, allowed: impl Fn(K) -> bool) -> Parse<String> {
         if !self.is_name_of(0, allowed) {
             return Err(self.unexpected());
@@ -84,7 +84,7 @@ impl Parser<'_> {
         Ok(name)
     }
 
-    /// A name with the names before it (any_name): `a.b.c`.
+    /// Parses a possibly qualified name such as `a.b.c` (any_name).
     pub(crate) fn object_name(&mut self) -> Parse<ObjectName> {
         let at = self.at();
         let mut parts = vec![self.identifier()?];
@@ -94,7 +94,7 @@ impl Parser<'_> {
         Ok(ObjectName { parts, at })
     }
 
-    /// A relation's name, of at most three parts (qualified_name).
+    /// Parses a relation's name, of at most three parts (qualified_name).
     pub(crate) fn relation_path(&mut self) -> Parse<ObjectName> {
         let name = self.indirect_name()?;
         if name.parts.len() > 3 {
@@ -105,13 +105,14 @@ impl Parser<'_> {
         Ok(name)
     }
 
-    /// A name where PostgreSQL would read an element of an array, too, to refuse it (ColId indirection).
+    /// Parses a dotted name where PostgreSQL's grammar also consumes subscripts and `.*` before rejecting them (ColId
+    /// indirection).
     pub(crate) fn indirect_name(&mut self) -> Parse<ObjectName> {
         let at = self.at();
         let mut parts = vec![self.identifier()?];
         let mut is_name = true;
         while self.is_sign(Sign::Dot) || self.is_sign(Sign::LeftBracket) {
-            // PostgreSQL reads on as in an expression, and complains behind all of it.
+            // PostgreSQL consumes the whole indirection as in an expression and reports the error after it.
             if self.is_sign(Sign::LeftBracket) {
                 self.subscript()?;
                 is_name = false;
@@ -130,12 +131,12 @@ impl Parser<'_> {
         Ok(ObjectName { parts, at })
     }
 
-    /// Names between commas in parentheses, if a parenthesis follows.
+    /// Parses a parenthesized list of column names, if present.
     pub(crate) fn optional_column_names(&mut self) -> Parse<Vec<String>> {
         if self.is_sign(Sign::LeftParen) { self.parenthesised_list(Self::identifier) } else { Ok(Vec::new()) }
     }
 
-    /// A string of any spelling (Sconst).
+    /// Parses a string constant in any quoting style (Sconst).
     pub(crate) fn string(&mut self) -> Parse<String> {
         if self.kind() != TokenKind::String {
             return Err(self.unexpected());
@@ -145,7 +146,7 @@ impl Parser<'_> {
         Ok(value)
     }
 
-    /// A whole number of up to 32 bits without a sign (Iconst).
+    /// Parses an unsigned integer that fits into an `i32` (Iconst).
     pub(crate) fn integer(&mut self) -> Parse<i32> {
         let token = self.token();
         let value = self.text[token.start as usize..token.end as usize].parse();
@@ -158,14 +159,14 @@ impl Parser<'_> {
         }
     }
 
-    /// A whole number of up to 32 bits (SignedIconst).
+    /// Parses a 32-bit integer with an optional sign (SignedIconst).
     pub(crate) fn signed_integer(&mut self) -> Parse<i64> {
         let negative = self.sign_of_number();
         let value = i64::from(self.integer()?);
         Ok(if negative { -value } else { value })
     }
 
-    /// A number of any size (NumericOnly), with its minus, if it has one.
+    /// Parses a number of any size and returns its text, including a minus sign (NumericOnly).
     pub(crate) fn signed_number(&mut self) -> Parse<String> {
         let negative = self.sign_of_number();
         if !matches!(self.kind(), TokenKind::Integer | TokenKind::Number) {
@@ -177,7 +178,7 @@ impl Parser<'_> {
         Ok(if negative { format!("-{digits}") } else { digits.to_owned() })
     }
 
-    /// Moves past + or -; true for -.
+    /// Consumes an optional `+` or `-`. Returns true for `-`.
     fn sign_of_number(&mut self) -> bool {
         let negative = self.eat_sign(Sign::Minus);
         if !negative {

@@ -1,4 +1,4 @@
-//! Operators: all_Op, any_operator, qual_Op.
+//! Parses operator names: all_Op, any_operator and qual_Op.
 
 use std::borrow::Cow;
 
@@ -6,7 +6,7 @@ use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::Operator;
 
 impl Parser<'_> {
-    /// Whether the next token is an operator's characters (all_Op).
+    /// Whether the next token is an operator symbol (all_Op).
     pub(crate) fn is_operator(&self) -> bool {
         match self.kind() {
             TokenKind::Operator => true,
@@ -15,7 +15,7 @@ impl Parser<'_> {
         }
     }
 
-    /// An operator's characters, without a schema (all_Op).
+    /// Parses an unqualified operator symbol (all_Op).
     pub(crate) fn operator_symbol(&mut self) -> Parse<Operator> {
         if !self.is_operator() {
             return Err(self.unexpected());
@@ -26,7 +26,7 @@ impl Parser<'_> {
         Ok(Operator { qualifier: Vec::new(), symbol })
     }
 
-    /// An operator as DDL names it: `+`, `schema.+` (any_operator).
+    /// Parses an operator name in DDL: `+` or `schema.+` (any_operator).
     pub(crate) fn any_operator(&mut self) -> Parse<Operator> {
         let mut qualifier = Vec::new();
         while !self.is_operator() {
@@ -36,13 +36,13 @@ impl Parser<'_> {
         Ok(Operator { qualifier, ..self.operator_symbol()? })
     }
 
-    /// An operator in an expression: `+`, `OPERATOR(schema.+)` (qual_all_Op).
+    /// Parses an operator in an expression: `+`, `OPERATOR(schema.+)` (qual_all_Op).
     pub(crate) fn qualified_operator(&mut self) -> Parse<Operator> {
         if self.eat(K::Operator) { self.parenthesised(Self::any_operator) } else { self.operator_symbol() }
     }
 }
 
-/// Whether a sign of the grammar is an operator, too (MathOp).
+/// Whether the punctuation token `sign` is also an operator (MathOp).
 fn is_operator_sign(sign: Sign) -> bool {
     match sign {
         Sign::Plus | Sign::Minus | Sign::Star | Sign::Slash | Sign::Percent | Sign::Caret => true,
@@ -54,13 +54,13 @@ fn is_operator_sign(sign: Sign) -> bool {
     }
 }
 
-/// Operators that most statements use, the most frequent ones first.
+/// Common operators, most frequent first.
 const FREQUENT: [&str; 24] = [
     "=", "+", "-", "<>", "<", ">", "<=", ">=", "*", "/", "||", "->>", "->", "%", "^", "#>>", "#>", "@>",
     "<@", "&&", "~", "~*", "!~", "!~*",
 ];
 
-/// An operator's characters, without an allocation for the frequent ones.
+/// Returns the normalized operator symbol, without allocating for common operators.
 fn symbol(text: &str) -> Cow<'static, str> {
     let text = if text == "!=" { "<>" } else { text };
     match FREQUENT.iter().find(|&&frequent| frequent == text) {

@@ -1,11 +1,11 @@
-//! Types (Typename): those spelled in keywords get their catalog names.
+//! Parses type names (Typename). Types spelled with keywords are mapped to their catalog names.
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{At, Expr, ExprKind, IntervalFields, Literal, ObjectName, TypeName};
 use crate::error::SyntaxErrorCode;
 
 impl Parser<'_> {
-    /// A type (Typename).
+    /// Parses a type (Typename).
     pub(crate) fn type_name(&mut self) -> Parse<TypeName> {
         let set_of = self.eat(K::Setof);
         let mut ty = self.simple_type_name()?;
@@ -26,7 +26,7 @@ impl Parser<'_> {
         Ok(ty)
     }
 
-    /// `[3]` or `[]` behind a type.
+    /// Parses `[3]` or `[]` after a type.
     fn array_bound(&mut self) -> Parse<Option<i32>> {
         self.expect_sign(Sign::LeftBracket)?;
         let bound = if self.is_sign(Sign::RightBracket) { None } else { Some(self.integer()?) };
@@ -34,7 +34,7 @@ impl Parser<'_> {
         Ok(bound)
     }
 
-    /// A type without SETOF and brackets (SimpleTypename).
+    /// Parses a type without SETOF and brackets (SimpleTypename).
     pub(crate) fn simple_type_name(&mut self) -> Parse<TypeName> {
         if let Some(mut ty) = self.keyword_type()? {
             if ty.name.name() == "bpchar" && ty.modifiers.is_empty() {
@@ -55,7 +55,7 @@ impl Parser<'_> {
         Ok(ty)
     }
 
-    /// `schema.type`, in words that are no keywords of types.
+    /// Parses a possibly qualified type name that is not spelled with type keywords.
     fn generic_type_name(&mut self) -> Parse<ObjectName> {
         let at = self.at();
         let mut parts = vec![self.type_function_name()?];
@@ -65,13 +65,13 @@ impl Parser<'_> {
         Ok(ObjectName { parts, at })
     }
 
-    /// `(10, 2)` behind a type, if it follows.
+    /// Parses `(10, 2)` after a type, if present.
     fn type_modifiers(&mut self) -> Parse<Vec<Expr>> {
         if self.is_sign(Sign::LeftParen) { self.parenthesised_list(Self::expression) } else { Ok(Vec::new()) }
     }
 
-    /// A type that keywords spell, INTERVAL excepted; `None` if the next word begins none. CHAR has no length yet, as
-    /// constants need it (ConstTypename).
+    /// Parses a type spelled with keywords, except INTERVAL, or returns `None` if none follows. CHAR gets no default length here,
+    /// because typed constants must not have one (ConstTypename).
     pub(super) fn keyword_type(&mut self) -> Parse<Option<TypeName>> {
         let at = self.at();
         let Some(word) = self.keyword() else { return Ok(None) };
@@ -103,7 +103,7 @@ impl Parser<'_> {
         Ok(Some(system_type(name, at)))
     }
 
-    /// `float(24)`: the precision in bits chooses the type.
+    /// Parses `float` or `float(p)`. The precision in bits selects `float4` or `float8`.
     fn float_type(&mut self) -> Parse<TypeName> {
         let at = self.at();
         self.expect(K::Float)?;
@@ -126,7 +126,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `bit(3)`, `bit varying`; `bit` is `bit(1)`.
+    /// Parses `bit(3)`, `bit varying`; `bit` is `bit(1)`.
     fn bit_type(&mut self) -> Parse<TypeName> {
         let at = self.at();
         self.expect(K::Bit)?;
@@ -138,7 +138,7 @@ impl Parser<'_> {
         Ok(TypeName { modifiers, ..system_type(if varying { "varbit" } else { "bit" }, at) })
     }
 
-    /// `char(3)`, `varchar`, `national character varying(3)`.
+    /// Parses `char(3)`, `varchar`, `national character varying(3)`.
     fn character_type(&mut self) -> Parse<TypeName> {
         let at = self.at();
         let varying = if self.eat(K::Varchar) {
@@ -155,7 +155,7 @@ impl Parser<'_> {
         Ok(ty)
     }
 
-    /// `timestamp(3) with time zone`.
+    /// Parses `timestamp(3) with time zone`.
     fn time_type(&mut self, without_zone: &str, with_zone: &str) -> Parse<TypeName> {
         let at = self.at();
         self.advance();
@@ -168,7 +168,7 @@ impl Parser<'_> {
         Ok(TypeName { modifiers, ..system_type(if zone { with_zone } else { without_zone }, at) })
     }
 
-    /// `interval`, `interval(3)`.
+    /// Parses `interval`, `interval(3)`.
     pub(super) fn interval_type(&mut self) -> Parse<TypeName> {
         let at = self.at();
         self.expect(K::Interval)?;
@@ -176,7 +176,7 @@ impl Parser<'_> {
         Ok(TypeName { modifiers, ..system_type("interval", at) })
     }
 
-    /// `day to second` behind `interval`, if it follows (opt_interval, without the precision of seconds).
+    /// Parses `day to second` after `interval`, if present (opt_interval, without the precision of seconds).
     pub(crate) fn interval_fields(&mut self) -> Parse<Option<IntervalFields>> {
         let from = match self.keyword() {
             Some(K::Year) => IntervalFields::Year,
@@ -205,7 +205,7 @@ impl Parser<'_> {
         Ok(Some(fields))
     }
 
-    /// The fields of an interval type, with the precision of seconds.
+    /// Parses an interval type's fields and its seconds precision into `ty`.
     pub(super) fn interval_range(&mut self, ty: &mut TypeName) -> Parse<()> {
         ty.interval = self.interval_fields()?;
         if ty.interval.is_some_and(IntervalFields::has_seconds) {
@@ -214,7 +214,7 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// `(3)`, if it follows: one whole number.
+    /// Parses a single integer type modifier such as `(3)`, if present.
     fn precision(&mut self) -> Parse<Vec<Expr>> {
         if !self.eat_sign(Sign::LeftParen) {
             return Ok(Vec::new());
@@ -225,8 +225,8 @@ impl Parser<'_> {
         Ok(vec![integer_literal(digits, at)])
     }
 
-    /// Whether a constant follows that is a type's keywords and a string, as `timestamp with time zone '...'`. The same
-    /// keywords may name columns and functions.
+    /// Whether a typed constant with a keyword type follows, such as `timestamp with time zone '...'`. The same keywords can also
+    /// name columns and functions.
     pub(super) fn is_typed_constant(&self) -> bool {
         let Some(word) = self.keyword() else { return false };
         let next = self.kind_at(1);
@@ -249,24 +249,24 @@ impl Parser<'_> {
 }
 
 impl IntervalFields {
-    /// Whether seconds are among the fields, and may have a precision.
+    /// Whether the fields include seconds, and can therefore have a precision.
     pub(crate) fn has_seconds(self) -> bool {
         use IntervalFields::{DayToSecond, HourToSecond, MinuteToSecond, Second};
         matches!(self, Second | DayToSecond | HourToSecond | MinuteToSecond)
     }
 }
 
-/// A type of the system catalog.
+/// Builds the name of a type in `pg_catalog`.
 pub(super) fn system_type(name: &str, at: At) -> TypeName {
     plain_type(system_name(name, at))
 }
 
-/// A name in the system catalog.
+/// Builds a name qualified with `pg_catalog`.
 pub(super) fn system_name(name: &str, at: At) -> ObjectName {
     ObjectName { parts: vec!["pg_catalog".to_owned(), name.to_owned()], at }
 }
 
-/// A type without anything around its name.
+/// Builds a type name without modifiers or array bounds.
 pub(super) fn plain_type(name: ObjectName) -> TypeName {
     TypeName {
         name,
@@ -278,7 +278,7 @@ pub(super) fn plain_type(name: ObjectName) -> TypeName {
     }
 }
 
-/// A whole number.
+/// Builds an integer literal.
 pub(super) fn integer_literal(value: i32, at: At) -> Expr {
     Expr { kind: ExprKind::Literal(Literal::Integer(value)), at }
 }

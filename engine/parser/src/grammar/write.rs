@@ -1,4 +1,4 @@
-//! INSERT, UPDATE, DELETE.
+//! Parses INSERT, UPDATE and DELETE.
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{
@@ -7,7 +7,7 @@ use crate::ast::{
 };
 
 impl Parser<'_> {
-    /// INSERT (InsertStmt).
+    /// Parses INSERT (InsertStmt).
     #[inline(never)]
     pub(super) fn insert(&mut self, with: Option<With>) -> Parse<Insert> {
         self.expect_all(&[K::Insert, K::Into])?;
@@ -26,7 +26,7 @@ impl Parser<'_> {
         if self.eat(K::Default) {
             self.expect(K::Values)?;
         } else {
-            // `(a, b)` are columns, `(SELECT ...)` is a query.
+            // `(a, b)` is a column list, whereas `(SELECT ...)` is a query.
             if self.is_sign(Sign::LeftParen) && self.is_identifier_at(1) && !self.is_values_in_parentheses() {
                 insert.columns = self.column_targets()?;
             }
@@ -43,19 +43,19 @@ impl Parser<'_> {
         self.is_at(1, K::Values) && self.is_sign_at(2, Sign::LeftParen)
     }
 
-    /// `(a, b[1], c.d)` (insert_column_list).
+    /// Parses `(a, b[1], c.d)` (insert_column_list).
     pub(super) fn column_targets(&mut self) -> Parse<Vec<ColumnTarget>> {
         self.parenthesised_list(Self::column_target)
     }
 
-    /// `a`, `a[1].b` (set_target).
+    /// Parses an assignment target such as `a` or `a[1].b` (set_target).
     fn column_target(&mut self) -> Parse<ColumnTarget> {
         let at = self.at();
         let name = self.identifier()?;
         self.target_path(name, at)
     }
 
-    /// The same of a variable of PL/pgSQL, which any word may name, or `$1`.
+    /// Parses a PL/pgSQL assignment target, whose name can be any word or a parameter such as `$1`.
     pub(crate) fn variable_target(&mut self) -> Parse<ColumnTarget> {
         let at = self.at();
         let name = match self.kind() {
@@ -88,7 +88,7 @@ impl Parser<'_> {
         Ok(ColumnTarget { name, path, at })
     }
 
-    /// OVERRIDING SYSTEM VALUE (true), OVERRIDING USER VALUE (false), if it follows.
+    /// Parses OVERRIDING SYSTEM VALUE (true), OVERRIDING USER VALUE (false), if present.
     pub(super) fn overriding(&mut self) -> Parse<Option<bool>> {
         if !self.eat(K::Overriding) {
             return Ok(None);
@@ -101,7 +101,7 @@ impl Parser<'_> {
         Ok(Some(system))
     }
 
-    /// ON CONFLICT, if it follows (opt_on_conflict).
+    /// Parses ON CONFLICT, if present (opt_on_conflict).
     fn on_conflict(&mut self) -> Parse<Option<OnConflict>> {
         let at = self.at();
         if !self.eat(K::On) {
@@ -130,12 +130,12 @@ impl Parser<'_> {
         Ok(Some(OnConflict { target, update, at }))
     }
 
-    /// RETURNING, if it follows (returning_clause).
+    /// Parses RETURNING, if present (returning_clause).
     fn returning(&mut self) -> Parse<Vec<Target>> {
         if self.eat(K::Returning) { self.comma_list(Self::target) } else { Ok(Vec::new()) }
     }
 
-    /// `a = 1`, `(a, b) = (1, 2)` (set_clause).
+    /// Parses `a = 1`, `(a, b) = (1, 2)` (set_clause).
     pub(super) fn assignment(&mut self) -> Parse<Assignment> {
         if self.is_sign(Sign::LeftParen) {
             let columns = self.column_targets()?;
@@ -147,7 +147,7 @@ impl Parser<'_> {
         Ok(Assignment::Column(column, self.expression()?))
     }
 
-    /// UPDATE (UpdateStmt).
+    /// Parses UPDATE (UpdateStmt).
     #[inline(never)]
     pub(super) fn update(&mut self, with: Option<With>) -> Parse<Update> {
         self.expect(K::Update)?;
@@ -159,7 +159,7 @@ impl Parser<'_> {
         Ok(Update { with, table, alias, assignments, from, filter, returning: self.returning()? })
     }
 
-    /// DELETE (DeleteStmt).
+    /// Parses DELETE (DeleteStmt).
     #[inline(never)]
     pub(super) fn delete(&mut self, with: Option<With>) -> Parse<Delete> {
         self.expect_all(&[K::Delete, K::From])?;
@@ -170,7 +170,7 @@ impl Parser<'_> {
         Ok(Delete { with, table, alias, using, filter, returning: self.returning()? })
     }
 
-    /// The table that a statement writes, and its alias (relation_expr_opt_alias).
+    /// Parses the target table of UPDATE, DELETE or MERGE, and its alias (relation_expr_opt_alias).
     pub(super) fn written_table(&mut self) -> Parse<(RelationName, Option<Alias>)> {
         let table = self.relation()?;
         let named = self.eat(K::As) || self.is_identifier() && !self.is(K::Set);
@@ -178,7 +178,7 @@ impl Parser<'_> {
         Ok((table, alias))
     }
 
-    /// WHERE with a condition, or WHERE CURRENT OF (where_or_current_clause).
+    /// Parses WHERE with a condition, or WHERE CURRENT OF (where_or_current_clause).
     fn where_or_current(&mut self) -> Parse<Option<Expr>> {
         if !(self.is(K::Where) && self.is_at(1, K::Current) && self.is_at(2, K::Of)) {
             return self.where_clause();

@@ -1,20 +1,20 @@
-//! Escapes in strings and identifiers.
+//! Decodes escape sequences in strings and identifiers.
 
 use super::{Lexer, TokenKind, keywords::Keyword};
 use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
 
-/// How the second half of a surrogate pair may be missing.
+/// The error message for an incomplete surrogate pair.
 const LONE_SURROGATE: &str = "invalid Unicode surrogate pair";
 
 impl Lexer<'_> {
-    /// Why there is no `U&'x'` where plain strings have escapes.
+    /// Returns the error for `U&'x'` when `standard_conforming_strings` is off.
     pub(super) fn unsafe_unicode(&self, start: usize) -> Refusal {
         let mut error = SyntaxError::at("unsafe use of string constant with Unicode escapes", start);
         error.code = SyntaxErrorCode::Other("0A000");
         error
     }
 
-    /// Adds `E'x\n'`, whose quote opens at `open`.
+    /// Scans an escape string such as `E'x\n'`, whose opening quote is at offset `open`.
     pub(super) fn escaped_string(&mut self, start: usize, open: usize) -> Result<(), Refusal> {
         let mut value = Vec::new();
         let mut from = open + 1;
@@ -40,7 +40,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// Adds the value of the escape at a backslash; gives the place behind it.
+    /// Decodes the backslash escape at offset `at` into `value`. Returns the offset after it.
     fn unescape(&self, at: usize, start: usize, value: &mut Vec<u8>) -> Result<usize, Refusal> {
         let digits = |radix: u32, longest: usize| {
             let rest = &self.bytes[at + 2..];
@@ -61,7 +61,7 @@ impl Lexer<'_> {
             }
             b'0'..=b'7' => {
                 let end = at + 2 + digits(8, 2);
-                // `\777` is more than a byte: PostgreSQL keeps its low eight bits.
+                // `\777` does not fit into a byte. PostgreSQL keeps the low eight bits.
                 value.push(u16::from_str_radix(&self.text[at + 1..end], 8).unwrap_or_default() as u8);
                 return Ok(end);
             }
@@ -74,7 +74,7 @@ impl Lexer<'_> {
         Ok(at + 2)
     }
 
-    /// Adds the character of `\u0041` or `\U00000041`, or of two that are a surrogate pair.
+    /// Decodes `\u0041`, `\U00000041` or a surrogate pair into `value`. Returns the offset after it.
     fn unescape_code_point(&self, at: usize, value: &mut Vec<u8>) -> Result<usize, Refusal> {
         let (mut code, mut end) = self.code_point(at)?;
         let mut last = at;
@@ -97,7 +97,7 @@ impl Lexer<'_> {
         Ok(end)
     }
 
-    /// The number of `\u0041` or `\U00000041`, and the place behind it.
+    /// Returns the code point of `\u0041` or `\U00000041`, and the offset after it.
     fn code_point(&self, at: usize) -> Result<(u32, usize), Refusal> {
         let end = at + if self.byte(at + 1) == b'u' { 6 } else { 10 };
         let digits = self.text.get(at + 2..end).filter(|digits| is_hexadecimal(digits));
@@ -110,7 +110,7 @@ impl Lexer<'_> {
         })
     }
 
-    /// The character that UESCAPE names, if UESCAPE follows; a backslash if not.
+    /// Scans an optional UESCAPE clause and returns its escape character, by default a backslash.
     pub(super) fn unicode_escape_character(&mut self) -> Result<u8, Refusal> {
         let word = self.skip_blank(self.at)?;
         let end = self.end_of_word(word);
@@ -132,7 +132,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// The value of a string or name behind `U&`, whose first character stands at a place.
+    /// Decodes the contents of a `U&` string or identifier. `start` is the source offset of `raw`, for error positions.
     pub(super) fn unescape_unicode(&self, raw: &str, escape: u8, start: usize) -> Result<String, Refusal> {
         let place = |at: usize| self.text.floor_char_boundary(start + at);
         let escape = char::from(escape);
@@ -173,14 +173,14 @@ impl Lexer<'_> {
     }
 }
 
-/// The number of `0041` or `+000041`, and the place behind it.
+/// Returns the code point of `0041` or `+000041`, and the offset after it.
 fn escaped_code(raw: &str, at: usize) -> Option<(u32, usize)> {
     let (start, end) = if raw[at..].starts_with('+') { (at + 1, at + 7) } else { (at, at + 4) };
     let digits = raw.get(start..end).filter(|digits| is_hexadecimal(digits))?;
     Some((u32::from_str_radix(digits, 16).ok()?, end))
 }
 
-/// Whether all characters are digits to the base 16.
+/// Whether all characters are hexadecimal digits.
 fn is_hexadecimal(digits: &str) -> bool {
     digits.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
@@ -197,7 +197,7 @@ fn join_surrogates(high: u32, low: u32) -> u32 {
     0x1_0000 + ((high - 0xd800) << 10) + (low - 0xdc00)
 }
 
-/// The bytes of an escaped string as text, which octal and hexadecimal escapes may spoil.
+/// Converts a decoded string to text. Octal and hexadecimal escapes can produce invalid UTF-8 or zero bytes, which are errors.
 fn into_text(value: Vec<u8>) -> Result<String, Refusal> {
     let zero = value.iter().position(|&byte| byte == 0);
     let text = String::from_utf8(value);

@@ -1,16 +1,16 @@
-//! What an identifier is made of, and what becomes of it.
+//! The characters allowed in identifiers, and case folding and truncation.
 
-/// PostgreSQL's NAMEDATALEN without the closing zero.
+/// PostgreSQL's NAMEDATALEN minus the terminating zero byte.
 const LONGEST_NAME_BYTES: usize = 63;
 
-/// Whether an unquoted identifier may start with this byte: all letters beyond ASCII may.
+/// Whether an unquoted identifier can start with this byte. All non-ASCII bytes qualify.
 pub(crate) fn is_identifier_start(byte: u8) -> bool {
     byte.is_ascii_alphabetic() || byte == b'_' || byte >= 0x80
 }
 
-/// Whether an unquoted identifier may go on with this byte.
+/// Whether this byte can appear after the first in an unquoted identifier.
 pub(crate) fn is_identifier_part(byte: u8) -> bool {
-    // The answers for all bytes: this is asked for most of a text.
+    // Use a lookup table, because this runs for most bytes of the input.
     static PARTS: [bool; 256] = {
         let mut parts = [false; 256];
         let mut n = 0;
@@ -24,14 +24,14 @@ pub(crate) fn is_identifier_part(byte: u8) -> bool {
     PARTS[usize::from(byte)]
 }
 
-/// An unquoted identifier as a name: ASCII letters small, at most 63 bytes.
+/// Normalizes an unquoted identifier: folds ASCII letters to lower case and truncates to 63 bytes.
 pub(crate) fn fold_identifier(word: &str) -> String {
     let mut name = truncate_identifier(word).to_owned();
     name.make_ascii_lowercase();
     name
 }
 
-/// Cuts a name to 63 bytes, at the border of a character, as the parser does with all names.
+/// Truncates a name to 63 bytes at a character boundary, as the parser does with all identifiers.
 #[must_use]
 pub fn truncate_identifier(name: &str) -> &str {
     &name[..name.floor_char_boundary(LONGEST_NAME_BYTES)]

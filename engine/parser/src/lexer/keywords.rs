@@ -1,31 +1,31 @@
-//! Which words are keywords, and where each may serve as a name.
+//! Keyword lookup, and the categories that determine where a keyword can be used as a name.
 
 pub(crate) use super::keyword_table::Keyword;
 
-/// Where a keyword may still be a name (`pg_get_keywords().catcode`).
+/// A keyword's category, which determines where it can be used as a name (`pg_get_keywords().catcode`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Category {
-    /// Anywhere.
+    /// Usable as any name.
     Unreserved,
-    /// Of columns and tables, not of types and functions.
+    /// Usable as a column or table name, but not as a type or function name.
     ColumnName,
-    /// Of types and functions, not of columns and tables.
+    /// Usable as a type or function name, but not as a column or table name.
     TypeOrFunctionName,
-    /// Only behind AS.
+    /// Usable only as a column label after AS.
     Reserved,
 }
 
-/// Makes the enum of keywords and its table.
+/// Generates the `Keyword` enum and its table.
 macro_rules! keywords {
     ($($variant:ident $word:literal $category:ident $bare:literal,)*) => {
-        /// A keyword.
+        /// An SQL keyword.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         #[repr(u16)]
         pub(crate) enum Keyword {
             $($variant,)*
         }
 
-        /// What is known of each keyword, in the order of the variants.
+        /// Each keyword's spelling, category and bare-label flag, in the order of the variants.
         pub(super) static TABLE: &[(Keyword, &str, Category, bool)] =
             &[$((Keyword::$variant, $word, $category, $bare),)*];
     };
@@ -35,33 +35,32 @@ pub(super) use keywords;
 use super::keyword_table::TABLE;
 
 impl Keyword {
-    /// Each of them, in the order of the alphabet.
+    /// Iterates over all keywords in alphabetical order.
     pub(crate) fn all() -> impl Iterator<Item = Keyword> {
         TABLE.iter().map(|&(keyword, ..)| keyword)
     }
 
-    /// In lower case.
+    /// Returns the keyword's spelling in lower case.
     pub(crate) fn word(self) -> &'static str {
         TABLE[self as usize].1
     }
 
-    /// Where it may be a name.
     pub(crate) fn category(self) -> Category {
         TABLE[self as usize].2
     }
 
-    /// Whether `SELECT x word` names the column.
+    /// Whether the keyword can be a column label without AS, as in `SELECT x word`.
     pub(crate) fn is_bare_label(self) -> bool {
         TABLE[self as usize].3
     }
 
-    /// Whether an item of a select list ends before this word, whatever stood there.
+    /// Whether this keyword always ends a select-list item.
     pub(crate) fn ends_target(self) -> bool {
         let within = matches!(self, Keyword::Array | Keyword::To);
         self.category() == Category::Reserved && !self.is_bare_label() && !within
     }
 
-    /// The keyword that a word is, in any case of letters.
+    /// Looks up `word` as a keyword, ignoring case.
     pub(crate) fn find(word: &str) -> Option<Keyword> {
         let mut folded = [0; LONGEST];
         let folded = folded.get_mut(..word.len())?;
@@ -78,7 +77,7 @@ impl Keyword {
     }
 }
 
-/// Bytes of the longest keyword.
+/// The length of the longest keyword in bytes.
 const LONGEST: usize = {
     let (mut longest, mut n) = (0, 0);
     while n < TABLE.len() {
@@ -90,7 +89,7 @@ const LONGEST: usize = {
     longest
 };
 
-/// An open hash table over [`TABLE`], made by the compiler: places in it plus one, 0 where nothing is.
+/// An open-addressing hash table over [`TABLE`], built at compile time. Each slot holds an index plus one, or 0 if empty.
 static SLOTS: [u16; 2048] = {
     let mut slots = [0; 2048];
     let mut n = 0;

@@ -1,7 +1,7 @@
-//! SQL text to tokens, as PostgreSQL 15's scanner cuts it.
+//! Splits SQL text into tokens, as PostgreSQL 15's scanner does.
 //!
-//! The whole text is cut at once. A text that cannot be cut ends with an [`TokenKind::Invalid`] token: the error behind
-//! it counts only when the grammar gets that far, as in PostgreSQL.
+//! The whole text is tokenized up front. On a lexical error the list ends with a [`TokenKind::Invalid`] token. As in PostgreSQL,
+//! that error is reported only if the parser reaches the token.
 
 mod escapes;
 mod identifiers;
@@ -18,16 +18,15 @@ pub(crate) use operators::Sign;
 use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
 use keywords::Keyword;
 
-/// A token and its place.
+/// A token and its byte range in the source.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Token {
-    /// What it is.
     pub(crate) kind: TokenKind,
-    /// Its first byte.
+    /// The offset of the token's first byte.
     pub(crate) start: u32,
-    /// Behind its last byte.
+    /// The offset after the token's last byte.
     pub(crate) end: u32,
-    /// Place in [`Tokens::values`] plus one; 0 when the text between the quotes is the value.
+    /// The index into [`Tokens::values`] plus one, or 0 if the value is the text between the quotes.
     value: u32,
 }
 
@@ -36,47 +35,47 @@ pub(crate) struct Token {
 pub(crate) enum TokenKind {
     /// An unquoted word that is a keyword.
     Keyword(Keyword),
-    /// An unquoted word that is none.
+    /// An unquoted word that is not a keyword.
     Identifier,
     /// `"x"`, `U&"x"`.
     QuotedIdentifier,
-    /// A string of any spelling but the two below.
+    /// A string constant in any quoting style, except bit strings.
     String,
     /// `B'01'`
     Bits,
     /// `X'1F'`
     HexBits,
-    /// Digits that fit into 32 bits.
+    /// An integer that fits into 32 bits.
     Integer,
-    /// All other numbers.
+    /// Any other number.
     Number,
     /// `$1`
     Parameter,
-    /// Brackets, dots, and operators that the grammar knows.
+    /// Punctuation, or an operator that the grammar treats specially.
     Sign(Sign),
-    /// All other operators.
+    /// Any other operator.
     Operator,
-    /// A character that begins nothing.
+    /// A character that cannot start any token.
     Other,
-    /// Where the text cannot be cut: see [`Tokens::error`].
+    /// The position of a lexical error; see [`Tokens::error`].
     Invalid,
-    /// Behind the last token.
+    /// The end of the input.
     End,
 }
 
-/// A text's tokens.
+/// The tokens of one SQL text.
 #[derive(Debug)]
 pub(crate) struct Tokens {
-    /// In order; the last one is `End` or `Invalid`.
+    /// The tokens in source order. The last one is `End` or `Invalid`.
     pub(crate) list: Vec<Token>,
-    /// Values of strings and identifiers with escapes, doubled quotes or several parts.
+    /// The decoded values of strings and identifiers that have escapes, doubled quotes or continuation lines.
     values: Vec<String>,
-    /// Why the text cannot be cut further.
+    /// The lexical error that stopped tokenizing, if any.
     pub(crate) error: Option<Refusal>,
 }
 
 impl Tokens {
-    /// Cuts a text. `backslashes`: plain strings have escapes, too (`standard_conforming_strings` is off).
+    /// Tokenizes `text`. If `backslashes` is set, plain strings also have escapes (`standard_conforming_strings` is off).
     pub(crate) fn of(text: &str, backslashes: bool) -> Tokens {
         let mut tokens =
             Tokens { list: Vec::with_capacity(text.len() / 4 + 2), values: Vec::new(), error: None };
@@ -97,7 +96,7 @@ impl Tokens {
         }
     }
 
-    /// The value of a string or a quoted identifier.
+    /// Returns the decoded value of a string or quoted identifier.
     pub(crate) fn value<'a>(&'a self, token: Token, text: &'a str) -> &'a str {
         match token.value.checked_sub(1) {
             Some(place) => &self.values[place as usize],
@@ -105,7 +104,7 @@ impl Tokens {
         }
     }
 
-    /// Ends the list at a place that cannot be cut.
+    /// Ends the list with an `Invalid` token at offset `at` and records the error.
     fn stop(&mut self, at: usize, error: Refusal) {
         self.error = Some(error);
         let at = u32::try_from(at).unwrap_or(u32::MAX);
@@ -113,18 +112,18 @@ impl Tokens {
     }
 }
 
-/// A text that is being cut.
+/// The scanner's state while it tokenizes a text.
 struct Lexer<'a> {
     text: &'a str,
     bytes: &'a [u8],
-    /// The next byte.
+    /// The offset of the next byte.
     at: usize,
     backslashes: bool,
     tokens: Tokens,
 }
 
 impl Lexer<'_> {
-    /// Cuts one token (two, where PostgreSQL does); false behind the last one.
+    /// Scans the next token (or two, where PostgreSQL does). Returns false at the end of the input.
     fn next(&mut self) -> Result<bool, Refusal> {
         self.at = self.skip_blank(self.at)?;
         let start = self.at;
@@ -141,7 +140,7 @@ impl Lexer<'_> {
             b'b' | b'B' if second == b'\'' => self.bit_string(TokenKind::Bits, start)?,
             b'x' | b'X' if second == b'\'' => self.bit_string(TokenKind::HexBits, start)?,
             b'n' | b'N' if second == b'\'' => {
-                // N'x' is the type NCHAR and a string.
+                // `N'x'` is scanned as the keyword NCHAR followed by a string.
                 self.at += 1;
                 self.push(TokenKind::Keyword(Keyword::Nchar), start);
             }
@@ -160,24 +159,24 @@ impl Lexer<'_> {
         Ok(true)
     }
 
-    /// The byte at a place; 0 behind the end.
+    /// Returns the byte at offset `at`, or 0 past the end.
     fn byte(&self, at: usize) -> u8 {
         self.bytes.get(at).copied().unwrap_or(0)
     }
 
-    /// Adds a token that ends here.
+    /// Appends a token that ends at the current offset.
     fn push(&mut self, kind: TokenKind, start: usize) {
         self.tokens.list.push(Token { kind, start: start as u32, end: self.at as u32, value: 0 });
     }
 
-    /// Adds a string or identifier that ends here and whose value is not its text.
+    /// Appends a string or identifier token whose decoded value differs from its source text.
     fn push_value(&mut self, kind: TokenKind, start: usize, value: String) {
         self.tokens.values.push(value);
         let value = self.tokens.values.len() as u32;
         self.tokens.list.push(Token { kind, start: start as u32, end: self.at as u32, value });
     }
 
-    /// Adds an unquoted word.
+    /// Scans a keyword or unquoted identifier.
     fn word(&mut self, start: usize) {
         self.at = self.end_of_word(start);
         let kind =
@@ -185,13 +184,13 @@ impl Lexer<'_> {
         self.push(kind, start);
     }
 
-    /// Behind the letters, digits and `$` that go on from here.
+    /// Returns the offset after the identifier characters that start at `from`.
     fn end_of_word(&self, from: usize) -> usize {
         let length = self.bytes[from..].iter().position(|&byte| !is_identifier_part(byte));
         length.map_or(self.bytes.len(), |length| from + length)
     }
 
-    /// The next place that is neither blank nor in a comment.
+    /// Returns the first offset from `at` that is not in whitespace or a comment.
     fn skip_blank(&self, mut at: usize) -> Result<usize, Refusal> {
         loop {
             match self.byte(at) {
@@ -203,13 +202,13 @@ impl Lexer<'_> {
         }
     }
 
-    /// Where the line ends.
+    /// Returns the offset of the end of the current line.
     fn end_of_line(&self, from: usize) -> usize {
         let length = self.bytes[from..].iter().position(|byte| matches!(byte, b'\n' | b'\r'));
         length.map_or(self.bytes.len(), |length| from + length)
     }
 
-    /// Behind a comment and those inside it.
+    /// Returns the offset after the block comment at `start`, including nested comments.
     fn end_of_comment(&self, start: usize) -> Result<usize, Refusal> {
         let (mut depth, mut at) = (1_u32, start + 2);
         while depth > 0 {
@@ -225,7 +224,7 @@ impl Lexer<'_> {
         Ok(at)
     }
 
-    /// An error about the text between two places.
+    /// Returns an "at or near" error that quotes the text from `start` to `end`.
     fn error(&self, message: &str, start: usize, end: usize) -> Refusal {
         SyntaxError::near(message, self.text, start, end)
     }

@@ -1,14 +1,14 @@
-//! Numbers and parameters.
+//! Scans numbers and parameter references.
 
 use super::{Lexer, TokenKind, is_identifier_start};
 use crate::error::Refusal;
 
 impl Lexer<'_> {
-    /// Adds `1`, `1.5`, `1.`, `.5`, `1e10`.
+    /// Scans a number such as `1`, `1.5`, `1.`, `.5` or `1e10`.
     pub(super) fn number(&mut self, start: usize) -> Result<(), Refusal> {
         self.at = self.end_of_digits(start);
         let mut kind = TokenKind::Integer;
-        // `1..2` is 1, two dots, 2.
+        // `1..2` is scanned as `1`, `..` and `2`.
         if self.byte(self.at) == b'.' && self.byte(self.at + 1) != b'.' {
             kind = TokenKind::Number;
             self.at = self.end_of_digits(self.at + 1);
@@ -31,7 +31,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Adds `$1`.
+    /// Scans a parameter reference such as `$1`.
     pub(super) fn parameter(&mut self, start: usize) -> Result<(), Refusal> {
         self.at = self.end_of_digits(start + 1);
         self.refuse_junk("trailing junk after parameter", start)?;
@@ -39,7 +39,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// A word must not begin where a number ends.
+    /// Fails if an identifier starts immediately after the number.
     fn refuse_junk(&self, message: &str, start: usize) -> Result<(), Refusal> {
         if is_identifier_start(self.byte(self.at)) {
             return Err(self.error(message, start, self.end_of_word(self.at)));
@@ -47,7 +47,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Behind the digits that go on from here.
+    /// Returns the offset after the digits that start at `from`.
     fn end_of_digits(&self, from: usize) -> usize {
         let length = self.bytes[from..].iter().position(|byte| !byte.is_ascii_digit());
         length.map_or(self.bytes.len(), |length| from + length)

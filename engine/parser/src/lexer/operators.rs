@@ -1,19 +1,19 @@
-//! Brackets, dots and operators.
+//! Scans punctuation and operators.
 
 use super::{Lexer, TokenKind};
 use crate::error::Refusal;
 
-/// Makes the enum of signs and its table.
+/// Generates the `Sign` enum and its lookup function.
 macro_rules! signs {
     ($($variant:ident $text:literal,)*) => {
-        /// Brackets, dots, and the operators that the grammar knows by name.
+        /// A punctuation token, or an operator that the grammar treats specially.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Sign {
             $($variant,)*
         }
 
         impl Sign {
-            /// The sign that this is.
+            /// Returns the token spelled `text`, if there is one.
             fn find(text: &[u8]) -> Option<Sign> {
                 match text {
                     $($text => Some(Sign::$variant),)*
@@ -51,11 +51,11 @@ signs! {
     NotEqual b"<>",
 }
 
-/// PostgreSQL cuts names to fewer bytes than this, but refuses operators.
+/// The maximum length of an operator. PostgreSQL truncates overlong names but rejects overlong operators.
 const LONGEST_OPERATOR_BYTES: usize = 63;
 
 impl Lexer<'_> {
-    /// Adds a sign, an operator, or a character that is neither.
+    /// Scans punctuation, an operator, or an unrecognized character.
     pub(super) fn sign_or_operator(&mut self, start: usize) -> Result<(), Refusal> {
         let length = self.operator_length(start);
         if length == 0 {
@@ -71,7 +71,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Adds a sign that no operator can contain, or a character without a meaning.
+    /// Scans punctuation that cannot be part of an operator, or an unrecognized character.
     fn sign(&mut self, start: usize) -> Result<(), Refusal> {
         let two = self.bytes.get(start..start + 2).and_then(Sign::find);
         if let Some(sign) = two {
@@ -85,7 +85,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// How many bytes from here are one operator.
+    /// Returns the length of the operator at `start`, or 0 if there is none.
     fn operator_length(&self, start: usize) -> usize {
         let rest = &self.bytes[start..];
         let mut length = 0;
@@ -96,7 +96,8 @@ impl Lexer<'_> {
             }
             length += 1;
         }
-        // `1*-2` is no operator `*-`: only operators with a sign that SQL itself does not use may end in + or -.
+        // An operator can end in + or - only if it contains a character that standard SQL operators do not use. So `1*-2` has no
+        // operator `*-`.
         let signs =
             rest[..length].iter().rposition(|&byte| !matches!(byte, b'+' | b'-')).map_or(1, |last| last + 1);
         let foreign = rest[..signs.min(length)].iter().any(|byte| b"~!@#^&|`?%".contains(byte));
@@ -104,7 +105,7 @@ impl Lexer<'_> {
     }
 }
 
-/// Whether operators are made of this character.
+/// Whether this character can be part of an operator.
 fn is_operator_part(byte: u8) -> bool {
     matches!(byte, b'~' | b'!' | b'@' | b'#' | b'^' | b'&' | b'|' | b'`' | b'?')
         || matches!(byte, b'+' | b'-' | b'*' | b'/' | b'%' | b'<' | b'>' | b'=')

@@ -1,10 +1,10 @@
-//! Strings and quoted identifiers.
+//! Scans strings and quoted identifiers.
 
 use super::{Lexer, TokenKind, truncate_identifier};
 use crate::error::Refusal;
 
 impl Lexer<'_> {
-    /// Adds `'x'`.
+    /// Scans a plain string, `'x'`.
     pub(super) fn string(&mut self, start: usize) -> Result<(), Refusal> {
         match self.quoted(start, start, "unterminated quoted string")? {
             None => self.push(TokenKind::String, start),
@@ -13,7 +13,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Adds `B'01'` or `X'1F'`. What the digits are is looked at later, as in PostgreSQL.
+    /// Scans `B'01'` or `X'1F'`. The digits are validated later, as in PostgreSQL.
     pub(super) fn bit_string(&mut self, kind: TokenKind, start: usize) -> Result<(), Refusal> {
         let unterminated = match kind {
             TokenKind::Bits => "unterminated bit string literal",
@@ -25,7 +25,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Adds `"x"`.
+    /// Scans a quoted identifier, `"x"`.
     pub(super) fn quoted_identifier(&mut self, start: usize) -> Result<(), Refusal> {
         match self.quoted_name(start, start)? {
             None => self.push(TokenKind::QuotedIdentifier, start),
@@ -37,7 +37,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Adds `U&'x'` or `U&"x"`, with the UESCAPE that may follow.
+    /// Scans `U&'x'` or `U&"x"` and an optional UESCAPE clause.
     pub(super) fn unicode(&mut self, start: usize) -> Result<(), Refusal> {
         let is_name = self.byte(start + 2) == b'"';
         let raw = if is_name {
@@ -56,7 +56,7 @@ impl Lexer<'_> {
         Ok(())
     }
 
-    /// Adds a parameter, a string between `$tag$`, or a lone `$`.
+    /// Scans a parameter reference, a dollar-quoted string, or a lone `$`.
     pub(super) fn dollar(&mut self, start: usize) -> Result<(), Refusal> {
         if self.byte(start + 1).is_ascii_digit() {
             return self.parameter(start);
@@ -86,8 +86,8 @@ impl Lexer<'_> {
         Ok(value)
     }
 
-    /// Reads what stands in quotes, `None` when the text between them is the value: no quote is doubled, and no other
-    /// part follows on another line.
+    /// Scans quoted text and returns its decoded value. Returns `None` if the source between the quotes is already the value,
+    /// because it has no doubled quote and no continuation line.
     fn quoted(&mut self, start: usize, open: usize, unterminated: &str) -> Result<Option<String>, Refusal> {
         let quote = self.bytes[open];
         let mut value: Option<String> = None;
@@ -113,7 +113,8 @@ impl Lexer<'_> {
         }
     }
 
-    /// Where the quote opens that continues a string: behind blanks and comments with a line's end among them.
+    /// Returns the offset of the quote that continues a string, if there is one. The whitespace and comments before it must
+    /// include a newline.
     pub(super) fn continued(&self, mut at: usize) -> Option<usize> {
         let mut other_line = false;
         loop {

@@ -1,8 +1,8 @@
-//! Texts and their tokens.
+//! Tests of the lexer.
 
 use super::*;
 
-/// The texts of a text's tokens, and the error that ends them.
+/// Returns the source text of each token, and the lexical error, if any.
 fn cut(text: &str) -> (Vec<&str>, Option<String>) {
     let tokens = Tokens::of(text, false);
     let texts = tokens.list.iter().filter(|token| !matches!(token.kind, TokenKind::End | TokenKind::Invalid));
@@ -10,7 +10,7 @@ fn cut(text: &str) -> (Vec<&str>, Option<String>) {
     (texts, tokens.error.map(|error| error.message))
 }
 
-/// The value of the only token of a text.
+/// Returns the decoded value of the text's only token.
 fn value(text: &str) -> Result<String, String> {
     let tokens = Tokens::of(text, false);
     match tokens.error {

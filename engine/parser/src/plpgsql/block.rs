@@ -1,4 +1,4 @@
-//! Blocks: what they declare, do, and catch.
+//! Parses PL/pgSQL blocks: declarations, body and exception handlers.
 
 use super::fragment::Reader;
 use super::{Block, Condition, Conflict, DataType, Declaration, Declared, Function, Handler, Statement};
@@ -17,7 +17,7 @@ impl Reader<'_> {
         Ok(Function { block, conflict, fragments: self.fragments })
     }
 
-    /// `#variable_conflict use_column` and its kin.
+    /// Parses compiler options such as `#variable_conflict use_column`.
     fn options(&mut self) -> Parse<Conflict> {
         let mut conflict = Conflict::default();
         while self.is_text(0, "#") {
@@ -36,7 +36,7 @@ impl Reader<'_> {
         Ok(conflict)
     }
 
-    /// `<<label>>`, if it follows.
+    /// Parses `<<label>>`, if present.
     pub(super) fn label(&mut self) -> Parse<Option<String>> {
         if !self.is_text(0, "<<") {
             return Ok(None);
@@ -50,7 +50,7 @@ impl Reader<'_> {
         Ok(Some(label))
     }
 
-    /// What stands behind END of a block or a loop that may have a label.
+    /// Parses the optional label after END and checks that it matches the block's or loop's label.
     pub(super) fn end_label(&mut self, label: Option<&str>) -> Parse<()> {
         if self.p.is_sign(Sign::Semicolon) || self.p.is_end() {
             return Ok(());
@@ -65,7 +65,7 @@ impl Reader<'_> {
         Err(SyntaxError::at(message, at.0 as usize))
     }
 
-    /// From DECLARE or BEGIN to END and its label.
+    /// Parses a block, from DECLARE or BEGIN to END and its label.
     pub(super) fn block(&mut self, label: Option<String>) -> Parse<Block> {
         let beside = self.p.enter(8)?;
         let mut declarations = Vec::new();
@@ -92,7 +92,7 @@ impl Reader<'_> {
         Ok(Block { label, declarations, body, handlers })
     }
 
-    /// Statements up to one of these words, which is left.
+    /// Parses statements up to, but not including, one of the words in `ends`.
     pub(super) fn statements(&mut self, ends: &[&str]) -> Parse<Vec<Statement>> {
         let mut all = Vec::new();
         while !ends.iter().any(|end| self.is(end)) {
@@ -114,7 +114,7 @@ impl Reader<'_> {
         Ok(Handler { conditions, body: self.statements(&["when", "end"])? })
     }
 
-    /// `division_by_zero`, `SQLSTATE '22012'`.
+    /// Parses an exception condition such as `division_by_zero` or `SQLSTATE '22012'`.
     pub(super) fn condition(&mut self) -> Parse<Condition> {
         if !self.eat("sqlstate") {
             return self.name().map(Condition::Name);
@@ -167,7 +167,7 @@ impl Reader<'_> {
         Ok(Declared::Variable { constant, ty, not_null, default })
     }
 
-    /// SCROLL and NO SCROLL, if one is there.
+    /// Parses SCROLL (true) or NO SCROLL (false), if present.
     pub(super) fn scroll(&mut self) -> Parse<Option<bool>> {
         let is_refused = self.eat("no");
         if is_refused {
@@ -199,7 +199,7 @@ impl Reader<'_> {
         Ok(Declared::Cursor { scroll, parameters, query: self.statement_text(query)? })
     }
 
-    /// A type, which ends where a default begins, or where `ends` says.
+    /// Parses a variable's type, which ends at a default value, NOT NULL, COLLATE, or a token that `ends` accepts.
     fn data_type(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<DataType> {
         let at = self.p.at();
         let is_behind = |r: &Self| {

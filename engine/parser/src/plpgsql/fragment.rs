@@ -1,11 +1,11 @@
-//! Words, and the pieces of SQL between them.
+//! Token helpers for PL/pgSQL, and extraction of embedded SQL fragments.
 
 use super::Fragment;
 use crate::ast::ColumnTarget;
 use crate::error::{Refusal, SyntaxError};
 use crate::grammar::cursor::{Parse, Parser, Sign, TokenKind};
 
-/// A body being read.
+/// The parser for a PL/pgSQL function body.
 pub(super) struct Reader<'a> {
     pub(super) p: Parser<'a>,
     pub(super) fragments: u32,
@@ -16,12 +16,12 @@ impl<'a> Reader<'a> {
         Reader { p: Parser::new(text, false), fragments: 0 }
     }
 
-    /// The next word, unless it is in quotes; empty for anything else.
+    /// Returns the next token in lower case if it is an unquoted word, and otherwise an empty string.
     pub(super) fn word(&self) -> String {
         self.word_at(0)
     }
 
-    /// The same further on.
+    /// Like [`Self::word`], for the token at lookahead `ahead`.
     pub(super) fn word_at(&self, ahead: usize) -> String {
         match self.p.kind_at(ahead) {
             TokenKind::Identifier | TokenKind::Keyword(_) => self.p.text_at(ahead).to_ascii_lowercase(),
@@ -29,7 +29,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Whether this word is next.
+    /// Whether the next token is the unquoted word `word`.
     pub(super) fn is(&self, word: &str) -> bool {
         self.is_at(0, word)
     }
@@ -39,7 +39,7 @@ impl<'a> Reader<'a> {
             && self.p.text_at(ahead).eq_ignore_ascii_case(word)
     }
 
-    /// Moves past this word, if it is next.
+    /// Consumes `word` if it is next. Returns whether it did.
     pub(super) fn eat(&mut self, word: &str) -> bool {
         let found = self.is(word);
         if found {
@@ -56,29 +56,29 @@ impl<'a> Reader<'a> {
         self.p.expect_sign(Sign::Semicolon)
     }
 
-    /// A name of a variable or a label: any word.
+    /// Parses a variable name or label, which can be any word.
     pub(super) fn name(&mut self) -> Parse<String> {
         self.p.column_label()
     }
 
-    /// The line that the next token is in, from 1.
+    /// Returns the 1-based line number of the next token.
     pub(super) fn line(&self) -> u32 {
         let before = &self.p.text.as_bytes()[..self.p.at().0 as usize];
         before.iter().filter(|byte| **byte == b'\n').count() as u32 + 1
     }
 
-    /// Whether an operator or another token without a name of its own is next.
+    /// Whether the source text of the token at lookahead `ahead` equals `text`. This is used for operators such as `<<`.
     pub(super) fn is_text(&self, ahead: usize, text: &str) -> bool {
         !matches!(self.p.kind_at(ahead), TokenKind::End | TokenKind::Invalid) && self.p.text_at(ahead) == text
     }
 
-    /// A number for a fragment of this text.
+    /// Creates a fragment for `text` with the next unused ID.
     pub(super) fn numbered(&mut self, text: String) -> Fragment {
         self.fragments += 1;
         Fragment { text, id: self.fragments - 1 }
     }
 
-    /// Moves to the first token outside of parentheses that `ends` says; the text before it.
+    /// Advances to the first token outside parentheses that `ends` accepts, and returns the text skipped.
     pub(super) fn text_until(&mut self, mut ends: impl FnMut(&Self) -> bool) -> Parse<&'a str> {
         let (start, mut depth) = (self.p.at(), 0_usize);
         loop {
@@ -100,7 +100,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// An expression that ends before a word: `THEN`, `LOOP`.
+    /// Parses an expression terminated by the word `end`, such as `THEN` or `LOOP`, and consumes that word.
     pub(super) fn expression_before(&mut self, end: &str) -> Parse<Fragment> {
         let at = self.p.at();
         let mut closed = true;
@@ -117,13 +117,13 @@ impl<'a> Reader<'a> {
         Ok(expression)
     }
 
-    /// An expression up to a semicolon, which is left.
+    /// Parses an expression up to, but not including, a semicolon.
     pub(super) fn expression_to_end(&mut self) -> Parse<Fragment> {
         let text = self.text_until(|r| r.p.is_sign(Sign::Semicolon))?;
         self.expression(text)
     }
 
-    /// Expressions between commas, up to what `ends` says.
+    /// Parses comma-separated expressions up to a token that `ends` accepts.
     pub(super) fn expressions(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<Vec<Fragment>> {
         let mut all = Vec::new();
         loop {
@@ -135,7 +135,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// An expression that was cut out of the text; it may go on as a query does: `x FROM t`.
+    /// Checks the syntax of an extracted expression and returns it as a fragment. It may have query clauses, as in `x FROM t`.
     pub(super) fn expression(&mut self, text: &str) -> Parse<Fragment> {
         if text.trim().is_empty() {
             return Err(self.p.unexpected());
@@ -144,13 +144,13 @@ impl<'a> Reader<'a> {
         Ok(self.numbered(text.to_owned()))
     }
 
-    /// A statement that was cut out of the text.
+    /// Checks the syntax of an extracted SQL statement and returns it as a fragment.
     pub(super) fn statement_text(&mut self, text: String) -> Parse<Fragment> {
         crate::parse(&text).map_err(unplaced)?;
         Ok(self.numbered(text))
     }
 
-    /// Variables between commas.
+    /// Parses a comma-separated list of target variables.
     pub(super) fn targets(&mut self) -> Parse<Vec<ColumnTarget>> {
         let mut all = vec![self.target()?];
         while self.p.eat_sign(Sign::Comma) {
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A mistake in a piece: its place is that of the piece's text, which says nothing to whoever reads the whole.
+/// Removes an error's position, which is relative to a fragment and would be wrong for the whole body.
 fn unplaced(error: SyntaxError) -> Refusal {
     Box::new(SyntaxError { at: None, ..error })
 }

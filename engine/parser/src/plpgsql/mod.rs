@@ -1,14 +1,14 @@
-//! PL/pgSQL: the text of a function's body to a tree.
+//! Parses the body of a PL/pgSQL function into a syntax tree.
 //!
-//! SQL within it stays text ([`Fragment`]): what its names mean is known only where it runs. Each piece is read once as SQL, so
-//! that a mistake is found when the function is made.
+//! Embedded SQL is kept as text ([`Fragment`]), because its names can only be resolved at run time. Each fragment is parsed once,
+//! so that syntax errors are reported when the function is created.
 //!
-//! | module | reads |
+//! | module | parses |
 //! | --- | --- |
 //! | `block` | blocks, declarations, exception handlers |
 //! | `statement` | statements |
 //! | `raise` | RAISE, ASSERT, GET DIAGNOSTICS |
-//! | `fragment` | the pieces of SQL |
+//! | `fragment` | embedded SQL |
 
 mod block;
 mod fragment;
@@ -21,7 +21,7 @@ pub use tree::*;
 use crate::SyntaxError;
 use fragment::Reader;
 
-/// Reads the body of a function, which is one block.
+/// Parses the body of a PL/pgSQL function, which is a single block.
 pub fn parse(text: &str) -> Result<Function, SyntaxError> {
     Reader::new(text).function().map_err(|error| *error)
 }

@@ -1,4 +1,4 @@
-//! RAISE, ASSERT and GET DIAGNOSTICS.
+//! Parses RAISE, ASSERT and GET DIAGNOSTICS.
 
 use super::fragment::Reader;
 use super::{Condition, Level, Raise, RaiseOption, StatementKind};
@@ -6,7 +6,7 @@ use crate::error::SyntaxError;
 use crate::grammar::cursor::{Parse, Sign, TokenKind};
 
 impl Reader<'_> {
-    /// What stands behind RAISE.
+    /// Parses the rest of the statement after RAISE.
     pub(super) fn raise(&mut self) -> Parse<StatementKind> {
         let at = self.p.at();
         let level = match self.word().as_str() {
@@ -80,7 +80,7 @@ impl Reader<'_> {
         }
     }
 
-    /// What stands behind ASSERT.
+    /// Parses the rest of the statement after ASSERT.
     pub(super) fn assert(&mut self) -> Parse<StatementKind> {
         let mut parts = self.expressions(|r| r.p.is_sign(Sign::Semicolon))?.into_iter();
         let condition = parts.next().ok_or_else(|| self.p.unexpected())?;
@@ -92,7 +92,7 @@ impl Reader<'_> {
         Ok(StatementKind::Assert { condition, message })
     }
 
-    /// What stands behind GET.
+    /// Parses the rest of GET DIAGNOSTICS after GET.
     pub(super) fn diagnostics(&mut self) -> Parse<StatementKind> {
         let stacked = self.eat("stacked");
         if !stacked {
@@ -142,13 +142,13 @@ impl Reader<'_> {
     }
 }
 
-/// How many arguments a message has a place for: `%%` is one percent sign.
+/// Counts the `%` placeholders in a RAISE format. `%%` is a literal percent sign.
 fn places(format: &str) -> usize {
     format.replace("%%", "").matches('%').count()
 }
 
 impl Condition {
-    /// As a string that names it.
+    /// Interprets `text` as a SQLSTATE if it has that form, and otherwise as a condition name.
     #[must_use]
     pub fn of_text(text: &str) -> Condition {
         let is_code = text.len() == 5 && text.bytes().all(|b| b.is_ascii_digit() || b.is_ascii_uppercase());

@@ -1,11 +1,11 @@
-//! Statements.
+//! Parses PL/pgSQL statements.
 
 use super::fragment::Reader;
 use super::{Direction, Fragment, Into, Opened, Statement, StatementKind};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Parse, Sign, TokenKind};
 
-/// How a loop begins that may have a label.
+/// The keywords that start a loop, which can have a label.
 const LOOPS: [&str; 4] = ["loop", "while", "for", "foreach"];
 
 impl Reader<'_> {
@@ -29,7 +29,7 @@ impl Reader<'_> {
         Ok(Statement { line, kind })
     }
 
-    /// Whether a variable is what the statement begins with: then `:=`, `=`, a dot or a bracket is behind its name.
+    /// Whether the statement is an assignment: a name followed by `:=`, `=`, a dot or a bracket.
     fn is_assignment(&self) -> bool {
         if !matches!(
             self.p.kind(),
@@ -147,7 +147,7 @@ impl Reader<'_> {
         while self.eat("when") {
             let condition = match operand {
                 None => self.expression_before("then")?,
-                // Values between commas, which the operand is compared with.
+                // A comma-separated list of values to compare with the CASE operand.
                 Some(_) => {
                     let text = self.text_until(|r| r.is("then"))?;
                     let list = format!("({text})");
@@ -202,7 +202,7 @@ impl Reader<'_> {
         Ok(StatementKind::Return(Some(value)))
     }
 
-    /// A text that is run, and USING.
+    /// Parses the command string of a dynamic EXECUTE and its USING arguments.
     fn dynamic(&mut self, ends: impl Fn(&Self) -> bool) -> Parse<(Fragment, Vec<Fragment>)> {
         let text = self.text_until(|r| r.is("using") || r.is("into") || ends(r))?;
         let query = self.expression(text)?;
@@ -229,15 +229,15 @@ impl Reader<'_> {
         Ok(Some(Into { strict, targets: self.targets()? }))
     }
 
-    /// A statement of SQL, with INTO taken out.
+    /// Parses an embedded SQL statement and extracts its INTO clause.
     fn sql(&mut self) -> Parse<StatementKind> {
         let first = self.word();
-        // What does not begin like a statement is none.
+        // An SQL statement must start with a keyword or a parenthesis.
         if crate::lexer::keywords::Keyword::find(&first).is_none() && !self.p.is_sign(Sign::LeftParen) {
             return Err(self.p.unexpected());
         }
         let (mut into, mut text) = (None, String::new());
-        // Commands of the catalog have INTO for purposes of their own.
+        // In these utility statements, INTO is part of the SQL syntax and does not name variables.
         let takes_into = !matches!(first.as_str(), "create" | "import" | "alter" | "grant");
         loop {
             let mut previous = String::new();
@@ -288,7 +288,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Up to END LOOP and its label.
+    /// Parses a loop body, including END LOOP and its label.
     fn loop_body(&mut self, label: Option<&str>) -> Parse<Vec<Statement>> {
         let body = self.statements(&["end"])?;
         self.expect("end")?;
@@ -349,7 +349,7 @@ impl Reader<'_> {
         Ok(StatementKind::ForQuery { label, targets, query, body })
     }
 
-    /// `c`, `c(1, b => 2)` as the name of a cursor and its arguments.
+    /// Parses `text`, such as `c` or `c(1, b => 2)`, into a cursor name and its arguments.
     fn cursor_call(&mut self, text: &str) -> Parse<(String, Vec<Fragment>)> {
         let mut inner = Reader::new(text);
         let cursor = inner.name().map_err(|_| self.p.unexpected())?;
@@ -364,7 +364,8 @@ impl Reader<'_> {
         Ok((cursor, args.collect()))
     }
 
-    /// Arguments of a cursor, with the closing parenthesis. A name before one says nothing new: they are in order.
+    /// Parses a cursor's arguments and the closing parenthesis. Argument names are skipped, so the arguments are taken by
+    /// position.
     fn cursor_args(&mut self) -> Parse<Vec<Fragment>> {
         let mut args = Vec::new();
         while !self.p.eat_sign(Sign::RightParen) {
@@ -398,7 +399,7 @@ impl Reader<'_> {
         Ok(StatementKind::Open { cursor, scroll, query })
     }
 
-    /// Where FETCH goes; a cursor's name alone means the next row.
+    /// Parses the direction of FETCH or MOVE, which defaults to NEXT.
     fn direction(&mut self) -> Parse<Direction> {
         let is_name = self.p.is_sign_at(1, Sign::Semicolon) || self.is_at(1, "into");
         if is_name || self.is_from() {
@@ -430,7 +431,7 @@ impl Reader<'_> {
         self.is("from") || self.is("in")
     }
 
-    /// A number of rows, before FROM.
+    /// Parses the row count before FROM or IN.
     fn row_count(&mut self) -> Parse<Fragment> {
         let text = self.text_until(Self::is_from)?;
         self.expression(text)

@@ -1,144 +1,136 @@
-//! What a function's body is made of.
+//! The syntax tree of a PL/pgSQL function body.
 
 use crate::ast::{ColumnTarget, ObjectName, TypeName};
 
-/// A function.
+/// A parsed PL/pgSQL function body.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Function {
-    /// What it does.
+    /// The outermost block.
     pub block: Block,
-    /// What a name means that is a variable and a column: `#variable_conflict`.
+    /// How a name that is both a variable and a column is resolved (`#variable_conflict`).
     pub conflict: Conflict,
-    /// The numbers of its fragments are below this one.
+    /// The number of IDs assigned. All fragment and declaration IDs are below this.
     pub fragments: u32,
 }
 
-/// `#variable_conflict`.
+/// The `#variable_conflict` option: how to resolve a name that is both a variable and a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Conflict {
-    /// Neither: it is refused.
+    /// An ambiguous name is an error.
     #[default]
     Error,
-    /// The variable.
+    /// The name refers to the variable (`use_variable`).
     Variable,
-    /// The column.
+    /// The name refers to the column (`use_column`).
     Column,
 }
 
-/// A piece of SQL: an expression, or a statement.
+/// An SQL expression or statement embedded in PL/pgSQL, kept as text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fragment {
-    /// As it was written.
+    /// The source text.
     pub text: String,
-    /// Its number in the function.
+    /// An ID that is unique within the function.
     pub id: u32,
 }
 
-/// DECLARE ... BEGIN ... EXCEPTION ... END.
+/// A block: DECLARE ... BEGIN ... EXCEPTION ... END.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Block {
-    /// `<<label>>`
+    /// The label written as `<<label>>`.
     pub label: Option<String>,
-    /// In order.
     pub declarations: Vec<Declaration>,
-    /// Its statements.
     pub body: Vec<Statement>,
-    /// EXCEPTION.
+    /// The handlers of the EXCEPTION section.
     pub handlers: Vec<Handler>,
 }
 
-/// A name that a block declares.
+/// One declaration in a block's DECLARE section.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Declaration {
-    /// The name.
     pub name: String,
-    /// Where it stands.
+    /// The 1-based line number of the declaration.
     pub line: u32,
-    /// Its number, of those that fragments have.
+    /// A unique ID, from the same sequence as the fragment IDs.
     pub id: u32,
-    /// What it names.
+    /// The variable, alias or cursor being declared.
     pub what: Declared,
 }
 
-/// What a declared name stands for.
+/// The kind of a declaration: a variable, an alias or a cursor.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Declared {
-    /// A value.
     Variable {
-        /// CONSTANT.
+        /// Whether the variable is declared CONSTANT.
         constant: bool,
-        /// Its type.
         ty: DataType,
-        /// NOT NULL.
+        /// Whether the variable is declared NOT NULL.
         not_null: bool,
-        /// DEFAULT, `:=`.
+        /// The initial value, given after DEFAULT or `:=`.
         default: Option<Fragment>,
     },
-    /// ALIAS FOR another name, or for an argument: `$1`.
+    /// ALIAS FOR another variable, or for a parameter such as `$1`.
     Alias(String),
     /// A cursor that is bound to a query.
     Cursor {
-        /// SCROLL, NO SCROLL.
+        /// SCROLL (true) or NO SCROLL (false), if specified.
         scroll: Option<bool>,
-        /// Its arguments.
+        /// The cursor's parameters with their types.
         parameters: Vec<(String, DataType)>,
-        /// The query.
         query: Fragment,
     },
 }
 
-/// A type of PL/pgSQL.
+/// The type of a PL/pgSQL variable.
 #[derive(Debug, Clone, PartialEq)]
 pub enum DataType {
-    /// One that SQL knows.
+    /// An ordinary SQL type.
     Named(TypeName),
-    /// `t.a%TYPE`, `v%TYPE`
+    /// The type of a column or variable: `t.a%TYPE` or `v%TYPE`.
     Of(Vec<String>),
-    /// `t%ROWTYPE`
+    /// The row type of a table: `t%ROWTYPE`.
     RowOf(Vec<String>),
-    /// A row of any shape.
+    /// The `record` type, which can hold a row of any structure.
     Record,
     /// A variable's type with COLLATE.
     Collated(Box<DataType>, ObjectName),
 }
 
-/// WHEN a OR b THEN.
+/// An exception handler: `WHEN a OR b THEN statements`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Handler {
-    /// Names of conditions; a SQLSTATE has five characters and stands in the second place.
+    /// The error conditions that the handler catches.
     pub conditions: Vec<Condition>,
-    /// What is done then.
     pub body: Vec<Statement>,
 }
 
-/// An error that is caught, or raised.
+/// An error condition in an exception handler or in RAISE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Condition {
-    /// By name.
+    /// A condition name such as `division_by_zero`.
     Name(String),
     /// SQLSTATE 'xxxxx'.
     Code(String),
 }
 
-/// A statement.
+/// A PL/pgSQL statement with its line number.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Statement {
-    /// Where it starts, from 1.
+    /// The 1-based line number on which the statement starts.
     pub line: u32,
-    /// What it is.
     pub kind: StatementKind,
 }
 
-/// INTO.
+/// The INTO clause, which stores a statement's result in variables.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Into {
-    /// STRICT.
+    /// Whether STRICT is specified, which requires exactly one row.
     pub strict: bool,
-    /// Variables, or one row.
+    /// A list of scalar variables, or a single row variable.
     pub targets: Vec<ColumnTarget>,
 }
 
-/// The statements.
+/// The kinds of PL/pgSQL statements.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(missing_docs, reason = "each variant is its own spelling in PL/pgSQL")]
 pub enum StatementKind {
@@ -187,7 +179,7 @@ pub enum StatementKind {
         using: Vec<Fragment>,
         body: Vec<Statement>,
     },
-    /// FOR r IN cursor(arguments), of a cursor that is bound to a query.
+    /// `FOR r IN cursor(arguments)` over a bound cursor.
     ForCursor {
         label: Option<String>,
         variable: String,
@@ -238,7 +230,7 @@ pub enum StatementKind {
     },
     Open {
         cursor: String,
-        /// SCROLL, NO SCROLL.
+        /// SCROLL (true) or NO SCROLL (false), if specified.
         scroll: Option<bool>,
         query: Opened,
     },
@@ -258,54 +250,48 @@ pub enum StatementKind {
     },
 }
 
-/// What OPEN opens.
+/// The source of the query in an OPEN statement.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Opened {
     /// A bound cursor, with its arguments.
     Bound(Vec<Fragment>),
-    /// FOR a query.
+    /// `OPEN ... FOR query`.
     Query(Fragment),
-    /// FOR EXECUTE a text.
+    /// `OPEN ... FOR EXECUTE`, with the command string and the USING arguments.
     Dynamic(Fragment, Vec<Fragment>),
 }
 
-/// Where FETCH and MOVE go.
+/// The direction of FETCH or MOVE.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Direction {
-    /// To the next row.
     Next,
-    /// To the one before.
     Prior,
-    /// To the first.
     First,
-    /// To the last.
     Last,
-    /// To the row of this number.
+    /// An absolute row number.
     Absolute(Fragment),
-    /// To the row so many further on.
+    /// A row offset from the current position.
     Relative(Fragment),
-    /// So many rows on, all without a number: only for MOVE.
+    /// Forward by this many rows, or `None` for ALL. Only MOVE allows this.
     Forward(Option<Fragment>),
-    /// So many rows back, all without a number: only for MOVE.
+    /// Backward by this many rows, or `None` for ALL. Only MOVE allows this.
     Backward(Option<Fragment>),
 }
 
-/// RAISE.
+/// A RAISE statement.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Raise {
-    /// `exception`, `notice` ...
     pub level: Level,
-    /// By its name or code.
+    /// The condition name or SQLSTATE to raise, if specified.
     pub condition: Option<Condition>,
-    /// The message, with `%` for each argument.
+    /// The message format, with a `%` placeholder for each argument.
     pub format: Option<String>,
-    /// The arguments.
     pub args: Vec<Fragment>,
-    /// USING.
+    /// The options of the USING clause.
     pub options: Vec<(RaiseOption, Fragment)>,
 }
 
-/// How bad it is.
+/// The severity level of RAISE.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own spelling in PL/pgSQL")]
 pub enum Level {
@@ -317,7 +303,7 @@ pub enum Level {
     Exception,
 }
 
-/// What RAISE ... USING says.
+/// An option of RAISE ... USING.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own spelling in PL/pgSQL")]
 pub enum RaiseOption {
@@ -333,7 +319,7 @@ pub enum RaiseOption {
 }
 
 impl StatementKind {
-    /// What PostgreSQL calls it where it says in which statement an error happened.
+    /// Returns the statement type as PostgreSQL names it in the CONTEXT of an error.
     #[must_use]
     pub fn name(&self) -> &'static str {
         use StatementKind as K;

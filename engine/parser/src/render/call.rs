@@ -1,4 +1,4 @@
-//! Calls of functions, those with a syntax of their own included, and windows.
+//! Renders function calls, including those with special syntax, and window specifications.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -11,10 +11,10 @@ use crate::ast::{
 use crate::grammar::expr::Binding;
 use crate::lexer::keywords::Keyword;
 
-/// `f(x)` with its clauses.
+/// Writes an ordinary call, `f(x)`, with its clauses.
 pub(super) fn plain(f: &mut Formatter<'_>, call: &FunctionCall) -> Result {
     match call.name.parts.as_slice() {
-        // GROUP BY would take these for something else.
+        // Quote these names, or GROUP BY would read them as CUBE and ROLLUP.
         [name] if matches!(name.as_str(), "cube" | "rollup") => write!(f, "\"{name}\"(")?,
         _ => write!(f, "{}(", call.name)?,
     }
@@ -38,7 +38,7 @@ pub(super) fn plain(f: &mut Formatter<'_>, call: &FunctionCall) -> Result {
     Clause(" OVER ", &call.over).fmt(f)
 }
 
-/// A call as it was written: see [`Spelling`].
+/// Writes a call in its original special syntax; see [`Spelling`].
 pub(super) fn spelled(f: &mut Formatter<'_>, call: &FunctionCall, spelling: Spelling) -> Result {
     let args: Vec<&Expr> = call.args.iter().map(|argument| &argument.value).collect();
     match (spelling, args.as_slice()) {
@@ -93,7 +93,7 @@ pub(super) fn spelled(f: &mut Formatter<'_>, call: &FunctionCall, spelling: Spel
     }
 }
 
-/// A string that stands as a word: NFC.
+/// Renders a string literal as a bare word, such as NFC.
 struct Word<'a>(&'a Expr);
 
 impl Display for Word<'_> {
@@ -105,7 +105,7 @@ impl Display for Word<'_> {
     }
 }
 
-/// The field that EXTRACT takes: a word where it can be one.
+/// Renders the field of EXTRACT as a bare word if possible, and otherwise as a string.
 struct Field<'a>(&'a Expr);
 
 impl Display for Field<'_> {
@@ -152,7 +152,7 @@ impl Display for Window {
         let mut blank = "";
         f.write_str("(")?;
         if let Some(base) = &self.base {
-            // The grammar reads these as the clauses that they begin.
+            // Quote these names, or the parser would read them as the start of a clause.
             let is_clause = matches!(base.as_str(), "groups" | "partition" | "range" | "rows");
             if is_clause { write!(f, "\"{base}\"") } else { Name(base).fmt(f) }?;
             blank = " ";
@@ -198,7 +198,7 @@ impl Display for FrameBound {
     }
 }
 
-/// How far a frame reaches: a column may be called UNBOUNDED.
+/// Renders a frame offset. A column is parenthesized, because it could be named `unbounded`.
 struct Offset<'a>(&'a Expr);
 
 impl Display for Offset<'_> {

@@ -1,5 +1,5 @@
-//! Expressions: parentheses stand where the text would be read as another tree without them, by PostgreSQL or by those who know
-//! other dialects.
+//! Renders expressions as SQL. Parentheses are added where PostgreSQL would otherwise parse a different tree, or where other SQL
+//! dialects have a different precedence.
 
 use std::fmt::{Display, Formatter, Result, Write};
 
@@ -10,7 +10,7 @@ use crate::ast::{
 };
 use crate::grammar::expr::Binding;
 
-/// An operand: in parentheses unless it binds at least as strongly as what is around it asks for.
+/// Renders an operand, in parentheses if its precedence is below the given minimum.
 pub(super) struct Operand<'a>(pub(super) &'a Expr, pub(super) Binding);
 
 impl Display for Operand<'_> {
@@ -20,7 +20,7 @@ impl Display for Operand<'_> {
     }
 }
 
-/// Whether other dialects join an operand to what is around it in another way: in `-2 ^ 2` and in `a = b ~ c`.
+/// Whether other SQL dialects would group this operand differently, as in `-2 ^ 2` and `a = b ~ c`.
 fn is_read_differently(expr: &Expr, around: Binding) -> bool {
     match &expr.kind {
         ExprKind::Infix { rest, .. } => {
@@ -30,12 +30,13 @@ fn is_read_differently(expr: &Expr, around: Binding) -> bool {
     }
 }
 
-/// Whether an operator is a comparison that PostgreSQL lets bind as strongly as `||`.
+/// Whether `op` is a pattern-match or schema-qualified operator. These look like comparisons but have the precedence of `||` in
+/// PostgreSQL.
 fn is_match(op: &Operator) -> bool {
     !op.qualifier.is_empty() || op.symbol.trim_start_matches('!').starts_with('~')
 }
 
-/// An expression where the grammar takes no operators without parentheses (c_expr).
+/// Renders an expression where the grammar allows operators only inside parentheses (c_expr).
 pub(super) struct Single<'a>(pub(super) &'a Expr);
 
 impl Display for Single<'_> {
@@ -45,7 +46,7 @@ impl Display for Single<'_> {
     }
 }
 
-/// An expression where the grammar takes some operators without parentheses, but none that are words (b_expr).
+/// Renders an expression where the grammar allows keyword operators only inside parentheses (b_expr).
 pub(super) struct Restricted<'a>(pub(super) &'a Expr);
 
 impl Display for Restricted<'_> {
@@ -54,7 +55,7 @@ impl Display for Restricted<'_> {
     }
 }
 
-/// Whether no operator in an expression is a word.
+/// Whether the expression has no keyword operator outside parentheses.
 fn is_restricted(expr: &Expr) -> bool {
     match &expr.kind {
         ExprKind::Unary { arg, .. } => is_restricted(arg),
@@ -65,7 +66,7 @@ fn is_restricted(expr: &Expr) -> bool {
     }
 }
 
-/// How strongly the outermost operator of an expression binds; those without one as strongly as any.
+/// Returns the precedence of the expression's outermost operator, or the highest precedence if it has none.
 fn binding(expr: &Expr) -> Binding {
     match &expr.kind {
         ExprKind::Or(_) => Binding::Or,
@@ -97,7 +98,7 @@ fn binding(expr: &Expr) -> Binding {
     }
 }
 
-/// The binding next in strength: what an operand needs where its equals would join the other side.
+/// Returns the next higher precedence. An operand needs this on the side where an equal precedence would associate the wrong way.
 fn above(binding: Binding) -> Binding {
     match binding {
         Binding::Or => Binding::And,
@@ -116,7 +117,7 @@ fn above(binding: Binding) -> Binding {
     }
 }
 
-/// How strongly an infix operator binds.
+/// Returns the precedence of an infix operator.
 fn operator_binding(op: &Operator) -> Binding {
     match op.symbol.as_ref() {
         _ if !op.qualifier.is_empty() => Binding::Operator,
@@ -128,7 +129,7 @@ fn operator_binding(op: &Operator) -> Binding {
     }
 }
 
-/// Whether a prefix operator is a number's sign.
+/// Whether a prefix operator is unary `+` or `-`.
 fn is_sign(op: &Operator) -> bool {
     op.qualifier.is_empty() && matches!(op.symbol.as_ref(), "+" | "-")
 }
@@ -187,7 +188,8 @@ impl Display for Expr {
     }
 }
 
-/// An operator before its operand. One after the other needs no parentheses, but a blank: `--` begins a comment.
+/// Writes a prefix operator and its operand. Consecutive prefix operators need no parentheses but do need a space, because `--`
+/// starts a comment.
 fn unary(f: &mut Formatter<'_>, op: &Operator, arg: &Expr, own: Binding) -> Result {
     let is_chain = matches!(arg.kind, ExprKind::Unary { .. }) && binding(arg) >= own;
     let blank = when(is_chain || !is_sign(op), " ");
@@ -199,7 +201,7 @@ fn unary(f: &mut Formatter<'_>, op: &Operator, arg: &Expr, own: Binding) -> Resu
     write!(f, "{op}{blank}{}", Operand(arg, asks))
 }
 
-/// Conditions between AND or OR.
+/// Writes conditions joined by AND or OR.
 fn conditions_between(
     f: &mut Formatter<'_>,
     conditions: &[Expr],
@@ -210,7 +212,7 @@ fn conditions_between(
     Joined(&conditions, word).fmt(f)
 }
 
-/// IS, IN, BETWEEN, LIKE, ANY.
+/// Writes an IS, IN, BETWEEN, LIKE, ANY or ALL condition.
 fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
     let not = |negated: &bool| when(*negated, "NOT ");
     match kind {
@@ -259,7 +261,7 @@ fn condition(f: &mut Formatter<'_>, kind: &ExprKind) -> Result {
     }
 }
 
-/// Operators from left to right: what stands before an operator that binds more strongly is in parentheses.
+/// Writes a left-to-right chain of operators. The part before a higher-precedence operator is parenthesized.
 fn infix(f: &mut Formatter<'_>, first: &Expr, rest: &[Operation]) -> Result {
     let bindings: Vec<Binding> = rest.iter().map(|operation| operator_binding(&operation.op)).collect();
     let closes = |place: usize| {
@@ -282,7 +284,7 @@ fn infix(f: &mut Formatter<'_>, first: &Expr, rest: &[Operation]) -> Result {
     Ok(())
 }
 
-/// What a subscript (true) or a field is taken from.
+/// Renders the base expression of a subscript (true) or field selection (false), with parentheses if needed.
 struct Container<'a>(&'a Expr, bool);
 
 impl Display for Container<'_> {
@@ -329,7 +331,7 @@ impl Display for Operator {
     }
 }
 
-/// An operator where only one can stand: `schema.+`.
+/// Renders an operator name without the OPERATOR() wrapper, as DDL uses it: `schema.+`.
 pub(super) struct BareOperator<'a>(pub(super) &'a Operator);
 
 impl Display for BareOperator<'_> {

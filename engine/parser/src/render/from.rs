@@ -1,4 +1,4 @@
-//! Items of FROM.
+//! Renders FROM items as SQL.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -35,13 +35,13 @@ impl Display for FromItem {
     }
 }
 
-/// The functions that give rows.
+/// Writes a function in FROM, or the functions of ROWS FROM.
 fn called(f: &mut Formatter<'_>, functions: &[(Expr, Vec<ColumnDeclaration>)], rows_from: bool) -> Result {
     f.write_str(when(rows_from, "ROWS FROM("))?;
     for (place, (function, columns)) in functions.iter().enumerate() {
         f.write_str(when(place > 0, ", "))?;
         match &function.kind {
-            // The other spelling of a cast is none of a function.
+            // Only the CAST syntax is allowed as a function in FROM, not `::`.
             ExprKind::Cast { arg, ty } => write!(f, "CAST({arg} AS {ty})"),
             _ => function.fmt(f),
         }?;
@@ -50,7 +50,7 @@ fn called(f: &mut Formatter<'_>, functions: &[(Expr, Vec<ColumnDeclaration>)], r
     f.write_str(when(rows_from, ")"))
 }
 
-/// A join; one on its right side is in parentheses.
+/// Writes a join. A nested join on the right side is parenthesized.
 fn join(
     f: &mut Formatter<'_>,
     kind: JoinKind,
@@ -77,7 +77,7 @@ fn join_word(kind: JoinKind, on: &JoinCondition) -> &'static str {
     }
 }
 
-/// What rows are joined by, behind the items.
+/// Renders a join's ON or USING clause.
 struct On<'a>(&'a JoinCondition);
 
 impl Display for On<'_> {

@@ -1,7 +1,7 @@
-//! Trees to SQL text: what `Display` of a tree writes parses back to an equal one.
+//! Renders syntax trees as SQL text through `Display`. The output parses back to an equal tree.
 //!
-//! The texts look like those of PostgreSQL's own `pg_get_viewdef` and its siblings: keywords in capitals, types by their SQL
-//! names, and parentheses where they are needed.
+//! The style follows PostgreSQL's `pg_get_viewdef`: keywords in upper case, types by their SQL names, and parentheses where
+//! needed.
 
 mod call;
 mod ddl;

@@ -1,4 +1,4 @@
-//! Queries.
+//! Renders queries as SQL.
 
 use std::fmt::{Display, Formatter, Result, Write};
 
@@ -36,14 +36,14 @@ impl Display for Query {
 }
 
 impl Query {
-    /// Whether WITH TIES and SKIP LOCKED meet, which PostgreSQL takes only with parentheses between them.
+    /// Whether the query has both WITH TIES and SKIP LOCKED, which PostgreSQL accepts only if parentheses separate them.
     fn keeps_ties_apart(&self) -> bool {
         let with_ties = self.limit.as_ref().is_some_and(|limit| limit.with_ties);
         with_ties && self.locking.iter().any(|clause| clause.wait == LockWait::Skip)
     }
 }
 
-/// Set operations from left to right: what stands before INTERSECT is in parentheses, unless that is an INTERSECT, too.
+/// Writes a left-to-right chain of set operations. A UNION or EXCEPT before an INTERSECT is parenthesized.
 fn set_operations(f: &mut Formatter<'_>, first: &Query, rest: &[SetOperation]) -> Result {
     let closes = |place: usize| {
         rest[place].op == SetOperator::Intersect && rest[place - 1].op != SetOperator::Intersect
@@ -64,7 +64,7 @@ fn set_operations(f: &mut Formatter<'_>, first: &Query, rest: &[SetOperation]) -
     Ok(())
 }
 
-/// A side of a set operation.
+/// Renders an operand of a set operation, with parentheses if needed.
 struct SetOperand<'a>(&'a Query);
 
 impl Display for SetOperand<'_> {
@@ -205,7 +205,7 @@ impl Display for Cycle {
     }
 }
 
-/// A constant with its type before it, where the grammar has no casts.
+/// Renders a typed constant as `type 'value'`, for positions where the grammar allows no cast.
 struct Constant<'a>(&'a Expr);
 
 impl Display for Constant<'_> {

@@ -1,4 +1,4 @@
-//! Statements.
+//! Renders any statement as SQL.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -119,7 +119,7 @@ impl Display for Statement {
     }
 }
 
-/// A setting, or ALL.
+/// Writes `verb` and a setting's name, or ALL.
 fn setting_or_all(f: &mut Formatter<'_>, verb: &str, name: &Option<String>) -> Result {
     match name {
         Some(name) => write!(f, "{verb} {}", Setting(name)),
@@ -127,7 +127,7 @@ fn setting_or_all(f: &mut Formatter<'_>, verb: &str, name: &Option<String>) -> R
     }
 }
 
-/// A name, or the words for every one.
+/// Writes `verb` and a name, or the wildcard `all` if there is no name.
 fn name_or(f: &mut Formatter<'_>, verb: &str, name: &Option<String>, all: &str) -> Result {
     match name {
         Some(name) => write!(f, "{verb} {}", Name(name)),

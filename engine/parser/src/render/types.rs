@@ -1,4 +1,4 @@
-//! Names of types, as PostgreSQL's `format_type` writes them.
+//! Renders type names as PostgreSQL's `format_type` does.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -18,10 +18,10 @@ impl Display for TypeName {
 }
 
 impl TypeName {
-    /// Without SETOF and brackets.
+    /// Writes the type without SETOF and array brackets.
     fn fmt_simple(&self, f: &mut Formatter<'_>) -> Result {
         let [schema, name] = self.name.parts.as_slice() else { return self.fmt_generic(f) };
-        // The grammar takes one whole number behind most of its own types.
+        // Most types spelled with keywords accept only one non-negative integer as a modifier.
         let is_precision = match self.modifiers.as_slice() {
             [] => true,
             [Expr { kind: ExprKind::Literal(Literal::Integer(digits)), .. }] => *digits >= 0,
@@ -56,7 +56,7 @@ impl TypeName {
         }
     }
 
-    /// By its names, as any type can be written.
+    /// Writes the type by its qualified name, a form that works for any type.
     fn fmt_generic(&self, f: &mut Formatter<'_>) -> Result {
         write!(f, "{}", self.name)?;
         if self.modifiers.is_empty() { Ok(()) } else { write!(f, "({})", Joined(&self.modifiers, ", ")) }

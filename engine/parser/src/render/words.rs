@@ -1,4 +1,4 @@
-//! Names, strings and lists.
+//! Helpers that render identifiers, string literals, lists and optional clauses.
 
 use std::borrow::Cow;
 use std::fmt::{Display, Formatter, Result, Write};
@@ -6,7 +6,7 @@ use std::fmt::{Display, Formatter, Result, Write};
 use crate::ast::ObjectName;
 use crate::lexer::keywords::{Category, Keyword};
 
-/// A name as SQL text, quoted where it must be: PostgreSQL's `quote_ident`.
+/// Quotes an identifier if necessary, like PostgreSQL's `quote_ident`.
 #[must_use]
 pub fn quote_identifier(name: &str) -> Cow<'_, str> {
     let plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'))
@@ -18,7 +18,7 @@ pub fn quote_identifier(name: &str) -> Cow<'_, str> {
     Cow::Owned(format!("\"{}\"", name.replace('"', "\"\"")))
 }
 
-/// A name.
+/// Renders an identifier, quoted if necessary.
 pub(crate) struct Name<'a>(pub(crate) &'a str);
 
 impl Display for Name<'_> {
@@ -27,7 +27,7 @@ impl Display for Name<'_> {
     }
 }
 
-/// Names between commas.
+/// Renders a comma-separated list of identifiers.
 pub(crate) struct Names<'a>(pub(crate) &'a [String]);
 
 impl Display for Names<'_> {
@@ -40,7 +40,7 @@ impl Display for Names<'_> {
     }
 }
 
-/// A string.
+/// Renders a string literal.
 pub(crate) struct Text<'a>(pub(crate) &'a str);
 
 impl Display for Text<'_> {
@@ -51,7 +51,7 @@ impl Display for Text<'_> {
     }
 }
 
-/// A piece of program: between dollars if it has quotes of its own.
+/// Renders a function or DO body, dollar-quoted if it contains single quotes.
 pub(crate) struct Body<'a>(pub(crate) &'a str);
 
 impl Display for Body<'_> {
@@ -61,7 +61,7 @@ impl Display for Body<'_> {
     }
 }
 
-/// Things with a separator between them.
+/// Renders a list of items with a separator.
 pub(crate) struct Joined<'a, T>(pub(crate) &'a [T], pub(crate) &'static str);
 
 impl<T: Display> Display for Joined<'_, T> {
@@ -76,7 +76,7 @@ impl<T: Display> Display for Joined<'_, T> {
     }
 }
 
-/// A clause that may be missing: words and a value.
+/// Renders a prefix and a value, or nothing if the value is `None`.
 pub(crate) struct Clause<'a, T>(pub(crate) &'static str, pub(crate) &'a Option<T>);
 
 impl<T: Display> Display for Clause<'_, T> {
@@ -85,7 +85,7 @@ impl<T: Display> Display for Clause<'_, T> {
     }
 }
 
-/// The same for a name.
+/// Renders a prefix and an identifier, or nothing if the identifier is `None`.
 pub(crate) struct NameClause<'a>(pub(crate) &'static str, pub(crate) &'a Option<String>);
 
 impl Display for NameClause<'_> {
@@ -94,7 +94,7 @@ impl Display for NameClause<'_> {
     }
 }
 
-/// Words and a list in parentheses; nothing when the list is empty.
+/// Renders a prefix and a parenthesized list, or nothing if the list is empty.
 pub(crate) struct ListClause<'a, T>(pub(crate) &'static str, pub(crate) &'a [T]);
 
 impl<T: Display> Display for ListClause<'_, T> {
@@ -103,7 +103,7 @@ impl<T: Display> Display for ListClause<'_, T> {
     }
 }
 
-/// The same for names.
+/// Renders a prefix and a parenthesized list of identifiers, or nothing if the list is empty.
 pub(crate) struct NamesClause<'a>(pub(crate) &'static str, pub(crate) &'a [String]);
 
 impl Display for NamesClause<'_> {
@@ -112,7 +112,7 @@ impl Display for NamesClause<'_> {
     }
 }
 
-/// Words that are there or not.
+/// Returns `words` if `flag` is set, and otherwise an empty string.
 pub(crate) fn when(flag: bool, words: &'static str) -> &'static str {
     if flag { words } else { "" }
 }

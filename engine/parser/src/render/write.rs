@@ -1,4 +1,4 @@
-//! INSERT, UPDATE, DELETE, MERGE.
+//! Renders INSERT, UPDATE, DELETE and MERGE.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -22,17 +22,17 @@ impl Display for Insert {
     }
 }
 
-/// WITH before a statement.
+/// Writes the WITH clause, if any.
 fn with(f: &mut Formatter<'_>, with: &Option<With>) -> Result {
     with.as_ref().map_or(Ok(()), |with| write!(f, "{with} "))
 }
 
-/// RETURNING, unless it is missing.
+/// Writes the RETURNING clause, if any.
 fn returning(f: &mut Formatter<'_>, targets: &[Target]) -> Result {
     if targets.is_empty() { Ok(()) } else { write!(f, " RETURNING {}", Joined(targets, ", ")) }
 }
 
-/// OVERRIDING, unless it is missing.
+/// Returns the OVERRIDING clause, or an empty string.
 fn overriding(system: Option<bool>) -> &'static str {
     match system {
         None => "",

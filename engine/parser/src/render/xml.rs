@@ -1,4 +1,4 @@
-//! Functions for XML.
+//! Renders the SQL/XML functions and XMLTABLE.
 
 use std::fmt::{Display, Formatter, Result};
 

@@ -1,4 +1,4 @@
-//! The parts of expressions.
+//! Traverses expressions.
 
 use super::query::{from_columns, query, sort_by};
 use super::{Node, Visit};
@@ -6,7 +6,7 @@ use crate::ast::{
     Elements, Expr, ExprKind, FrameBound, FunctionCall, Over, Subscript, TypeName, Window, XmlFunction,
 };
 
-/// An expression and all that is in it.
+/// Visits an expression and then its children.
 pub(super) fn expression(expr: &mut Expr, visit: &mut Visit<'_>) {
     visit(Node::Expr(expr));
     match &mut expr.kind {
@@ -66,7 +66,8 @@ pub(super) fn expression(expr: &mut Expr, visit: &mut Visit<'_>) {
     }
 }
 
-/// Expressions that are seldom found in each other, apart so that deep trees need less stack.
+/// Visits the children of the less often nested expression kinds. This is a separate function to keep the stack frame of
+/// `expression` small.
 fn rare(kind: &mut ExprKind, visit: &mut Visit<'_>) {
     match kind {
         ExprKind::Between { arg, low, high, .. } => {
@@ -164,7 +165,7 @@ fn xml(function: &mut XmlFunction, visit: &mut Visit<'_>) {
     }
 }
 
-/// XMLTABLE.
+/// Visits the expressions and types in an XMLTABLE.
 pub(super) fn xml_table(table: &mut crate::ast::XmlTable, visit: &mut Visit<'_>) {
     table.namespaces.iter_mut().for_each(|(uri, _)| expression(uri, visit));
     expression(&mut table.rows, visit);
@@ -178,7 +179,7 @@ pub(super) fn xml_table(table: &mut crate::ast::XmlTable, visit: &mut Visit<'_>)
     }
 }
 
-/// Functions in FROM.
+/// Visits the functions of a FROM item and their column definitions.
 pub(super) fn from_functions(
     functions: &mut [(Expr, Vec<crate::ast::ColumnDeclaration>)],
     visit: &mut Visit<'_>,

@@ -1,4 +1,4 @@
-//! Going through all of a tree: its expressions, and the types and relations that it names.
+//! A mutable visitor over the expressions, type names and relation names in a syntax tree.
 
 mod expr;
 mod query;
@@ -6,21 +6,21 @@ mod write;
 
 use crate::ast::{Expr, ObjectName, Query, Statement, TypeName};
 
-/// What a walk shows, and lets change.
+/// A node passed to the visitor, which may modify it.
 #[derive(Debug)]
 pub enum Node<'a> {
-    /// An expression. Its parts come after it, as it is by then.
+    /// An expression. Its children are visited afterwards, so they reflect any changes made to it.
     Expr(&'a mut Expr),
     /// The name of a type.
     Type(&'a mut TypeName),
-    /// The name of a table, a view or a query of WITH, where rows are read or written.
+    /// The name of a table, view or CTE that is read or written.
     Relation(&'a mut ObjectName),
 }
 
-/// What is done at each node.
+/// The callback that is called for each node.
 type Visit<'v> = dyn FnMut(Node<'_>) + 'v;
 
-/// Shows an expression and all that is in it, sub-queries included.
+/// Visits an expression and all nodes in it, including those in subqueries.
 ///
 /// ```
 /// use sextant_parser::ast::ExprKind;
@@ -41,12 +41,12 @@ pub fn walk_expression(expr: &mut Expr, visit: &mut dyn FnMut(Node<'_>)) {
     expr::expression(expr, visit);
 }
 
-/// Shows all that is in a query.
+/// Visits all nodes in a query.
 pub fn walk_query(query: &mut Query, visit: &mut dyn FnMut(Node<'_>)) {
     query::query(query, visit);
 }
 
-/// Shows all that is in a query or a change of rows; of other statements nothing.
+/// Visits all nodes in a query, INSERT, UPDATE, DELETE or MERGE. Other statements are ignored.
 pub fn walk_statement(statement: &mut Statement, visit: &mut dyn FnMut(Node<'_>)) {
     write::statement(statement, visit);
 }

@@ -1,4 +1,4 @@
-//! The parts of queries.
+//! Traverses queries.
 
 use super::expr::{call, expression, expressions, from_functions, optional, type_name, window, xml_table};
 use super::write::statement;
@@ -8,7 +8,7 @@ use crate::ast::{
     Target, With,
 };
 
-/// A query and all that is in it.
+/// Visits all nodes in a query.
 pub(super) fn query(query: &mut Query, visit: &mut Visit<'_>) {
     with(query.with.as_mut(), visit);
     match &mut query.body {

@@ -1,4 +1,4 @@
-//! The parts of statements that change rows, as WITH has them.
+//! Traverses data-modifying statements, which can also appear in WITH.
 
 use super::expr::{expression, expressions, optional, subscript};
 use super::query::{from, from_item, query, targets, with};
@@ -8,7 +8,7 @@ use crate::ast::{
     Statement, Update,
 };
 
-/// A query, INSERT, UPDATE, DELETE or MERGE.
+/// Visits all nodes in a query, INSERT, UPDATE, DELETE or MERGE.
 pub(super) fn statement(statement: &mut Statement, visit: &mut Visit<'_>) {
     match statement {
         Statement::Query(inner) => query(inner, visit),

@@ -1,12 +1,12 @@
-//! A customer is named by number, or in six of ten cases by last name: then the middle one of those who bear it, by
-//! first name (clause 2.5.2.2).
+//! Selects a customer by ID or, in 60% of cases, by last name. Among customers with that last name, the middle one by first name
+//! is chosen (clause 2.5.2.2).
 
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::dice::Dice;
 use super::super::size::Size;
 
-/// How the terminal names a customer.
+/// How a transaction identifies its customer: by ID or by last name.
 #[derive(Debug, Clone)]
 pub(super) enum Named {
     Number(i32),
@@ -19,7 +19,7 @@ impl Named {
     }
 }
 
-/// The statement that finds one by last name.
+/// The prepared statement that looks up customers by last name.
 pub(super) struct Find(Statement);
 
 impl Find {
@@ -29,7 +29,7 @@ impl Find {
         client.prepare(by_name).await.map(Find)
     }
 
-    /// The customer's number; none when nobody in the district has the name.
+    /// Returns the customer's ID, or `None` if no customer in the district has the name.
     pub(super) async fn number(
         &self,
         txn: &Transaction<'_>,

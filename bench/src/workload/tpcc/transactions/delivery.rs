@@ -1,5 +1,5 @@
-//! Delivery (clause 2.7): the oldest order that is not delivered, of each district, in one transaction. The standard
-//! lets it wait in a queue; here the terminal waits for it.
+//! The Delivery transaction (clause 2.7): delivers the oldest undelivered order of each district. The standard allows queued
+//! execution, but here the terminal waits for it.
 
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
@@ -69,7 +69,7 @@ impl Delivery {
         txn.commit().await
     }
 
-    /// One district's order, if there is one to deliver.
+    /// Delivers the oldest undelivered order of one district, if there is one.
     async fn deliver(&self, txn: &Transaction<'_>, input: &Input, d_id: i32) -> Result<(), Error> {
         let Input { w_id, carrier } = input;
         let Some(oldest) = txn.query_opt(&self.oldest, &[w_id, &d_id]).await? else { return Ok(()) };

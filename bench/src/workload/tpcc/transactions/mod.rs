@@ -1,7 +1,6 @@
-//! The five transactions. Each file has what its terminal types in, the statements, and the order in which they run.
+//! The five TPC-C transactions. Each file defines one transaction's input, statements and control flow.
 //!
-//! What must hold: input is drawn before, so that a transaction that is tried again is the same one; nothing is
-//! committed but by the last statement.
+//! Invariants: the input is generated beforehand, so a retry runs the same transaction; only the last statement commits.
 
 mod customer;
 mod delivery;
@@ -20,13 +19,13 @@ pub(super) use order_status::OrderStatus;
 pub(super) use payment::Payment;
 pub(super) use stock_level::StockLevel;
 
-/// Names, in the order in which they are reported; the first is what a TPC-C figure counts.
+/// The transaction names in report order. TPC-C's throughput metric counts the first.
 pub(super) const NAMES: [&str; 5] = ["new-order", "payment", "order-status", "delivery", "stock-level"];
 
-/// How many of a hundred are of each (clause 5.2.3 asks for at least 43, 4, 4, 4 beside new-order).
+/// The percentage of each transaction type. Clause 5.2.3 requires at least 43, 4, 4 and 4 for the types other than new-order.
 const MIX: [i32; 5] = [45, 43, 4, 4, 4];
 
-/// What a terminal runs next.
+/// A transaction to run, with its input.
 #[derive(Debug, Clone)]
 pub(super) enum Job {
     NewOrder(new_order::Input),
@@ -37,7 +36,7 @@ pub(super) enum Job {
 }
 
 impl Job {
-    /// The next one of a terminal of warehouse `w_id`, which always looks at the same district's stock.
+    /// Picks a random transaction for a terminal of warehouse `w_id`. Stock-Level always uses the terminal's district `d_id`.
     pub(super) fn draw(dice: &mut Dice, size: Size, w_id: i32, d_id: i32) -> Job {
         match kind(dice.between(1, 100)) {
             0 => Job::NewOrder(new_order::Input::draw(dice, size, w_id)),
@@ -48,7 +47,7 @@ impl Job {
         }
     }
 
-    /// Its place in [`NAMES`].
+    /// Returns the transaction type's index in [`NAMES`].
     pub(super) fn kind(&self) -> usize {
         match self {
             Job::NewOrder(_) => 0,
@@ -60,7 +59,7 @@ impl Job {
     }
 }
 
-/// Which kind the `drawn`-th of a hundred is.
+/// Maps a number from 1 to 100 to a transaction type according to `MIX`.
 fn kind(drawn: i32) -> usize {
     let below = MIX.iter().scan(0, |sum, share| {
         *sum += share;
@@ -69,7 +68,7 @@ fn kind(drawn: i32) -> usize {
     below.take_while(|bound| *bound < drawn).count()
 }
 
-/// The statements of all five, prepared on one connection.
+/// The statements of all five transactions, prepared on one connection.
 pub(super) struct Prepared {
     new_order: NewOrder,
     payment: Payment,
@@ -89,7 +88,7 @@ impl Prepared {
         })
     }
 
-    /// Runs one to its end: committed, or for an order of an item that does not exist rolled back.
+    /// Runs one transaction and commits it. An order for a nonexistent item is rolled back instead.
     pub(super) async fn run(&self, client: &mut Client, job: &Job) -> Result<(), Error> {
         match job {
             Job::NewOrder(input) => self.new_order.run(client, input).await,
@@ -101,7 +100,7 @@ impl Prepared {
     }
 }
 
-/// Another warehouse than `w_id`, where there is one, in so many of a hundred cases.
+/// Returns a warehouse other than `w_id` with a probability of `of_hundred` percent, if there is one, and otherwise `w_id`.
 fn remote(dice: &mut Dice, size: Size, w_id: i32, of_hundred: i32) -> i32 {
     if size.warehouses == 1 || !dice.percent(of_hundred) {
         return w_id;

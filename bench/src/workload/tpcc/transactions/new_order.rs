@@ -1,5 +1,5 @@
-//! New-Order (clause 2.4): an order of 5 to 15 items. One in a hundred names an item that does not exist, and is rolled
-//! back after everything before it was done.
+//! The New-Order transaction (clause 2.4): an order of 5 to 15 items. In 1% of orders the last item does not exist, and the
+//! transaction rolls back after doing all earlier work.
 
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
@@ -8,7 +8,7 @@ use super::super::dice::Dice;
 use super::super::size::{DISTRICTS, Size};
 use super::remote;
 
-/// A number that no item has.
+/// An item ID that does not exist.
 const UNUSED_ITEM: i32 = 0;
 
 #[derive(Debug, Clone)]
@@ -48,7 +48,7 @@ pub(in super::super) struct NewOrder {
     order: Statement,
     new_order: Statement,
     item: Statement,
-    /// One for each district: each has a column of its own in the table.
+    /// One statement per district, because each district has its own column in `stock`.
     stock: Vec<Statement>,
     stock_taken: Statement,
     line: Statement,
@@ -114,13 +114,13 @@ impl NewOrder {
                 None => return txn.rollback().await,
             }
         }
-        // What the terminal would show.
+        // Compute the total that the terminal would display.
         total *= (1.0 - discount.to_f64()) * (1.0 + tax.to_f64() + district_tax.to_f64());
         std::hint::black_box(total);
         txn.commit().await
     }
 
-    /// Takes a line's items from stock and enters it. None: there is no such item.
+    /// Deducts an order line from stock and inserts the line. Returns its amount, or `None` if the item does not exist.
     async fn add(
         &self,
         txn: &Transaction<'_>,
@@ -132,7 +132,7 @@ impl NewOrder {
         let price: Decimal = item.try_get(0)?;
         let stock = txn.query_one(&self.stock[d_id as usize - 1], &[supply_w_id, i_id]).await?;
         let (left, info): (i32, &str) = (stock.try_get(0)?, stock.try_get(2)?);
-        // Clause 2.4.2.2: what would fall below ten is filled up.
+        // Clause 2.4.2.2: stock that would fall below ten is replenished.
         let left = if left >= quantity + 10 { left - quantity } else { left - quantity + 91 };
         let remote = i32::from(*supply_w_id != w_id);
         txn.execute(&self.stock_taken, &[supply_w_id, i_id, &left, quantity, &remote]).await?;

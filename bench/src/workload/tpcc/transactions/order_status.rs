@@ -1,4 +1,4 @@
-//! Order-Status (clause 2.6): a customer's last order and its lines. It only reads.
+//! The read-only Order-Status transaction (clause 2.6): fetches a customer's last order and its lines.
 
 use tokio_postgres::{Client, Error, Statement};
 

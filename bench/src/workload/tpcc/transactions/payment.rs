@@ -1,4 +1,5 @@
-//! Payment (clause 2.5): of a customer, in 15 of 100 cases one of another warehouse, to a warehouse and its district.
+//! The Payment transaction (clause 2.5): records a customer's payment to a warehouse and district. In 15% of cases the customer
+//! belongs to another warehouse.
 
 use tokio_postgres::{Client, Error, Statement};
 

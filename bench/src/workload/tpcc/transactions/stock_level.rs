@@ -1,14 +1,14 @@
-//! Stock-Level (clause 2.8): how many items of a district's last 20 orders run short. It only reads.
+//! The read-only Stock-Level transaction (clause 2.8): counts the items of a district's last 20 orders that are low in stock.
 //!
-//! The standard's sample program joins order lines with stock. Here the items are read first and asked for by number, on
-//! every server alike, so that what is measured is not whose planner looks up which side.
+//! The standard's sample program joins order lines with stock. Here the item IDs are read first and then looked up, on all systems
+//! alike, so that the result does not depend on the planner's join order.
 
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Error, Statement};
 
 use super::super::dice::Dice;
 
-/// Items asked for at once; the last time some of them more than once, which counts them once.
+/// Number of items looked up per statement. The last chunk is padded with duplicates, which do not affect the count.
 const AT_ONCE: usize = 40;
 
 #[derive(Debug, Clone)]
@@ -64,7 +64,7 @@ impl StockLevel {
             let counted: i64 = txn.query_one(&self.short, &values).await?.try_get(0)?;
             short += counted;
         }
-        // What the terminal would show.
+        // The terminal would display this count.
         std::hint::black_box(short);
         txn.commit().await
     }

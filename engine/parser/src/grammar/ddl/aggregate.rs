@@ -1,4 +1,4 @@
-//! Aggregates, operators, casts.
+//! Parses DDL for aggregates, operators and casts.
 
 use crate::ast::{
     AggregateParameters, At, CreateAggregate, CreateCast, CreateOperator, DefinitionOption,
@@ -7,7 +7,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// What stands behind CREATE [OR REPLACE] AGGREGATE.
+    /// Parses the rest of the statement after CREATE [OR REPLACE] AGGREGATE.
     pub(crate) fn create_aggregate(&mut self, or_replace: bool) -> Parse<Statement> {
         let name = self.function_name()?;
         let is_old = self.is_sign(Sign::LeftParen)
@@ -21,7 +21,7 @@ impl Parser<'_> {
         Ok(Statement::CreateAggregate(Box::new(CreateAggregate { or_replace, name, parameters, options })))
     }
 
-    /// Options whose names are no keywords, with BASETYPE among them (old_aggr_definition).
+    /// Parses an old-style aggregate definition, whose options include BASETYPE and cannot be keywords (old_aggr_definition).
     fn old_aggregate_definition(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| {
             if !matches!(p.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {
@@ -34,7 +34,7 @@ impl Parser<'_> {
         })
     }
 
-    /// `(*)`, `(a int)`, `(a int ORDER BY b int)` (aggr_args).
+    /// Parses aggregate parameters: `(*)`, `(a int)` or `(a int ORDER BY b int)` (aggr_args).
     fn aggregate_parameters(&mut self) -> Parse<AggregateParameters> {
         let parameters = self.parenthesised(|p| {
             if p.eat_sign(Sign::Star) {
@@ -53,7 +53,7 @@ impl Parser<'_> {
         Ok(parameters)
     }
 
-    /// VARIADIC parameters before ORDER BY are those behind it, too.
+    /// Checks that a VARIADIC direct argument is matched by a single VARIADIC argument of the same type after ORDER BY.
     fn check_ordered_set(&self, direct: &[FunctionParameter], ordered: &[FunctionParameter]) -> Parse<()> {
         let Some(last) = direct.last().filter(|last| last.mode == ParameterMode::Variadic) else {
             return Ok(());
@@ -69,7 +69,7 @@ impl Parser<'_> {
         }
     }
 
-    /// An aggregate's name with its parameters (aggregate_with_argtypes).
+    /// Parses an aggregate's name with its parameters (aggregate_with_argtypes).
     pub(crate) fn aggregate_signature(&mut self) -> Parse<FunctionSignature> {
         let name = self.function_name()?;
         let parameters = match self.aggregate_parameters()? {
@@ -83,7 +83,7 @@ impl Parser<'_> {
         Ok(FunctionSignature { name, parameters: Some(parameters) })
     }
 
-    /// What stands behind CREATE OPERATOR.
+    /// Parses the rest of the statement after CREATE OPERATOR.
     pub(crate) fn create_operator(&mut self) -> Parse<Statement> {
         let operator = self.any_operator()?;
         Ok(Statement::CreateOperator(Box::new(CreateOperator {
@@ -92,7 +92,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// An operator and the types of its sides (operator_with_argtypes).
+    /// Parses an operator with its operand types (operator_with_argtypes).
     pub(crate) fn operator_signature(&mut self) -> Parse<OperatorSignature> {
         let operator = self.any_operator()?;
         self.parenthesised(|p| {
@@ -108,12 +108,12 @@ impl Parser<'_> {
         })
     }
 
-    /// The type of an operator's side; `None` for NONE.
+    /// Parses an operand type. Returns `None` for NONE.
     fn operand_type(&mut self) -> Parse<Option<crate::ast::TypeName>> {
         if self.eat(K::None) { Ok(None) } else { Ok(Some(self.type_name()?)) }
     }
 
-    /// What stands behind CREATE CAST.
+    /// Parses the rest of the statement after CREATE CAST.
     pub(crate) fn create_cast(&mut self) -> Parse<Statement> {
         let (from, to) = self.cast_types()?;
         let (mut function, mut inout) = (None, false);
@@ -138,7 +138,7 @@ impl Parser<'_> {
         Ok(Statement::CreateCast(Box::new(CreateCast { from, to, function, inout, context })))
     }
 
-    /// `(a AS b)`
+    /// Parses the source and target types of a cast: `(a AS b)`.
     pub(crate) fn cast_types(&mut self) -> Parse<(crate::ast::TypeName, crate::ast::TypeName)> {
         self.parenthesised(|p| {
             let from = p.type_name()?;

@@ -1,4 +1,4 @@
-//! ALTER: which statement it is, and the changes that most objects share.
+//! Dispatches ALTER statements by object kind, and parses the actions that most kinds share.
 
 use crate::ast::{
     AlterOperator, AlterStatistics, DependsOnExtension, ObjectKind, ObjectName, ObjectReference, Rename,
@@ -6,11 +6,11 @@ use crate::ast::{
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
-/// RENAME TO, OWNER TO and SET SCHEMA: those that an object has begin with these words.
+/// The first keywords of the generic actions RENAME TO, OWNER TO and SET SCHEMA.
 const ALL: &[K] = &[K::Rename, K::Owner, K::Set];
 
 impl Parser<'_> {
-    /// ALTER of everything.
+    /// Parses any ALTER statement.
     pub(crate) fn alter(&mut self) -> Parse<Statement> {
         self.expect(K::Alter)?;
         match self.keyword() {
@@ -75,7 +75,7 @@ impl Parser<'_> {
         }
     }
 
-    /// RENAME TO, OWNER TO and SET SCHEMA, as far as they are allowed.
+    /// Parses RENAME TO, OWNER TO or SET SCHEMA, if its first keyword is in `allowed`.
     pub(crate) fn common_change(
         &mut self,
         kind: ObjectKind,
@@ -109,18 +109,18 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether one of these changes follows, where others may begin with the same words.
+    /// Whether RENAME, OWNER TO or SET SCHEMA follows, rather than another action that starts with the same keyword.
     fn is_common_change(&self, kind: ObjectKind, allowed: &[K]) -> bool {
         match self.keyword().filter(|word| allowed.contains(word)) {
             Some(K::Set) if kind == ObjectKind::Extension => true,
             Some(K::Set) => self.is_at(1, K::Schema) && !(is_routine(kind) && self.is_value_at(2)),
-            // A database has an option of this name.
+            // Without TO, OWNER is an option of ALTER DATABASE.
             Some(K::Owner) => kind != ObjectKind::Database || self.is_at(1, K::To),
             word => word.is_some(),
         }
     }
 
-    /// Whether a value for a setting follows: a function may set `schema = x` or SCHEMA 'x'.
+    /// Whether a setting's value starts at lookahead `ahead`. ALTER FUNCTION can have `SET schema = x` or `SET SCHEMA 'x'`.
     fn is_value_at(&self, ahead: usize) -> bool {
         matches!(
             self.kind_at(ahead),
@@ -130,7 +130,7 @@ impl Parser<'_> {
         )
     }
 
-    /// One of these changes, or a statement that is only named.
+    /// Parses RENAME TO, OWNER TO or SET SCHEMA. Any other action is skipped and returned as `Statement::Other` with `tag`.
     fn common_change_or_other(
         &mut self,
         kind: ObjectKind,
@@ -145,7 +145,7 @@ impl Parser<'_> {
         }
     }
 
-    /// ALTER of what has changes of its own, too.
+    /// Parses ALTER for object kinds that have specific actions in addition to the generic ones.
     fn alter_named(&mut self, kind: ObjectKind) -> Parse<Statement> {
         let statistics_exist = kind == ObjectKind::Statistics && self.if_exists();
         let name = match kind {
@@ -184,7 +184,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether RENAME is that of a type's label or attribute, or of a domain's constraint.
+    /// Whether the next RENAME applies to an enum label, a type attribute or a domain constraint.
     fn is_part_renamed(&self, kind: ObjectKind) -> bool {
         self.is(K::Rename)
             && match kind {
@@ -194,7 +194,7 @@ impl Parser<'_> {
             }
     }
 
-    /// RENAME CONSTRAINT, of a domain.
+    /// Parses RENAME CONSTRAINT in ALTER DOMAIN.
     fn rename_domain_constraint(&mut self, domain: ObjectName) -> Parse<Statement> {
         self.expect_all(&[K::Rename, K::Constraint])?;
         let constraint = self.identifier()?;
@@ -212,7 +212,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// ALTER FUNCTION, PROCEDURE, ROUTINE.
+    /// Parses ALTER FUNCTION, PROCEDURE, ROUTINE.
     fn alter_routine(&mut self, kind: ObjectKind) -> Parse<Statement> {
         let function = self.function_signature()?;
         if self.is_common_change(kind, ALL) {
@@ -224,7 +224,7 @@ impl Parser<'_> {
         self.alter_function(kind, function)
     }
 
-    /// ALTER OPERATOR.
+    /// Parses ALTER OPERATOR.
     fn alter_operator(&mut self) -> Parse<Statement> {
         let operator = self.operator_signature()?;
         if self.is_common_change(ObjectKind::Operator, ALL) {
@@ -236,7 +236,7 @@ impl Parser<'_> {
         Ok(Statement::AlterOperator(Box::new(AlterOperator { operator, options })))
     }
 
-    /// ALTER of a policy, rule or trigger.
+    /// Parses ALTER POLICY, ALTER RULE or ALTER TRIGGER.
     fn alter_on_relation(&mut self, kind: ObjectKind) -> Parse<Statement> {
         let if_exists = kind == ObjectKind::Policy && self.if_exists();
         let name = self.identifier()?;
@@ -256,7 +256,7 @@ impl Parser<'_> {
         Ok(statement)
     }
 
-    /// [NO] DEPENDS ON EXTENSION.
+    /// Parses [NO] DEPENDS ON EXTENSION.
     pub(crate) fn dependency(&mut self, kind: ObjectKind, object: ObjectReference) -> Parse<Statement> {
         let no = self.eat(K::No);
         self.expect_all(&[K::Depends, K::On, K::Extension])?;
@@ -264,7 +264,7 @@ impl Parser<'_> {
         Ok(Statement::DependsOnExtension(Box::new(DependsOnExtension { kind, object, no, extension })))
     }
 
-    /// ALTER of what has only the changes of all objects here, and others that are only named.
+    /// Parses ALTER for object kinds of which only the generic actions are parsed. Other actions become `Statement::Other`.
     fn alter_other(&mut self, kind: ObjectKind) -> Parse<Statement> {
         let allowed: &[K] = match kind {
             ObjectKind::TextSearchParser | ObjectKind::TextSearchTemplate => &[K::Rename, K::Set],
@@ -289,12 +289,12 @@ impl Parser<'_> {
     }
 }
 
-/// Whether objects of a kind are called.
+/// Whether `kind` is FUNCTION, PROCEDURE or ROUTINE.
 fn is_routine(kind: ObjectKind) -> bool {
     matches!(kind, ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine)
 }
 
-/// ALTER ... RENAME TO, of a whole object.
+/// Builds an ALTER ... RENAME TO statement for a whole object.
 pub(crate) fn rename(kind: ObjectKind, object: ObjectReference, new_name: String) -> Statement {
     Statement::Rename(Box::new(Rename {
         kind,

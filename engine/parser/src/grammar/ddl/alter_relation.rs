@@ -1,4 +1,4 @@
-//! ALTER of tables, indexes, sequences and views; RENAME of their parts and those of types.
+//! Parses ALTER for tables, indexes, sequences and views, and RENAME for their columns and constraints and for parts of types.
 
 use crate::ast::{
     AlterSequence, AlterTable, AlterTableAction, EnumChange, ObjectKind, ObjectName, ObjectReference,
@@ -7,7 +7,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// What stands behind ALTER TABLE and its siblings.
+    /// Parses the rest of ALTER TABLE, or of ALTER for another relation kind.
     pub(crate) fn alter_relation(&mut self, kind: ObjectKind) -> Parse<Statement> {
         let in_tablespace = match kind {
             ObjectKind::Table => Some("ALTER TABLE ALL IN TABLESPACE"),
@@ -60,7 +60,7 @@ impl Parser<'_> {
         }
     }
 
-    /// ATTACH PARTITION; an index has no bound of its own.
+    /// Parses ATTACH PARTITION. An index partition has no bound.
     fn attach_partition(&mut self, kind: ObjectKind) -> Parse<AlterTableAction> {
         self.expect_all(&[K::Attach, K::Partition])?;
         let name = self.relation_path()?;
@@ -68,7 +68,7 @@ impl Parser<'_> {
         Ok(AlterTableAction::AttachPartition { name, bound })
     }
 
-    /// DETACH PARTITION.
+    /// Parses DETACH PARTITION.
     fn detach_partition(&mut self) -> Parse<AlterTableAction> {
         self.expect_all(&[K::Detach, K::Partition])?;
         let name = self.relation_path()?;
@@ -77,7 +77,7 @@ impl Parser<'_> {
         Ok(AlterTableAction::DetachPartition { name, concurrently, finalize })
     }
 
-    /// RENAME TO, RENAME [COLUMN], RENAME CONSTRAINT.
+    /// Parses RENAME TO, RENAME [COLUMN], RENAME CONSTRAINT.
     fn rename_relation(&mut self, of: ObjectKind, if_exists: bool, table: RelationName) -> Parse<Statement> {
         self.expect(K::Rename)?;
         let (mut kind, mut part) = (of, None);
@@ -99,7 +99,7 @@ impl Parser<'_> {
         Ok(Statement::Rename(Box::new(Rename { kind, of, if_exists, only, object, part, new_name, cascade })))
     }
 
-    /// RENAME VALUE of an enum, RENAME ATTRIBUTE of a composite type.
+    /// Parses RENAME VALUE of an enum, RENAME ATTRIBUTE of a composite type.
     pub(crate) fn rename_part_of_type(&mut self, name: ObjectName) -> Parse<Statement> {
         self.expect(K::Rename)?;
         if self.eat(K::Value) {

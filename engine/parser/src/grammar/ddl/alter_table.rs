@@ -1,4 +1,4 @@
-//! The actions of ALTER TABLE, which other relations share.
+//! Parses the subcommands of ALTER TABLE, which other relation kinds share.
 
 use super::constraint::Allowed;
 use crate::ast::{AlterTableAction as Action, FiringState, ReplicaIdentity, TriggerSelection};
@@ -6,7 +6,7 @@ use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// An action that may stand among others (alter_table_cmd).
+    /// Parses one item of a comma-separated list of subcommands (alter_table_cmd).
     pub(crate) fn alter_table_action(&mut self) -> Parse<Action> {
         let Some(word) = self.keyword() else { return Err(self.unexpected()) };
         match word {
@@ -70,7 +70,7 @@ impl Parser<'_> {
         }
     }
 
-    /// ADD [COLUMN], ADD constraint.
+    /// Parses ADD [COLUMN], ADD constraint.
     fn add_action(&mut self) -> Parse<Action> {
         self.expect(K::Add)?;
         let column = self.eat(K::Column);
@@ -81,7 +81,7 @@ impl Parser<'_> {
         Ok(Action::AddColumn { if_not_exists, column: self.column_definition()? })
     }
 
-    /// DROP [COLUMN], DROP CONSTRAINT.
+    /// Parses DROP [COLUMN], DROP CONSTRAINT.
     fn drop_action(&mut self) -> Parse<Action> {
         self.expect(K::Drop)?;
         let constraint = self.eat(K::Constraint);
@@ -98,7 +98,7 @@ impl Parser<'_> {
         })
     }
 
-    /// SET of the whole table.
+    /// Parses a table-level SET subcommand.
     fn set_action(&mut self) -> Parse<Action> {
         self.expect(K::Set)?;
         if self.is_sign(Sign::LeftParen) {
@@ -125,7 +125,7 @@ impl Parser<'_> {
         Ok(Action::SetTablespace(self.identifier()?))
     }
 
-    /// ALTER [COLUMN], ALTER CONSTRAINT.
+    /// Parses ALTER [COLUMN], ALTER CONSTRAINT.
     fn alter_action(&mut self) -> Parse<Action> {
         self.expect(K::Alter)?;
         if self.eat(K::Constraint) {
@@ -167,7 +167,7 @@ impl Parser<'_> {
         }
     }
 
-    /// ALTER COLUMN number SET STATISTICS, of an index.
+    /// Parses `ALTER COLUMN number SET STATISTICS` for an index.
     fn alter_numbered_column(&mut self) -> Parse<Action> {
         let at = self.at();
         let number = self.integer()?;
@@ -183,7 +183,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind ALTER COLUMN name SET.
+    /// Parses the rest of the subcommand after `ALTER COLUMN name SET`.
     fn set_column(&mut self, column: String) -> Parse<Action> {
         match self.keyword() {
             Some(K::Default) => {
@@ -215,7 +215,7 @@ impl Parser<'_> {
         }
     }
 
-    /// TYPE type [COLLATE] [USING].
+    /// Parses TYPE type [COLLATE] [USING].
     fn set_column_type(&mut self, column: String) -> Parse<Action> {
         self.expect(K::Type)?;
         let ty = self.type_name()?;
@@ -224,7 +224,8 @@ impl Parser<'_> {
         Ok(Action::SetType { column, ty, collation, using })
     }
 
-    /// RESTART, SET GENERATED and SET option of an identity; the first SET is behind this place already.
+    /// Parses the RESTART, SET GENERATED and SET options of an identity column. `behind_set` means that the first SET was already
+    /// consumed.
     fn set_identity(&mut self, column: String, mut behind_set: bool) -> Parse<Action> {
         let (mut always, mut options) = (None, Vec::new());
         loop {
@@ -243,7 +244,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind ALTER COLUMN name DROP.
+    /// Parses the rest of the subcommand after `ALTER COLUMN name DROP`.
     fn drop_from_column(&mut self, column: String) -> Parse<Action> {
         match self.keyword() {
             Some(K::Default) => {
@@ -265,7 +266,7 @@ impl Parser<'_> {
         }
     }
 
-    /// ENABLE and DISABLE of triggers, rules and row level security.
+    /// Parses ENABLE and DISABLE of triggers, rules and row level security.
     fn firing_action(&mut self) -> Parse<Action> {
         let enable = self.eat(K::Enable);
         if !enable {
@@ -299,12 +300,12 @@ impl Parser<'_> {
         Ok(Action::SetTrigger { which, state })
     }
 
-    /// ROW LEVEL SECURITY.
+    /// Parses ROW LEVEL SECURITY.
     fn row_level_security(&mut self) -> Parse<()> {
         self.expect_all(&[K::Row, K::Level, K::Security])
     }
 
-    /// What stands behind REPLICA IDENTITY.
+    /// Parses the argument of REPLICA IDENTITY.
     fn replica_identity(&mut self) -> Parse<ReplicaIdentity> {
         for (word, identity) in [
             (K::Default, ReplicaIdentity::Default),
@@ -319,7 +320,7 @@ impl Parser<'_> {
         Ok(ReplicaIdentity::Index(self.identifier()?))
     }
 
-    /// The names behind RESET. The grammar lets values pass.
+    /// Parses the option names after RESET. Values are accepted by the grammar but cause a deferred error.
     pub(crate) fn option_names(&mut self) -> Parse<Vec<String>> {
         let options = self.relation_options()?;
         if options.iter().any(|option| option.value.is_some()) {

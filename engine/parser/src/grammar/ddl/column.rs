@@ -1,4 +1,4 @@
-//! Columns of CREATE TABLE and ALTER TABLE, with their constraints.
+//! Parses column definitions and column constraints in CREATE TABLE and ALTER TABLE.
 
 use crate::ast::{
     At, ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming, IndexParameters,
@@ -7,14 +7,14 @@ use crate::ast::{
 use crate::error::{Refusal, SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
-/// What may have constraints of its own.
+/// Whether a constraint list belongs to a column or to a domain.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Constrained {
     Column,
     Domain,
 }
 
-/// DEFERRABLE and its siblings behind a column's constraint.
+/// A deferrability attribute after a column constraint.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Timing {
     Deferrable,
@@ -23,7 +23,7 @@ enum Timing {
     InitiallyImmediate,
 }
 
-/// Which of them the last constraint has.
+/// The deferrability attributes already seen for the current constraint.
 #[derive(Clone, Copy, Default)]
 struct Seen {
     deferrable: bool,
@@ -31,7 +31,7 @@ struct Seen {
 }
 
 impl Parser<'_> {
-    /// `name type constraints` (columnDef).
+    /// Parses `name type constraints` (columnDef).
     pub(crate) fn column_definition(&mut self) -> Parse<ColumnDefinition> {
         let at = self.at();
         let name = self.identifier()?;
@@ -42,7 +42,7 @@ impl Parser<'_> {
         Ok(ColumnDefinition { name, ty, compression, foreign_options, collation, constraints, at })
     }
 
-    /// `name [WITH OPTIONS] constraints`, of a column whose type is known already (columnOptions).
+    /// Parses `name [WITH OPTIONS] constraints` for a column whose type is already known (columnOptions).
     pub(crate) fn typed_column(&mut self) -> Parse<ColumnDefinition> {
         let at = self.at();
         let name = self.identifier()?;
@@ -61,12 +61,12 @@ impl Parser<'_> {
         })
     }
 
-    /// The name of a method, or DEFAULT.
+    /// Parses the name of a method, or DEFAULT.
     pub(crate) fn identifier_or_default(&mut self) -> Parse<String> {
         if self.eat(K::Default) { Ok("default".to_owned()) } else { self.identifier() }
     }
 
-    /// Constraints and COLLATE, in any order (ColQualList).
+    /// Parses constraints and COLLATE, in any order (ColQualList).
     pub(crate) fn column_constraints(
         &mut self,
         of: Constrained,
@@ -74,7 +74,7 @@ impl Parser<'_> {
         let mut constraints: Vec<ColumnConstraint> = Vec::new();
         let mut collation = None;
         let mut seen = Seen::default();
-        // PostgreSQL looks for the second COLLATE when the list is complete.
+        // PostgreSQL reports a duplicate COLLATE only after it has parsed the whole list.
         let mut error: Option<Refusal> = None;
         loop {
             let at = self.at();
@@ -97,7 +97,7 @@ impl Parser<'_> {
         }
     }
 
-    /// DEFERRABLE or a sibling, if one follows (ConstraintAttr).
+    /// Parses [NOT] DEFERRABLE or INITIALLY ..., if present (ConstraintAttr).
     fn column_timing(&mut self) -> Parse<Option<Timing>> {
         if self.eat(K::Deferrable) {
             return Ok(Some(Timing::Deferrable));
@@ -115,7 +115,7 @@ impl Parser<'_> {
         Ok(Some(Timing::InitiallyImmediate))
     }
 
-    /// Gives the last constraint what stands behind it.
+    /// Applies a deferrability attribute to the preceding constraint.
     fn set_timing(
         &self,
         of: Constrained,
@@ -162,7 +162,7 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// A constraint of a column, if one follows.
+    /// Parses a constraint of a column, if present.
     fn column_constraint(&mut self) -> Parse<Option<ColumnConstraint>> {
         let at = self.at();
         let name = if self.eat(K::Constraint) { Some(self.identifier()?) } else { None };
@@ -173,7 +173,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What a column's constraint asks for (ColConstraintElem).
+    /// Parses the body of a column constraint, if present (ColConstraintElem).
     fn column_constraint_kind(&mut self) -> Parse<Option<ColumnConstraintKind>> {
         let Some(word) = self.keyword() else { return Ok(None) };
         if !matches!(
@@ -214,13 +214,13 @@ impl Parser<'_> {
         }))
     }
 
-    /// Of the index behind a column's constraint: WITH, USING INDEX TABLESPACE.
+    /// Parses the index options of a column constraint: WITH and USING INDEX TABLESPACE.
     fn column_index_parameters(&mut self) -> Parse<IndexParameters> {
         let options = if self.eat_unbound(K::With) { self.definition_options()? } else { Vec::new() };
         Ok(IndexParameters { include: Vec::new(), options, tablespace: self.index_tablespace()? })
     }
 
-    /// What stands behind GENERATED: an identity or an expression.
+    /// Parses an identity or generation expression after GENERATED.
     fn generated(&mut self) -> Parse<ColumnConstraintKind> {
         let at = self.at();
         let always = self.always_or_by_default()?;
@@ -237,7 +237,7 @@ impl Parser<'_> {
         Ok(ColumnConstraintKind::Generated(value))
     }
 
-    /// ALWAYS (true) or BY DEFAULT (generated_when).
+    /// Parses ALWAYS (true) or BY DEFAULT (generated_when).
     pub(crate) fn always_or_by_default(&mut self) -> Parse<bool> {
         if self.eat(K::Always) {
             return Ok(true);
@@ -246,7 +246,7 @@ impl Parser<'_> {
         Ok(false)
     }
 
-    /// `(START 5 ...)` of an identity, if it follows.
+    /// Parses an identity column's sequence options, such as `(START 5)`, if present.
     pub(crate) fn optional_sequence_options(&mut self) -> Parse<Vec<crate::ast::SequenceOption>> {
         if !self.is_sign(Sign::LeftParen) {
             return Ok(Vec::new());
@@ -258,7 +258,7 @@ impl Parser<'_> {
     }
 }
 
-/// Whether DEFERRABLE may stand behind a constraint.
+/// Whether a constraint of this kind can be DEFERRABLE.
 fn may_be_deferred(kind: &ColumnConstraintKind) -> bool {
     matches!(
         kind,

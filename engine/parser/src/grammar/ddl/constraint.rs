@@ -1,4 +1,4 @@
-//! Constraints of tables, and the clauses that they share with those of columns.
+//! Parses table constraints and the clauses that they share with column constraints.
 
 use crate::ast::{
     ConstraintTiming, ForeignKeyAction, ForeignKeyMatch, IndexParameters, References, TableConstraint,
@@ -7,7 +7,7 @@ use crate::ast::{
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
-/// DEFERRABLE and its siblings, as they were written (CAS bits).
+/// The constraint attributes that were written, such as DEFERRABLE (PostgreSQL's CAS bits).
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Attributes {
     deferrable: bool,
@@ -18,10 +18,10 @@ pub(crate) struct Attributes {
     no_inherit: bool,
 }
 
-/// Which attributes a constraint can have besides DEFERRABLE.
+/// The set of attributes that a kind of constraint accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Allowed {
-    /// DEFERRABLE.
+    /// Only DEFERRABLE.
     Deferrable,
     /// NOT VALID and DEFERRABLE.
     ForeignKey,
@@ -30,7 +30,7 @@ pub(crate) enum Allowed {
 }
 
 impl Attributes {
-    /// What they say of a constraint, and whether NO INHERIT was among them.
+    /// Validates the attributes for a constraint of kind `of`. Returns its timing and whether NO INHERIT was specified.
     pub(crate) fn timing(self, of: &str, allowed: Allowed) -> Parse<(ConstraintTiming, bool)> {
         let deferrable = self.deferrable || self.initially_deferred;
         for (refused, words) in [
@@ -53,7 +53,7 @@ impl Attributes {
 }
 
 impl Parser<'_> {
-    /// Whether a constraint of a table follows, not a column.
+    /// Whether a table constraint follows, rather than a column definition.
     pub(crate) fn is_table_constraint(&self) -> bool {
         match self.keyword() {
             Some(K::Constraint | K::Check | K::Unique | K::Primary | K::Foreign) => true,
@@ -63,7 +63,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `[CONSTRAINT name] ...` (TableConstraint).
+    /// Parses a table constraint with its optional name (TableConstraint).
     pub(crate) fn table_constraint(&mut self) -> Parse<TableConstraint> {
         let at = self.at();
         let name = if self.eat(K::Constraint) { Some(self.identifier()?) } else { None };
@@ -84,7 +84,7 @@ impl Parser<'_> {
         Ok(TableConstraint { name, kind, timing, at })
     }
 
-    /// CHECK (condition).
+    /// Parses CHECK (condition).
     fn check(&mut self) -> Parse<(TableConstraintKind, ConstraintTiming)> {
         self.expect(K::Check)?;
         let condition = self.parenthesised(Self::expression)?;
@@ -92,7 +92,7 @@ impl Parser<'_> {
         Ok((TableConstraintKind::Check { condition, no_inherit }, timing))
     }
 
-    /// UNIQUE and PRIMARY KEY, over columns or with an index that is there.
+    /// Parses UNIQUE or PRIMARY KEY, with a column list or USING INDEX.
     fn key(&mut self) -> Parse<(TableConstraintKind, ConstraintTiming)> {
         let primary = self.eat(K::Primary);
         self.expect(if primary { K::Key } else { K::Unique })?;
@@ -110,7 +110,7 @@ impl Parser<'_> {
         Ok((TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters }, timing))
     }
 
-    /// EXCLUDE [USING method] (element WITH operator, ...).
+    /// Parses EXCLUDE [USING method] (element WITH operator, ...).
     fn exclude(&mut self) -> Parse<(TableConstraintKind, ConstraintTiming)> {
         self.expect(K::Exclude)?;
         let access_method = self.access_method()?;
@@ -126,7 +126,7 @@ impl Parser<'_> {
         Ok((TableConstraintKind::Exclude { access_method, elements, parameters, filter }, timing))
     }
 
-    /// NULLS [NOT] DISTINCT, if it follows; true with NOT.
+    /// Parses NULLS [NOT] DISTINCT, if present. Returns true for NULLS NOT DISTINCT.
     pub(crate) fn nulls_not_distinct(&mut self) -> Parse<bool> {
         if !self.eat_unbound(K::Nulls) {
             return Ok(false);
@@ -136,19 +136,19 @@ impl Parser<'_> {
         Ok(not)
     }
 
-    /// USING method, if it follows.
+    /// Parses USING method, if present.
     pub(crate) fn access_method(&mut self) -> Parse<Option<String>> {
         if self.eat(K::Using) { Ok(Some(self.identifier()?)) } else { Ok(None) }
     }
 
-    /// INCLUDE, WITH, USING INDEX TABLESPACE.
+    /// Parses INCLUDE, WITH, USING INDEX TABLESPACE.
     fn index_parameters(&mut self) -> Parse<IndexParameters> {
         let include = if self.eat(K::Include) { self.column_names()? } else { Vec::new() };
         let options = if self.eat_unbound(K::With) { self.definition_options()? } else { Vec::new() };
         Ok(IndexParameters { include, options, tablespace: self.index_tablespace()? })
     }
 
-    /// USING INDEX TABLESPACE name, if it follows.
+    /// Parses USING INDEX TABLESPACE name, if present.
     pub(crate) fn index_tablespace(&mut self) -> Parse<Option<String>> {
         if !self.eat(K::Using) {
             return Ok(None);
@@ -157,7 +157,7 @@ impl Parser<'_> {
         Ok(Some(self.identifier()?))
     }
 
-    /// What a foreign key refers to, behind REFERENCES.
+    /// Parses the referenced table, columns and actions after REFERENCES.
     pub(crate) fn references(&mut self) -> Parse<References> {
         let table = self.relation_path()?;
         let columns = self.optional_column_names()?;
@@ -198,7 +198,7 @@ impl Parser<'_> {
         })
     }
 
-    /// MATCH, if it follows.
+    /// Parses MATCH, if present.
     fn foreign_key_match(&mut self) -> Parse<ForeignKeyMatch> {
         let at = self.at();
         if !self.eat(K::Match) {
@@ -214,7 +214,7 @@ impl Parser<'_> {
         Ok(ForeignKeyMatch::Simple)
     }
 
-    /// What happens to the rows that refer to one (key_action).
+    /// Parses the action of ON DELETE or ON UPDATE (key_action).
     fn foreign_key_action(&mut self) -> Parse<ForeignKeyAction> {
         if self.eat(K::Restrict) {
             return Ok(ForeignKeyAction::Restrict);
@@ -234,8 +234,8 @@ impl Parser<'_> {
         Ok(ForeignKeyAction::SetDefault(self.optional_column_names()?))
     }
 
-    /// DEFERRABLE, NOT VALID and their siblings behind a constraint of a table (ConstraintAttributeSpec), and whether
-    /// NO INHERIT was among them.
+    /// Parses and validates the attributes after a table constraint (ConstraintAttributeSpec). Returns the timing and whether NO
+    /// INHERIT was specified.
     pub(crate) fn constraint_timing(
         &mut self,
         of: &str,
@@ -244,7 +244,7 @@ impl Parser<'_> {
         self.constraint_attributes()?.timing(of, allowed)
     }
 
-    /// The words behind a constraint of a table. They may be repeated, but not conflict.
+    /// Parses the attributes after a table constraint. They may be repeated but must not conflict.
     pub(crate) fn constraint_attributes(&mut self) -> Parse<Attributes> {
         let mut written = Attributes::default();
         loop {

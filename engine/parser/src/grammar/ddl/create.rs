@@ -1,17 +1,17 @@
-//! CREATE: which statement it is.
+//! Dispatches CREATE statements by object kind.
 
 use crate::ast::{Persistence, Statement};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// CREATE of everything.
+    /// Parses any CREATE statement.
     pub(crate) fn create(&mut self) -> Parse<Statement> {
         self.expect(K::Create)?;
         self.create_object()
     }
 
-    /// What stands behind CREATE.
+    /// Parses the rest of the statement after CREATE.
     pub(crate) fn create_object(&mut self) -> Parse<Statement> {
         let Some(word) = self.keyword() else { return Err(self.unexpected()) };
         match word {
@@ -61,7 +61,7 @@ impl Parser<'_> {
         create(self)
     }
 
-    /// What stands behind CREATE OR REPLACE.
+    /// Parses the rest of the statement after CREATE OR REPLACE.
     fn create_or_replace(&mut self) -> Parse<Statement> {
         let Some(word) = self.keyword() else { return Err(self.unexpected()) };
         match word {
@@ -85,7 +85,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind CREATE when it begins with TEMPORARY or UNLOGGED.
+    /// Parses the rest of a CREATE statement that continues with TEMPORARY or UNLOGGED.
     fn create_relation(&mut self) -> Parse<Statement> {
         let persistence = self.persistence()?;
         match self.keyword() {
@@ -104,7 +104,7 @@ impl Parser<'_> {
         }
     }
 
-    /// [GLOBAL | LOCAL] TEMPORARY, UNLOGGED, or nothing (OptTemp).
+    /// Parses [GLOBAL | LOCAL] TEMPORARY, UNLOGGED, or nothing (OptTemp).
     pub(crate) fn persistence(&mut self) -> Parse<Persistence> {
         if self.eat(K::Unlogged) {
             return Ok(Persistence::Unlogged);
@@ -116,7 +116,7 @@ impl Parser<'_> {
         if scope { Err(self.unexpected()) } else { Ok(Persistence::Permanent) }
     }
 
-    /// CREATE ASSERTION, which PostgreSQL reads but does not have.
+    /// Parses CREATE ASSERTION and rejects it as unimplemented, as PostgreSQL does.
     fn create_assertion(&mut self) -> Parse<Statement> {
         self.object_name()?;
         self.expect(K::Check)?;

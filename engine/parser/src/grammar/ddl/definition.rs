@@ -1,21 +1,21 @@
-//! `(name = value, ...)`: definitions of objects, storage options, options of foreign objects.
+//! Parses option lists of the form `(name = value, ...)`: object definitions, storage parameters and options of foreign objects.
 
 use crate::ast::{DefinitionOption, ForeignOptionChange, ObjectName, OptionValue, TypeName};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::lexer::keywords::Category;
 
 impl Parser<'_> {
-    /// What an aggregate, operator, type or collation is made of (definition).
+    /// Parses the option list that defines an aggregate, operator, type or collation (definition).
     pub(crate) fn definition_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| p.definition_option(false))
     }
 
-    /// Storage options (reloptions): a name may have a namespace.
+    /// Parses storage options (reloptions): a name may have a namespace.
     pub(crate) fn relation_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| p.definition_option(true))
     }
 
-    /// `name [= value]` (def_elem, reloption_elem).
+    /// Parses `name [= value]` (def_elem, reloption_elem).
     pub(crate) fn definition_option(&mut self, namespaces: bool) -> Parse<DefinitionOption> {
         let at = self.at();
         let mut name = self.column_label()?;
@@ -26,7 +26,7 @@ impl Parser<'_> {
         Ok(DefinitionOption { name, value, at })
     }
 
-    /// The value of an option (def_arg).
+    /// Parses the value of an option (def_arg).
     pub(crate) fn definition_value(&mut self) -> Parse<OptionValue> {
         match self.kind() {
             TokenKind::String => Ok(OptionValue::String(self.string()?)),
@@ -47,7 +47,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A type in a function's signature (func_type), which may be that of a column: `table.column%TYPE`.
+    /// Parses a type in a function signature, which may be `table.column%TYPE` (func_type).
     pub(crate) fn function_type(&mut self) -> Parse<TypeName> {
         if !self.is_column_type() {
             return self.type_name();
@@ -80,12 +80,12 @@ impl Parser<'_> {
         end > start + 1 && self.is_sign_at(end, Sign::Percent)
     }
 
-    /// WITH and storage options, if they follow.
+    /// Parses WITH and storage options, if present.
     pub(crate) fn with_storage_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         if self.eat_unbound(K::With) { self.relation_options() } else { Ok(Vec::new()) }
     }
 
-    /// `(name = value, ...)` of ALTER TYPE and ALTER OPERATOR (operator_def_list): NONE takes a value away.
+    /// Parses `(name = value, ...)` in ALTER TYPE and ALTER OPERATOR (operator_def_list). NONE yields an option without a value.
     pub(crate) fn changed_definition(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| {
             let at = p.at();
@@ -96,7 +96,7 @@ impl Parser<'_> {
         })
     }
 
-    /// OPTIONS (name 'value', ...), if it follows (create_generic_options).
+    /// Parses OPTIONS (name 'value', ...), if present (create_generic_options).
     pub(crate) fn foreign_options(&mut self) -> Parse<Vec<(String, String)>> {
         if !self.eat(K::Options) {
             return Ok(Vec::new());
@@ -104,10 +104,10 @@ impl Parser<'_> {
         self.parenthesised_list(|p| Ok((p.column_label()?, p.string()?)))
     }
 
-    /// `([ADD | SET | DROP] name 'value', ...)` behind OPTIONS (alter_generic_options).
+    /// Parses `([ADD | SET | DROP] name 'value', ...)` after OPTIONS (alter_generic_options).
     pub(crate) fn foreign_option_changes(&mut self) -> Parse<Vec<ForeignOptionChange>> {
         self.parenthesised_list(|p| {
-            // `(set 'x')` is an option of this name.
+            // In `(set 'x')`, `set` is the option's name and not an action.
             let is_name = p.kind_at(1) == TokenKind::String;
             if !is_name && p.eat(K::Drop) {
                 return Ok(ForeignOptionChange::Drop(p.column_label()?));
@@ -125,7 +125,7 @@ impl Parser<'_> {
         })
     }
 
-    /// `(name [value], ...)` of a command such as VACUUM (utility_option_list).
+    /// Parses `(name [value], ...)` of a command such as VACUUM (utility_option_list).
     pub(crate) fn command_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         self.parenthesised_list(|p| {
             let at = p.at();
@@ -134,7 +134,7 @@ impl Parser<'_> {
         })
     }
 
-    /// A word, string or number behind an option's name, if there is one (utility_option_arg).
+    /// Parses a word, string or number after an option's name, if there is one (utility_option_arg).
     pub(crate) fn command_option_value(&mut self) -> Parse<Option<OptionValue>> {
         match self.kind() {
             TokenKind::Integer | TokenKind::Number | TokenKind::Sign(Sign::Plus | Sign::Minus) => {
@@ -145,7 +145,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Whether [`Self::option_word`] can follow.
+    /// Whether the next token can be parsed by [`Self::option_word`].
     pub(crate) fn is_word_or_string(&self) -> bool {
         self.kind() == TokenKind::String
             || self.is_name_of(0, |word| {
@@ -153,7 +153,7 @@ impl Parser<'_> {
             })
     }
 
-    /// TRUE, FALSE, ON, another word, or a string (opt_boolean_or_string).
+    /// Parses TRUE, FALSE, ON, another word, or a string (opt_boolean_or_string).
     pub(crate) fn option_word(&mut self) -> Parse<OptionValue> {
         if self.kind() == TokenKind::String {
             return Ok(OptionValue::String(self.string()?));
@@ -167,7 +167,7 @@ impl Parser<'_> {
     }
 }
 
-/// The value that a type's name is: most are no types but words.
+/// Converts a value that was parsed as a type name into a plain word, if it is a single undecorated name.
 fn word_or_type(ty: TypeName) -> OptionValue {
     let plain = ty.modifiers.is_empty() && ty.interval.is_none() && ty.array_bounds.is_empty();
     match ty.name.parts.as_slice() {

@@ -1,10 +1,10 @@
-//! DROP.
+//! Parses DROP statements.
 
 use crate::ast::{Drop, DropDatabase, DropOwned, DropRole, ObjectKind, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// DROP of everything.
+    /// Parses any DROP statement.
     pub(crate) fn drop_statement(&mut self) -> Parse<Statement> {
         self.expect(K::Drop)?;
         match self.keyword() {
@@ -29,7 +29,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `[WITH] (FORCE)`, if it follows.
+    /// Parses `[WITH] (FORCE)`, if present.
     fn force(&mut self) -> Parse<bool> {
         if !self.eat_unbound(K::With) && !self.is_sign(crate::grammar::cursor::Sign::LeftParen) {
             return Ok(false);
@@ -38,7 +38,7 @@ impl Parser<'_> {
         Ok(true)
     }
 
-    /// DROP of what is no role and no database.
+    /// Parses DROP for object kinds other than roles and databases.
     fn drop_objects(&mut self) -> Parse<Statement> {
         let kind = self.object_kind(|kind| {
             !matches!(

@@ -1,4 +1,4 @@
-//! CREATE FUNCTION, CREATE PROCEDURE, ALTER FUNCTION, and how functions are named.
+//! Parses CREATE FUNCTION, CREATE PROCEDURE, ALTER FUNCTION and function signatures.
 
 use crate::ast::{
     AlterFunction, ColumnDeclaration, CreateFunction, FunctionBody, FunctionOption, FunctionParameter,
@@ -9,7 +9,7 @@ use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::lexer::keywords::Category;
 
 impl Parser<'_> {
-    /// What stands behind CREATE [OR REPLACE] FUNCTION, PROCEDURE.
+    /// Parses the rest of the statement after CREATE [OR REPLACE] FUNCTION, PROCEDURE.
     pub(crate) fn create_function(&mut self, or_replace: bool, procedure: bool) -> Parse<Statement> {
         let name = self.function_name()?;
         let parameters = self.function_parameters(true)?;
@@ -40,7 +40,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// What stands behind RETURNS.
+    /// Parses the result type after RETURNS.
     fn function_result(&mut self) -> Parse<FunctionResult> {
         if !self.eat(K::Table) {
             return Ok(FunctionResult::Type(self.function_type()?));
@@ -52,7 +52,7 @@ impl Parser<'_> {
         Ok(FunctionResult::Table(columns))
     }
 
-    /// `(a int, OUT b text DEFAULT 'x')`, maybe empty.
+    /// Parses a possibly empty parameter list such as `(a int, OUT b text DEFAULT 'x')`.
     fn function_parameters(&mut self, defaults: bool) -> Parse<Vec<FunctionParameter>> {
         self.parenthesised(|p| {
             if p.is_sign(Sign::RightParen) {
@@ -68,7 +68,7 @@ impl Parser<'_> {
         })
     }
 
-    /// `[IN | OUT | INOUT | VARIADIC] [name] type`, the first two in any order (func_arg).
+    /// Parses `[IN | OUT | INOUT | VARIADIC] [name] type`. The mode and name may be in either order (func_arg).
     pub(crate) fn function_parameter(&mut self) -> Parse<FunctionParameter> {
         let mode = self.parameter_mode();
         let name =
@@ -78,7 +78,7 @@ impl Parser<'_> {
         Ok(FunctionParameter { mode: mode.unwrap_or(ParameterMode::In), name, ty, default: None })
     }
 
-    /// Which way a parameter goes, if it is said.
+    /// Parses a parameter mode, if present.
     fn parameter_mode(&mut self) -> Option<ParameterMode> {
         if self.eat(K::In) {
             return Some(if self.eat(K::Out) { ParameterMode::InOut } else { ParameterMode::In });
@@ -95,7 +95,7 @@ impl Parser<'_> {
         None
     }
 
-    /// Whether the next word names a parameter: a type, or its mode, stands behind it.
+    /// Whether the next word is a parameter name, which is the case if a type or mode follows it.
     fn is_parameter_name(&self, mode_may_follow: bool) -> bool {
         let is_name =
             |word: K| matches!(word.category(), Category::Unreserved | Category::TypeOrFunctionName);
@@ -109,7 +109,7 @@ impl Parser<'_> {
         }
     }
 
-    /// An option of CREATE FUNCTION, if one follows (createfunc_opt_item).
+    /// Parses an option of CREATE FUNCTION, if present (createfunc_opt_item).
     fn create_function_option(&mut self) -> Parse<Option<FunctionOption>> {
         if self.eat(K::As) {
             let mut strings = vec![self.string()?];
@@ -134,7 +134,7 @@ impl Parser<'_> {
         self.function_option()
     }
 
-    /// An option that ALTER FUNCTION has, too, if one follows (common_func_opt_item).
+    /// Parses an option common to CREATE FUNCTION and ALTER FUNCTION, if present (common_func_opt_item).
     fn function_option(&mut self) -> Parse<Option<FunctionOption>> {
         let Some(word) = self.keyword() else { return Ok(None) };
         if !matches!(
@@ -196,7 +196,7 @@ impl Parser<'_> {
         }))
     }
 
-    /// RETURN value, BEGIN ATOMIC ... END, if one follows (opt_routine_body).
+    /// Parses RETURN value, BEGIN ATOMIC ... END, if present (opt_routine_body).
     fn function_body(&mut self) -> Parse<Option<FunctionBody>> {
         if self.eat(K::Return) {
             return Ok(Some(FunctionBody::Return(self.expression()?)));
@@ -222,7 +222,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A function's name with its parameters, if they were written (function_with_argtypes).
+    /// Parses a function name with an optional parameter list (function_with_argtypes).
     pub(crate) fn function_signature(&mut self) -> Parse<FunctionSignature> {
         let category = self.keyword().map(K::category);
         let name = if category == Some(Category::TypeOrFunctionName) {
@@ -231,7 +231,7 @@ impl Parser<'_> {
             self.indirect_name()?
         };
         let has_parameters = self.is_sign(Sign::LeftParen);
-        // `coalesce` may stand alone, but not before parameters.
+        // A column-name keyword such as `coalesce` is a valid name here only without a parameter list.
         if has_parameters && name.parts.len() == 1 && category == Some(Category::ColumnName) {
             return Err(self.unexpected());
         }
@@ -239,7 +239,7 @@ impl Parser<'_> {
         Ok(FunctionSignature { name, parameters })
     }
 
-    /// What stands behind ALTER FUNCTION name, when it is none of the changes that all objects have.
+    /// Parses the options after `ALTER FUNCTION name`. The caller handles generic actions such as RENAME.
     pub(crate) fn alter_function(
         &mut self,
         kind: ObjectKind,
@@ -257,7 +257,7 @@ impl Parser<'_> {
     }
 }
 
-/// Whether a word that cannot name a type begins one.
+/// Whether `word` is a keyword that starts a built-in type name.
 fn begins_type(word: K) -> bool {
     matches!(
         word,

@@ -1,10 +1,10 @@
-//! CREATE INDEX and CREATE STATISTICS.
+//! Parses CREATE INDEX and CREATE STATISTICS.
 
 use crate::ast::{CreateIndex, CreateStatistics, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// What stands behind CREATE [UNIQUE] INDEX.
+    /// Parses the rest of the statement after CREATE [UNIQUE] INDEX.
     pub(crate) fn create_index(&mut self, unique: bool) -> Parse<Statement> {
         let concurrently = self.eat(K::Concurrently);
         let if_not_exists = self.if_not_exists()?;
@@ -34,7 +34,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// What stands behind CREATE STATISTICS.
+    /// Parses the rest of the statement after CREATE STATISTICS.
     pub(crate) fn create_statistics(&mut self) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = self.object_name()?;

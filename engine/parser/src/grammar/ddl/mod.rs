@@ -1,4 +1,4 @@
-//! Statements that define objects: CREATE, ALTER, DROP, COMMENT, SECURITY LABEL.
+//! Parses DDL statements: CREATE, ALTER, DROP, COMMENT and SECURITY LABEL.
 
 mod aggregate;
 mod alter;

@@ -1,16 +1,16 @@
-//! Clauses that many statements share: IF EXISTS, CASCADE, lists of names, roles.
+//! Parses clauses that many statements share: IF EXISTS, CASCADE, name lists and roles.
 
 use crate::ast::{At, ObjectName, RoleName, SourceText};
 use crate::error::SyntaxErrorCode;
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// IF EXISTS, if it follows.
+    /// Consumes IF EXISTS if present, and returns whether it was.
     pub(crate) fn if_exists(&mut self) -> bool {
         self.eat_all(&[K::If, K::Exists])
     }
 
-    /// The same where IF cannot be a name.
+    /// Parses an optional IF EXISTS where IF cannot be a name, so that IF without EXISTS is an error.
     pub(crate) fn only_if_exists(&mut self) -> Parse<bool> {
         let follows = self.eat(K::If);
         if follows {
@@ -19,7 +19,7 @@ impl Parser<'_> {
         Ok(follows)
     }
 
-    /// IF NOT EXISTS, if it follows.
+    /// Parses IF NOT EXISTS, if present.
     pub(crate) fn if_not_exists(&mut self) -> Parse<bool> {
         if !self.is_all(&[K::If, K::Not]) {
             return Ok(false);
@@ -30,24 +30,24 @@ impl Parser<'_> {
         Ok(true)
     }
 
-    /// Moves past NOT, NULLS or WITH, if it is next. These are other words to PostgreSQL before some successors (NOT_LA,
-    /// NULLS_LA, WITH_LA), which DDL has no use for.
+    /// Consumes NOT, NULLS or WITH if it is next, unless the following token makes it one of PostgreSQL's lookahead tokens
+    /// (NOT_LA, NULLS_LA, WITH_LA), which DDL does not accept.
     pub(crate) fn eat_unbound(&mut self, word: K) -> bool {
         !self.is_bound_to_successor(0, word) && self.eat(word)
     }
 
-    /// The same for a word that must be next.
+    /// Like [`Self::eat_unbound`], but fails with a syntax error if the keyword is not consumed.
     pub(crate) fn expect_unbound(&mut self, word: K) -> Parse<()> {
         if self.eat_unbound(word) { Ok(()) } else { Err(self.unexpected()) }
     }
 
-    /// NOT NULL.
+    /// Parses NOT NULL.
     pub(crate) fn expect_not_null(&mut self) -> Parse<()> {
         self.expect_unbound(K::Not)?;
         self.expect(K::Null)
     }
 
-    /// CASCADE or RESTRICT, if one follows; true for CASCADE.
+    /// Consumes an optional CASCADE or RESTRICT. Returns true for CASCADE.
     pub(crate) fn cascade(&mut self) -> bool {
         let cascade = self.eat(K::Cascade);
         if !cascade {
@@ -56,7 +56,8 @@ impl Parser<'_> {
         cascade
     }
 
-    /// Whether the next word is a name because of what stands behind it: words that begin a clause serve as names, too.
+    /// Whether the token after the next one is among `signs` or `words`. This distinguishes a keyword used as a name from one that
+    /// starts a clause.
     pub(crate) fn is_name_before(&self, signs: &[Sign], words: &[K]) -> bool {
         match self.kind_at(1) {
             TokenKind::Sign(sign) => signs.contains(&sign),
@@ -65,23 +66,23 @@ impl Parser<'_> {
         }
     }
 
-    /// `(a, b)`
+    /// Parses a parenthesized list of column names.
     pub(crate) fn column_names(&mut self) -> Parse<Vec<String>> {
         self.parenthesised_list(Self::identifier)
     }
 
-    /// A single name where a tree has room for a qualified one.
+    /// Parses an unqualified name as a one-part `ObjectName`.
     pub(crate) fn single_name(&mut self) -> Parse<ObjectName> {
         let at = self.at();
         Ok(ObjectName { parts: vec![self.identifier()?], at })
     }
 
-    /// A whole number of up to 32 bits with its sign (SignedIconst).
+    /// Parses a signed 32-bit integer (SignedIconst).
     pub(crate) fn small_integer(&mut self) -> Parse<i32> {
         Ok(i32::try_from(self.signed_integer()?).unwrap_or(i32::MAX))
     }
 
-    /// Whether a number or its sign stands further on.
+    /// Whether the token at lookahead `ahead` is a number, `+` or `-`.
     pub(crate) fn is_signed_number_at(&self, ahead: usize) -> bool {
         matches!(
             self.kind_at(ahead),
@@ -89,17 +90,17 @@ impl Parser<'_> {
         )
     }
 
-    /// The text from a place to the end of the last token, for a tree.
+    /// Returns the source text from `start` to the end of the last consumed token, for storing in a syntax tree.
     pub(crate) fn source_from(&self, start: At) -> SourceText {
         SourceText(self.text_from(start).to_owned())
     }
 
-    /// A word that is not reserved, or a string (NonReservedWord_or_Sconst).
+    /// Parses a word that is not reserved, or a string (NonReservedWord_or_Sconst).
     pub(crate) fn word_or_string(&mut self) -> Parse<String> {
         if self.kind() == TokenKind::String { self.string() } else { self.word() }
     }
 
-    /// A role, or what stands for one (RoleSpec).
+    /// Parses a role name or a keyword such as CURRENT_USER (RoleSpec).
     pub(crate) fn role(&mut self) -> Parse<RoleName> {
         let at = self.at();
         for (word, role) in [
@@ -119,12 +120,12 @@ impl Parser<'_> {
         }
     }
 
-    /// Roles between commas.
+    /// Parses roles separated by commas.
     pub(crate) fn roles(&mut self) -> Parse<Vec<RoleName>> {
         self.comma_list(Self::role)
     }
 
-    /// The name of a role that is made or renamed (RoleId).
+    /// Parses the name of a role being created or renamed (RoleId).
     pub(crate) fn role_name(&mut self) -> Parse<String> {
         let at = self.at();
         let message = match self.role()? {
@@ -137,7 +138,7 @@ impl Parser<'_> {
         Err(self.reserved_role(message, at))
     }
 
-    /// The error for a role's name that PostgreSQL keeps for itself.
+    /// Returns the 42939 error for a reserved role name.
     fn reserved_role(&self, message: &str, at: At) -> crate::error::Refusal {
         let mut error = self.refuse(message, at);
         error.code = SyntaxErrorCode::Other("42939");

@@ -1,11 +1,11 @@
-//! How statements of many kinds name objects; COMMENT and SECURITY LABEL.
+//! Parses object kinds and object references, and the statements COMMENT and SECURITY LABEL.
 
 use crate::ast::{Comment, ObjectKind, ObjectReference, SecurityLabel, Statement};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// The words of a kind among those that a statement takes. The error is at the first word that fits none.
+    /// Parses the keywords of an object kind that `allowed` accepts. An error points at the first word that matches no kind.
     pub(crate) fn object_kind(&mut self, allowed: impl Fn(ObjectKind) -> bool) -> Parse<ObjectKind> {
         if self.is(K::Procedural) && allowed(ObjectKind::Language) {
             self.expect_all(&[K::Procedural, K::Language])?;
@@ -16,7 +16,7 @@ impl Parser<'_> {
             let words = kind.words().split(' ');
             let count = words.clone().count();
             let fit = words.enumerate().take_while(|&(ahead, word)| self.is_word(ahead, word)).count();
-            // `OPERATOR class.+` is an operator.
+            // In `OPERATOR class.+`, `class` is the schema of an operator and not part of OPERATOR CLASS.
             let whole = fit == count && !(kind != ObjectKind::Operator && self.is_sign_at(count, Sign::Dot));
             if whole && found.is_none_or(|(_, longest)| count > longest) {
                 found = Some((kind, count));
@@ -27,12 +27,12 @@ impl Parser<'_> {
         found.map(|(kind, _)| kind).ok_or_else(|| self.unexpected())
     }
 
-    /// Whether a token further on is the keyword of this spelling.
+    /// Whether the token at lookahead `ahead` is the keyword spelled `word`.
     fn is_word(&self, ahead: usize, word: &str) -> bool {
         self.keyword_at(ahead).is_some_and(|keyword| keyword.word().eq_ignore_ascii_case(word))
     }
 
-    /// An object of a kind, as DROP, COMMENT and others name it.
+    /// Parses a reference to an object of `kind`, as in DROP or COMMENT.
     pub(crate) fn object(&mut self, kind: ObjectKind) -> Parse<ObjectReference> {
         Ok(match kind {
             ObjectKind::AccessMethod
@@ -82,10 +82,10 @@ impl Parser<'_> {
         })
     }
 
-    /// The number of a large object.
+    /// Parses the OID of a large object.
     pub(crate) fn large_object(&mut self) -> Parse<u32> {
         let written = self.signed_number()?;
-        // PostgreSQL takes -1 for the last one.
+        // As in PostgreSQL, negative OIDs wrap around, so -1 is the highest OID.
         let signed = written.parse::<i32>().map(|number| number as u32);
         written.parse().or(signed).or_else(|_| {
             let message = format!("invalid input syntax for type oid: \"{written}\"");
@@ -94,7 +94,7 @@ impl Parser<'_> {
         })
     }
 
-    /// COMMENT ON.
+    /// Parses COMMENT ON.
     pub(crate) fn comment(&mut self) -> Parse<Statement> {
         self.expect_all(&[K::Comment, K::On])?;
         let mut kind = self.object_kind(|kind| {
@@ -114,7 +114,7 @@ impl Parser<'_> {
         Ok(Statement::Comment(Box::new(Comment { kind, object, text: self.text_or_null()? })))
     }
 
-    /// IS 'text', IS NULL.
+    /// Parses IS 'text', IS NULL.
     fn text_or_null(&mut self) -> Parse<Option<String>> {
         self.expect(K::Is)?;
         if self.kind() != TokenKind::String && self.eat(K::Null) {
@@ -124,7 +124,7 @@ impl Parser<'_> {
         }
     }
 
-    /// SECURITY LABEL.
+    /// Parses SECURITY LABEL.
     pub(crate) fn security_label(&mut self) -> Parse<Statement> {
         self.expect_all(&[K::Security, K::Label])?;
         let provider = if self.eat(K::For) { Some(self.word_or_string()?) } else { None };

@@ -1,9 +1,9 @@
-//! Statements that are only named: their first words are read, the rest is skipped.
+//! Recognizes statements that are not parsed in detail. Only their leading keywords are read, and the rest is skipped.
 
 use crate::ast::{OtherStatement, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
-/// Those that begin with CREATE, by the words behind it.
+/// The CREATE statements that are not parsed in detail: the keywords after CREATE, and the command tag.
 const CREATIONS: &[(&[K], &str)] = &[
     (&[K::Access, K::Method], "CREATE ACCESS METHOD"),
     (&[K::Conversion], "CREATE CONVERSION"),
@@ -29,7 +29,8 @@ const CREATIONS: &[(&[K], &str)] = &[
 ];
 
 impl Parser<'_> {
-    /// A statement of [`CREATIONS`], if its first word follows. The error is at the first word that fits none.
+    /// Recognizes a statement listed in [`CREATIONS`], if its first keyword is next. An error points at the first word that
+    /// matches no entry.
     pub(crate) fn other_creation(&mut self) -> Parse<Option<Statement>> {
         let is_own = match self.keyword() {
             Some(K::Operator) => {
@@ -56,12 +57,12 @@ impl Parser<'_> {
         Err(self.unexpected())
     }
 
-    /// Whether `USER MAPPING` follows, not a user of this name.
+    /// Whether `USER MAPPING` follows, rather than a user named `mapping`.
     pub(crate) fn is_user_mapping(&self) -> bool {
         self.is_all(&[K::User, K::Mapping]) && (self.is_at(2, K::For) || self.is_at(2, K::If))
     }
 
-    /// Skips to the end of a statement, which is a semicolon outside of parentheses.
+    /// Skips to the end of the statement (a semicolon outside parentheses) and returns a `Statement::Other` with `tag`.
     pub(crate) fn other(&mut self, tag: &'static str) -> Parse<Statement> {
         let mut depth = 0_u32;
         loop {

@@ -1,11 +1,11 @@
-//! PARTITION BY and FOR VALUES.
+//! Parses PARTITION BY and partition bounds.
 
 use crate::ast::{At, IndexColumn, PartitionBound, PartitionBy};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// PARTITION BY strategy (key), if it follows.
+    /// Parses PARTITION BY strategy (key), if present.
     pub(crate) fn partition_by(&mut self) -> Parse<Option<PartitionBy>> {
         let at = self.at();
         if !self.eat(K::Partition) {
@@ -29,7 +29,7 @@ impl Parser<'_> {
         Ok(Some(PartitionBy { strategy, columns, at }))
     }
 
-    /// FOR VALUES ..., DEFAULT (PartitionBoundSpec).
+    /// Parses FOR VALUES ..., DEFAULT (PartitionBoundSpec).
     pub(crate) fn partition_bound(&mut self) -> Parse<PartitionBound> {
         if self.eat(K::Default) {
             return Ok(PartitionBound::Default);
@@ -48,7 +48,7 @@ impl Parser<'_> {
         self.hash_bound(numbers)
     }
 
-    /// MODULUS and REMAINDER, once each.
+    /// Builds a hash partition bound, checking that MODULUS and REMAINDER each appear exactly once.
     fn hash_bound(&self, numbers: Vec<(At, String, i32)>) -> Parse<PartitionBound> {
         let (mut modulus, mut remainder) = (None, None);
         for (at, name, number) in numbers {

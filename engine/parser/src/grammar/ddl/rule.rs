@@ -1,10 +1,10 @@
-//! Rules and policies.
+//! Parses DDL for rules and row-level security policies.
 
 use crate::ast::{AlterPolicy, CreatePolicy, CreateRule, RoleName, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// What stands behind CREATE [OR REPLACE] RULE.
+    /// Parses the rest of the statement after CREATE [OR REPLACE] RULE.
     pub(crate) fn create_rule(&mut self, or_replace: bool) -> Parse<Statement> {
         let name = self.identifier()?;
         self.expect_all(&[K::As, K::On])?;
@@ -33,7 +33,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// NOTHING, one action, or several in parentheses (RuleActionList).
+    /// Parses NOTHING, one action, or several in parentheses (RuleActionList).
     fn rule_actions(&mut self) -> Parse<Vec<Statement>> {
         if self.eat(K::Nothing) {
             return Ok(Vec::new());
@@ -83,7 +83,7 @@ impl Parser<'_> {
         )
     }
 
-    /// A query, INSERT, UPDATE, DELETE or NOTIFY (RuleActionStmt).
+    /// Parses a query, INSERT, UPDATE, DELETE or NOTIFY (RuleActionStmt).
     fn rule_action(&mut self) -> Parse<Statement> {
         match self.keyword() {
             Some(K::Notify) => self.notify(),
@@ -92,7 +92,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind CREATE POLICY.
+    /// Parses the rest of the statement after CREATE POLICY.
     pub(crate) fn create_policy(&mut self) -> Parse<Statement> {
         let name = self.identifier()?;
         self.expect(K::On)?;
@@ -112,7 +112,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// AS PERMISSIVE (the default) or AS RESTRICTIVE.
+    /// Parses AS PERMISSIVE (the default) or AS RESTRICTIVE.
     fn is_permissive(&mut self) -> Parse<bool> {
         if !self.eat(K::As) {
             return Ok(true);
@@ -134,7 +134,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind FOR.
+    /// Parses the command after FOR in CREATE POLICY.
     fn policy_command(&mut self) -> Parse<String> {
         match self.keyword() {
             Some(word @ (K::All | K::Select | K::Insert | K::Update | K::Delete)) => {
@@ -145,7 +145,7 @@ impl Parser<'_> {
         }
     }
 
-    /// USING (condition) and WITH CHECK (condition), as far as they follow.
+    /// Parses USING (condition) and WITH CHECK (condition), if present.
     fn policy_conditions(&mut self) -> Parse<(Option<crate::ast::Expr>, Option<crate::ast::Expr>)> {
         let using = if self.eat(K::Using) { Some(self.parenthesised(Self::expression)?) } else { None };
         if !self.eat_unbound(K::With) {
@@ -155,7 +155,7 @@ impl Parser<'_> {
         Ok((using, Some(self.parenthesised(Self::expression)?)))
     }
 
-    /// What stands behind ALTER POLICY name ON table, when it is not RENAME.
+    /// Parses the rest of `ALTER POLICY name ON table`, except for RENAME.
     pub(crate) fn alter_policy(&mut self, name: String, table: crate::ast::ObjectName) -> Parse<Statement> {
         let roles = if self.eat(K::To) { self.roles()? } else { Vec::new() };
         let (using, check) = self.policy_conditions()?;

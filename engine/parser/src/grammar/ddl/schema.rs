@@ -1,4 +1,4 @@
-//! Schemas, extensions, collations.
+//! Parses DDL for schemas, extensions and collations.
 
 use crate::ast::{
     AlterExtension, CreateCollation, CreateExtension, CreateSchema, ExtensionChange, ObjectKind, Statement,
@@ -6,7 +6,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// What stands behind CREATE SCHEMA.
+    /// Parses the rest of the statement after CREATE SCHEMA.
     pub(crate) fn create_schema(&mut self) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = if self.is(K::Authorization) { None } else { Some(self.identifier()?) };
@@ -23,7 +23,7 @@ impl Parser<'_> {
         Ok(Statement::CreateSchema(Box::new(CreateSchema { if_not_exists, name, owner, elements })))
     }
 
-    /// CREATE TABLE, INDEX, SEQUENCE, TRIGGER, VIEW or GRANT (schema_stmt).
+    /// Parses CREATE TABLE, INDEX, SEQUENCE, TRIGGER, VIEW or GRANT (schema_stmt).
     fn schema_element(&mut self) -> Parse<Statement> {
         if self.is(K::Grant) {
             return self.grant();
@@ -59,7 +59,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind CREATE EXTENSION.
+    /// Parses the rest of the statement after CREATE EXTENSION.
     pub(crate) fn create_extension(&mut self) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = self.identifier()?;
@@ -86,7 +86,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind ALTER EXTENSION name, when it is not SET SCHEMA.
+    /// Parses the rest of `ALTER EXTENSION name`, except for SET SCHEMA.
     pub(crate) fn alter_extension(&mut self, name: String) -> Parse<Statement> {
         let change = if self.eat(K::Update) {
             let mut version = None;
@@ -125,7 +125,7 @@ impl Parser<'_> {
         Ok(Statement::AlterExtension(Box::new(AlterExtension { name, change })))
     }
 
-    /// What stands behind CREATE COLLATION.
+    /// Parses the rest of the statement after CREATE COLLATION.
     pub(crate) fn create_collation(&mut self) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = self.object_name()?;

@@ -1,11 +1,11 @@
-//! CREATE SEQUENCE, ALTER SEQUENCE, and the options of identities.
+//! Parses CREATE SEQUENCE and the options of sequences and identity columns.
 
 use crate::ast::{CreateSequence, Persistence, SequenceOption, Statement};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// What stands behind CREATE SEQUENCE.
+    /// Parses the rest of the statement after CREATE SEQUENCE.
     pub(crate) fn create_sequence(&mut self, persistence: Persistence) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = self.relation_path()?;
@@ -13,7 +13,7 @@ impl Parser<'_> {
         Ok(Statement::CreateSequence(Box::new(CreateSequence { persistence, if_not_exists, name, options })))
     }
 
-    /// Adds all options that follow.
+    /// Parses any further sequence options and appends them to `options`.
     pub(crate) fn sequence_options(
         &mut self,
         mut options: Vec<SequenceOption>,
@@ -46,7 +46,7 @@ impl Parser<'_> {
         )
     }
 
-    /// An option of a sequence (SeqOptElem).
+    /// Parses an option of a sequence (SeqOptElem).
     pub(crate) fn sequence_option(&mut self) -> Parse<SequenceOption> {
         let Some(word) = self.keyword().filter(|_| self.is_sequence_option()) else {
             return Err(self.unexpected());
@@ -95,7 +95,8 @@ impl Parser<'_> {
         })
     }
 
-    /// A number of 64 bits. The grammar takes any; PostgreSQL says what is wrong with others when it makes the sequence.
+    /// Parses a 64-bit integer. Any other number causes a deferred error, because PostgreSQL rejects it only when it creates the
+    /// sequence.
     fn sequence_number(&mut self) -> Parse<i64> {
         let written = self.signed_number()?;
         written.parse().or_else(|_| {
@@ -110,7 +111,7 @@ impl Parser<'_> {
         })
     }
 
-    /// What stands behind SET in ALTER COLUMN, of an identity's sequence (alter_identity_column_option).
+    /// Parses an identity column's sequence option after `ALTER COLUMN name SET` (alter_identity_column_option).
     pub(crate) fn identity_set_option(&mut self) -> Parse<SequenceOption> {
         let at = self.at();
         let option = self.sequence_option()?;

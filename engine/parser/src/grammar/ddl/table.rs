@@ -1,4 +1,4 @@
-//! CREATE TABLE, with and without AS.
+//! Parses CREATE TABLE and CREATE TABLE AS.
 
 use crate::ast::{
     CreateTable, CreateTableAs, CreateTableSource, DefinitionOption, LikeClause, ObjectName, OnCommit,
@@ -6,7 +6,7 @@ use crate::ast::{
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
-/// The clauses that stand behind the columns.
+/// The storage clauses that follow the column list.
 #[derive(Default)]
 struct Storage {
     access_method: Option<String>,
@@ -16,7 +16,7 @@ struct Storage {
 }
 
 impl Parser<'_> {
-    /// What stands behind CREATE TABLE.
+    /// Parses the rest of the statement after CREATE TABLE.
     pub(crate) fn create_table(&mut self, persistence: Persistence) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
         let name = self.relation_path()?;
@@ -27,7 +27,7 @@ impl Parser<'_> {
         Ok(Statement::CreateTable(Box::new(self.table_definition(persistence, if_not_exists, name)?)))
     }
 
-    /// What stands behind the name in CREATE TABLE without AS.
+    /// Parses the rest of a plain CREATE TABLE after the table name.
     pub(crate) fn table_definition(
         &mut self,
         persistence: Persistence,
@@ -73,12 +73,12 @@ impl Parser<'_> {
         Ok(table)
     }
 
-    /// Whether `(name,` or `(name)` follows: names for the columns of a query, which have no types.
+    /// Whether `(name,` or `(name)` follows, which starts the untyped column list of CREATE TABLE AS.
     fn is_column_list(&self) -> bool {
         self.is_identifier_at(1) && (self.is_sign_at(2, Sign::Comma) || self.is_sign_at(2, Sign::RightParen))
     }
 
-    /// What stands behind the name in CREATE TABLE ... AS.
+    /// Parses the rest of CREATE TABLE AS after the table name.
     pub(crate) fn create_table_as(
         &mut self,
         persistence: Persistence,
@@ -110,7 +110,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// WITH [NO] DATA, if it follows; true without NO.
+    /// Parses WITH [NO] DATA, if present. Returns false only for WITH NO DATA.
     pub(crate) fn with_data(&mut self) -> Parse<bool> {
         if !self.eat_unbound(K::With) {
             return Ok(true);
@@ -120,7 +120,7 @@ impl Parser<'_> {
         Ok(!no)
     }
 
-    /// A column, a constraint or LIKE (TableElement).
+    /// Parses a column, a constraint or LIKE (TableElement).
     fn table_element(&mut self) -> Parse<TableElement> {
         if self.is_table_constraint() {
             return Ok(TableElement::Constraint(self.table_constraint()?));
@@ -137,7 +137,7 @@ impl Parser<'_> {
         Ok(TableElement::Like(LikeClause { table, options }))
     }
 
-    /// What LIKE copies.
+    /// Parses the keyword after INCLUDING or EXCLUDING in a LIKE clause.
     fn like_option(&mut self) -> Parse<String> {
         match self.keyword() {
             Some(
@@ -159,7 +159,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Columns and constraints of a table whose columns have their types already, if they follow.
+    /// Parses the optional column options and constraints of a typed table or partition.
     fn typed_elements(&mut self) -> Parse<Vec<TableElement>> {
         if !self.is_sign(Sign::LeftParen) {
             return Ok(Vec::new());
@@ -173,7 +173,7 @@ impl Parser<'_> {
         })
     }
 
-    /// USING, WITH, ON COMMIT, TABLESPACE.
+    /// Parses USING, WITH, ON COMMIT, TABLESPACE.
     fn table_storage(&mut self) -> Parse<Storage> {
         let access_method = self.access_method()?;
         let options = if self.eat(K::Without) {
@@ -186,7 +186,7 @@ impl Parser<'_> {
         Ok(Storage { access_method, options, on_commit, tablespace: self.tablespace()? })
     }
 
-    /// What stands behind ON.
+    /// Parses the rest of an ON COMMIT clause after ON.
     fn on_commit(&mut self) -> Parse<OnCommit> {
         self.expect(K::Commit)?;
         if self.eat(K::Drop) {
@@ -200,7 +200,7 @@ impl Parser<'_> {
         Ok(if preserve { OnCommit::PreserveRows } else { OnCommit::DeleteRows })
     }
 
-    /// TABLESPACE name, if it follows.
+    /// Parses TABLESPACE name, if present.
     pub(crate) fn tablespace(&mut self) -> Parse<Option<String>> {
         if self.eat(K::Tablespace) { Ok(Some(self.identifier()?)) } else { Ok(None) }
     }

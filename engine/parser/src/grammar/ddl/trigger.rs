@@ -1,4 +1,4 @@
-//! Triggers and event triggers.
+//! Parses DDL for triggers and event triggers.
 
 use super::constraint::Allowed;
 use crate::ast::{
@@ -8,7 +8,7 @@ use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// What stands behind CREATE [OR REPLACE] [CONSTRAINT] TRIGGER.
+    /// Parses the rest of the statement after CREATE [OR REPLACE] [CONSTRAINT] TRIGGER.
     pub(crate) fn create_trigger(&mut self, or_replace: bool, constraint: bool) -> Parse<Statement> {
         let name = self.identifier()?;
         let time = self.trigger_time(constraint)?;
@@ -42,7 +42,7 @@ impl Parser<'_> {
             if p.is_sign(Sign::RightParen) {
                 return Ok(Vec::new());
             }
-            // PostgreSQL's list of arguments begins empty, so that a comma may come first.
+            // PostgreSQL's grammar allows a leading comma, because its argument list starts out empty.
             p.eat_sign(Sign::Comma);
             p.comma_list(Self::trigger_argument)
         })?;
@@ -68,13 +68,13 @@ impl Parser<'_> {
         })))
     }
 
-    /// What stands behind CREATE [OR REPLACE] CONSTRAINT.
+    /// Parses the rest of the statement after CREATE [OR REPLACE] CONSTRAINT.
     pub(crate) fn create_constraint_trigger(&mut self, or_replace: bool) -> Parse<Statement> {
         self.expect(K::Trigger)?;
         self.create_trigger(or_replace, true)
     }
 
-    /// BEFORE, AFTER, INSTEAD OF; a constraint trigger fires AFTER.
+    /// Parses BEFORE, AFTER or INSTEAD OF. A constraint trigger allows only AFTER.
     fn trigger_time(&mut self, constraint: bool) -> Parse<TriggerTime> {
         if !constraint && self.eat(K::Before) {
             return Ok(TriggerTime::Before);
@@ -87,7 +87,7 @@ impl Parser<'_> {
         Ok(TriggerTime::After)
     }
 
-    /// `INSERT OR UPDATE OF a`, each once.
+    /// Parses trigger events such as `INSERT OR UPDATE OF a`, and rejects duplicates.
     fn trigger_events(&mut self) -> Parse<Vec<TriggerEvent>> {
         let mut events: Vec<TriggerEvent> = Vec::new();
         loop {
@@ -125,7 +125,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `NEW TABLE AS name` behind REFERENCING: whether it is NEW, and the name.
+    /// Parses `{NEW | OLD} TABLE [AS] name` in REFERENCING. Returns whether it is NEW, and the name.
     fn transition_table(&mut self) -> Parse<(bool, String)> {
         let new = self.eat(K::New) || !self.eat(K::Old);
         if self.eat(K::Row) {
@@ -140,7 +140,7 @@ impl Parser<'_> {
         Ok((new, self.identifier()?))
     }
 
-    /// FOR [EACH] ROW (true), FOR [EACH] STATEMENT, or nothing.
+    /// Parses FOR [EACH] ROW (true), FOR [EACH] STATEMENT, or nothing.
     fn for_each_row(&mut self) -> Parse<bool> {
         if !self.eat(K::For) {
             return Ok(false);
@@ -153,13 +153,13 @@ impl Parser<'_> {
         Ok(row)
     }
 
-    /// EXECUTE FUNCTION or PROCEDURE.
+    /// Parses EXECUTE FUNCTION or PROCEDURE.
     fn execute_function(&mut self) -> Parse<()> {
         self.expect(K::Execute)?;
         if self.eat(K::Function) { Ok(()) } else { self.expect(K::Procedure) }
     }
 
-    /// A number, string or word, each as text (TriggerFuncArg).
+    /// Parses a number, string or word, each as text (TriggerFuncArg).
     fn trigger_argument(&mut self) -> Parse<String> {
         match self.kind() {
             TokenKind::Integer => Ok(self.integer()?.to_string()),
@@ -169,7 +169,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind CREATE EVENT.
+    /// Parses the rest of the statement after CREATE EVENT.
     pub(crate) fn create_event_trigger(&mut self) -> Parse<Statement> {
         self.expect(K::Trigger)?;
         let name = self.identifier()?;
@@ -193,7 +193,7 @@ impl Parser<'_> {
         Ok(Statement::CreateEventTrigger(Box::new(CreateEventTrigger { name, event, conditions, function })))
     }
 
-    /// What stands behind ALTER EVENT TRIGGER name, when it is none of the changes that all objects have.
+    /// Parses ENABLE or DISABLE after `ALTER EVENT TRIGGER name`.
     pub(crate) fn alter_event_trigger(&mut self, name: String) -> Parse<Statement> {
         let state = if self.eat(K::Disable) {
             FiringState::Disabled

@@ -1,4 +1,4 @@
-//! Types and domains.
+//! Parses DDL for types and domains.
 
 use super::column::Constrained;
 use crate::ast::{
@@ -8,7 +8,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// What stands behind CREATE TYPE.
+    /// Parses the rest of the statement after CREATE TYPE.
     pub(crate) fn create_type(&mut self) -> Parse<Statement> {
         let name = self.object_name()?;
         let definition = if self.is_sign(Sign::LeftParen) {
@@ -25,12 +25,12 @@ impl Parser<'_> {
         Ok(Statement::CreateType(Box::new(CreateType { name, definition })))
     }
 
-    /// `()`, or a comma list in parentheses.
+    /// Parses a possibly empty comma-separated list in parentheses.
     fn maybe_empty_list<T>(&mut self, item: impl FnMut(&mut Self) -> Parse<T>) -> Parse<Vec<T>> {
         self.parenthesised(|p| if p.is_sign(Sign::RightParen) { Ok(Vec::new()) } else { p.comma_list(item) })
     }
 
-    /// `name type [COLLATE]` (TableFuncElement).
+    /// Parses `name type [COLLATE]` (TableFuncElement).
     fn attribute(&mut self) -> Parse<ColumnDeclaration> {
         let name = self.identifier()?;
         let ty = self.type_name()?;
@@ -38,7 +38,7 @@ impl Parser<'_> {
         Ok(ColumnDeclaration { name, ty, collation })
     }
 
-    /// What stands behind ALTER TYPE name, when it is none of the changes that all objects have.
+    /// Parses the rest of `ALTER TYPE name`. The caller handles generic actions such as RENAME.
     pub(crate) fn alter_type(&mut self, name: ObjectName) -> Parse<Statement> {
         if self.eat(K::Set) {
             return Ok(Statement::AlterBaseType(Box::new(AlterBaseType {
@@ -61,7 +61,7 @@ impl Parser<'_> {
         Ok(Statement::AlterCompositeType(Box::new(AlterCompositeType { name, changes })))
     }
 
-    /// ADD, DROP, ALTER ATTRIBUTE (alter_type_cmd).
+    /// Parses ADD, DROP, ALTER ATTRIBUTE (alter_type_cmd).
     fn attribute_change(&mut self) -> Parse<AttributeChange> {
         if self.eat(K::Add) {
             self.expect(K::Attribute)?;
@@ -86,7 +86,7 @@ impl Parser<'_> {
         Ok(AttributeChange::SetType { attribute, cascade: self.cascade() })
     }
 
-    /// What stands behind CREATE DOMAIN.
+    /// Parses the rest of the statement after CREATE DOMAIN.
     pub(crate) fn create_domain(&mut self) -> Parse<Statement> {
         let name = self.object_name()?;
         self.eat(K::As);
@@ -95,7 +95,7 @@ impl Parser<'_> {
         Ok(Statement::CreateDomain(Box::new(CreateDomain { name, ty, collation, constraints })))
     }
 
-    /// What stands behind ALTER DOMAIN name, when it is none of the changes that all objects have.
+    /// Parses the rest of `ALTER DOMAIN name`. The caller handles generic actions such as RENAME.
     pub(crate) fn alter_domain(&mut self, name: ObjectName) -> Parse<Statement> {
         let change = match self.keyword() {
             Some(K::Set) => {

@@ -1,4 +1,4 @@
-//! Views and materialized views.
+//! Parses DDL for views and materialized views.
 
 use crate::ast::{
     CheckOption, CreateTableAs, CreateTableSource, CreateView, Persistence, RefreshMaterializedView,
@@ -7,7 +7,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// CREATE [OR REPLACE] [TEMPORARY] [RECURSIVE] VIEW, from RECURSIVE or VIEW on.
+    /// Parses CREATE [OR REPLACE] [TEMPORARY] [RECURSIVE] VIEW, starting at RECURSIVE or VIEW.
     pub(crate) fn create_view(&mut self, or_replace: bool, persistence: Persistence) -> Parse<Statement> {
         let recursive = self.eat(K::Recursive);
         self.expect(K::View)?;
@@ -36,7 +36,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// WITH [LOCAL | CASCADED] CHECK OPTION, if it follows.
+    /// Parses WITH [LOCAL | CASCADED] CHECK OPTION, if present.
     fn check_option(&mut self) -> Parse<Option<CheckOption>> {
         if !self.eat_unbound(K::With) {
             return Ok(None);
@@ -49,7 +49,7 @@ impl Parser<'_> {
         Ok(Some(if local { CheckOption::Local } else { CheckOption::Cascaded }))
     }
 
-    /// CREATE [UNLOGGED] MATERIALIZED VIEW, from MATERIALIZED on.
+    /// Parses CREATE [UNLOGGED] MATERIALIZED VIEW, starting at MATERIALIZED.
     pub(crate) fn create_materialized_view(&mut self, persistence: Persistence) -> Parse<Statement> {
         self.expect_all(&[K::Materialized, K::View])?;
         let if_not_exists = self.if_not_exists()?;
@@ -77,7 +77,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// REFRESH MATERIALIZED VIEW.
+    /// Parses REFRESH MATERIALIZED VIEW.
     pub(crate) fn refresh(&mut self) -> Parse<Statement> {
         self.expect_all(&[K::Refresh, K::Materialized, K::View])?;
         let concurrently = self.eat(K::Concurrently);

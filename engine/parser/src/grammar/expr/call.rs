@@ -1,4 +1,4 @@
-//! Calls of functions (func_application), and the clauses behind them.
+//! Parses function calls (func_application) and the WITHIN GROUP, FILTER and OVER clauses.
 
 use super::Binding;
 use crate::ast::{
@@ -10,7 +10,7 @@ use crate::grammar::types::system_name;
 use crate::lexer::keywords::Category;
 
 impl FunctionCall {
-    /// `name(args)`.
+    /// Builds an ordinary call, `name(args)`.
     pub(crate) fn plain(name: ObjectName, args: Vec<Expr>) -> Box<FunctionCall> {
         let args = args.into_iter().map(|value| Argument { name: None, at: value.at, value }).collect();
         Box::new(FunctionCall {
@@ -27,36 +27,36 @@ impl FunctionCall {
         })
     }
 
-    /// A call that has a syntax of its own.
+    /// Builds a call of a `pg_catalog` function that was written in special SQL syntax.
     pub(super) fn spelled(name: &str, args: Vec<Expr>, spelling: Spelling, at: At) -> Box<FunctionCall> {
         let mut call = FunctionCall::plain(system_name(name, at), args);
         call.spelled = Some(spelling);
         call
     }
 
-    /// As an expression at the place of the name.
+    /// Wraps the call in an expression positioned at the function name.
     pub(super) fn into_expr(self: Box<Self>) -> Expr {
         Expr { at: self.name.at, kind: ExprKind::Call(self) }
     }
 }
 
-/// A call, and what tells it from a type with modifiers.
+/// A parsed `name(args)`, which may still turn out to be a type name with modifiers.
 pub(super) struct Arguments {
     pub(super) call: Box<FunctionCall>,
-    /// A string may follow: `numeric(3) '1'`. Not behind `()`, `(*)`, ALL, DISTINCT and VARIADIC.
+    /// Whether this can be the type of a constant, as in `numeric(3) '1'`. It cannot with `()`, `(*)`, ALL, DISTINCT or VARIADIC.
     pub(super) may_be_type: bool,
-    /// Behind the last argument.
+    /// The source position after the last argument.
     pub(super) end_at: At,
 }
 
 impl Parser<'_> {
-    /// A call of a function by its name (func_application).
+    /// Parses a function name and its arguments (func_application).
     pub(crate) fn function_call(&mut self) -> Parse<Box<FunctionCall>> {
         let name = self.function_name()?;
         Ok(self.arguments(name)?.call)
     }
 
-    /// A function's name (func_name).
+    /// Parses a function's name (func_name).
     pub(crate) fn function_name(&mut self) -> Parse<ObjectName> {
         let at = self.at();
         let category = self.keyword().map(K::category);
@@ -64,14 +64,14 @@ impl Parser<'_> {
             return Ok(ObjectName { parts: vec![self.type_function_name()?], at });
         }
         let name = self.indirect_name()?;
-        // `int(x)` is no call, `public.int(x)` is one.
+        // `int(x)` is not a function call, but `public.int(x)` is.
         if name.parts.len() == 1 && category == Some(Category::ColumnName) {
             return Err(self.unexpected());
         }
         Ok(name)
     }
 
-    /// `(args)` behind a function's name.
+    /// Parses `(args)` after a function's name.
     pub(super) fn arguments(&mut self, name: ObjectName) -> Parse<Arguments> {
         let mut call = FunctionCall::plain(name, Vec::new());
         self.expect_sign(Sign::LeftParen)?;
@@ -96,7 +96,7 @@ impl Parser<'_> {
         Ok(Arguments { call, may_be_type, end_at })
     }
 
-    /// `value`, `name => value` (func_arg_expr).
+    /// Parses an argument: `value` or `name => value` (func_arg_expr).
     pub(super) fn argument(&mut self, before: Binding) -> Parse<Argument> {
         let at = self.at();
         let arrow = self.is_sign_at(1, Sign::EqualsGreater) || self.is_sign_at(1, Sign::ColonEquals);
@@ -108,7 +108,7 @@ impl Parser<'_> {
         Ok(Argument { name, value: self.operation(before, false)?, at })
     }
 
-    /// WITHIN GROUP, FILTER and OVER behind a call.
+    /// Parses WITHIN GROUP, FILTER and OVER after a call.
     pub(super) fn call_clauses(&mut self, mut call: Box<FunctionCall>) -> Parse<Expr> {
         if self.is(K::Within) {
             self.within_group(&mut call)?;
@@ -129,7 +129,7 @@ impl Parser<'_> {
         Ok(call.into_expr())
     }
 
-    /// `WITHIN GROUP (ORDER BY a)`.
+    /// Parses `WITHIN GROUP (ORDER BY a)`.
     #[inline(never)]
     fn within_group(&mut self, call: &mut FunctionCall) -> Parse<()> {
         let at = self.at();
@@ -149,12 +149,12 @@ impl Parser<'_> {
         if conflict.is_empty() { Ok(()) } else { Err(self.refuse(conflict, at)) }
     }
 
-    /// `(PARTITION BY a ORDER BY b ROWS ...)` (window_specification).
+    /// Parses `(PARTITION BY a ORDER BY b ROWS ...)` (window_specification).
     #[inline(never)]
     pub(crate) fn window(&mut self) -> Parse<Box<Window>> {
         let at = self.at();
         self.parenthesised(|p| {
-            // These four begin a clause here, though other places take them as names.
+            // These four keywords start a clause here, although they can be names elsewhere.
             let clause = [K::Partition, K::Range, K::Rows, K::Groups];
             let is_clause = p.keyword().is_some_and(|word| clause.contains(&word));
             let mut window = Box::<Window>::default();
@@ -172,7 +172,7 @@ impl Parser<'_> {
         })
     }
 
-    /// `ROWS BETWEEN a AND b EXCLUDE c`, if it follows (opt_frame_clause).
+    /// Parses `ROWS BETWEEN a AND b EXCLUDE c`, if present (opt_frame_clause).
     #[inline(never)]
     fn frame(&mut self) -> Parse<Option<Frame>> {
         let units = match self.keyword() {
@@ -182,7 +182,8 @@ impl Parser<'_> {
             _ => return Ok(None),
         };
         self.advance();
-        // The word is a column's name if an operator follows; twice it is an error, as all of its kind are.
+        // BETWEEN is a column name if an operator follows it. BETWEEN BETWEEN is an error, because the operator is
+        // non-associative.
         let is_name = match self.kind_at(1) {
             TokenKind::Sign(sign) => !matches!(sign, Sign::LeftParen | Sign::Plus | Sign::Minus),
             TokenKind::Keyword(K::And | K::Or | K::Is | K::In | K::Like) => true,
@@ -210,7 +211,7 @@ impl Parser<'_> {
         Ok(Some(Frame { units, start, end, exclude: self.frame_exclusion()? }))
     }
 
-    /// `UNBOUNDED PRECEDING`, `1 FOLLOWING`, `CURRENT ROW`.
+    /// Parses a frame bound such as `UNBOUNDED PRECEDING`, `1 FOLLOWING` or `CURRENT ROW`.
     fn frame_bound(&mut self) -> Parse<FrameBound> {
         if self.eat_all(&[K::Current, K::Row]) {
             return Ok(FrameBound::CurrentRow);
@@ -233,7 +234,7 @@ impl Parser<'_> {
         })
     }
 
-    /// `EXCLUDE TIES`, if it follows.
+    /// Parses a frame's EXCLUDE clause, if present.
     fn frame_exclusion(&mut self) -> Parse<FrameExclusion> {
         if !self.eat(K::Exclude) {
             return Ok(FrameExclusion::NoOthers);
@@ -257,7 +258,7 @@ impl Parser<'_> {
     }
 }
 
-/// Why a frame cannot go from one bound to another.
+/// Returns the error message for an invalid combination of frame bounds, or `None` if it is valid.
 fn misplaced_bounds(start: &FrameBound, end: &FrameBound, between: bool) -> Option<&'static str> {
     use FrameBound::{CurrentRow, Following, Preceding, UnboundedFollowing, UnboundedPreceding};
     match (start, end) {

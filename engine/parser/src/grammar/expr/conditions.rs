@@ -1,11 +1,11 @@
-//! Operators that are words: AND, OR, IS, IN, BETWEEN, COLLATE, AT TIME ZONE.
+//! Parses operators that are keywords: AND, OR, IS, IN, BETWEEN, COLLATE and AT TIME ZONE.
 
 use super::Binding;
 use crate::ast::{At, Elements, Expr, ExprKind, FunctionCall, Operator, Quantified, Spelling};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// What a word makes of the operand before it.
+    /// Parses the keyword operator `word` applied to the operand `left`.
     #[inline(never)]
     pub(super) fn keyword_operator(&mut self, left: Expr, word: K, restricted: bool) -> Parse<Expr> {
         match word {
@@ -18,7 +18,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `left AND right`.
+    /// Parses `left AND right`.
     fn and(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.at();
         self.advance();
@@ -34,7 +34,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::And(conditions), at })
     }
 
-    /// `left OR right`.
+    /// Parses `left OR right`.
     fn or(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.at();
         self.advance();
@@ -50,7 +50,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Or(conditions), at })
     }
 
-    /// `left IS ...`, `left ISNULL`, `left NOTNULL`.
+    /// Parses `left IS ...`, `left ISNULL`, `left NOTNULL`.
     #[inline(never)]
     fn is_condition(&mut self, left: Expr, word: K, restricted: bool) -> Parse<Expr> {
         let at = self.at();
@@ -84,7 +84,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::IsBool { arg: Box::new(left), value, negated }, at })
     }
 
-    /// `[NFC] NORMALIZED` behind IS.
+    /// Parses `[NFC] NORMALIZED` after IS.
     fn is_normalized(&mut self, left: Expr, negated: bool, at: At) -> Parse<Expr> {
         let mut args = vec![left];
         args.extend(self.normal_form());
@@ -93,7 +93,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("is_normalized", args, spelling, at).into_expr())
     }
 
-    /// `left AT TIME ZONE right`.
+    /// Parses `left AT TIME ZONE right`.
     #[inline(never)]
     fn at_time_zone(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.at();
@@ -103,7 +103,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("timezone", vec![zone, left], Spelling::AtTimeZone, at).into_expr())
     }
 
-    /// `left COLLATE name`.
+    /// Parses `left COLLATE name`.
     #[inline(never)]
     fn collate(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.at();
@@ -118,7 +118,7 @@ impl Parser<'_> {
         matches!(self.kind(), TokenKind::Keyword(K::Any | K::Some | K::All))
     }
 
-    /// `ANY (...)` behind an operator.
+    /// Parses `ANY (...)` after an operator.
     #[inline(never)]
     pub(super) fn quantified(&mut self, left: Expr, op: Operator, at: At) -> Parse<Expr> {
         let all = self.is(K::All);
@@ -136,7 +136,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Quantified(Box::new(Quantified { left, op, all, right })), at })
     }
 
-    /// `IN (...)` behind an operand.
+    /// Parses `IN (...)` after an operand.
     #[inline(never)]
     pub(super) fn in_condition(&mut self, left: Expr, negated: bool, at: At) -> Parse<Expr> {
         let arg = Box::new(left);

@@ -1,8 +1,8 @@
-//! Expressions: a_expr and b_expr.
+//! Parses expressions (a_expr and b_expr) by precedence climbing.
 //!
-//! An operand is read, then the operators behind it as long as they bind more strongly than the one before the operand.
-//! Each function here and in `operand.rs` lies on the stack once or more for each level of a deep text: seldom used
-//! branches are functions of their own, never inlined, so that their variables do not.
+//! The parser reads an operand, then the following operators while their precedence is higher than that of the operator before the
+//! operand. The functions here and in `operand.rs` are on the stack for every nesting level, so rarely used branches are separate,
+//! never-inlined functions. This keeps the recursive stack frames small.
 
 mod call;
 mod conditions;
@@ -16,14 +16,14 @@ mod xml;
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{Expr, ExprKind, Operation};
 
-/// How strongly operators bind, the weakest first: the table at the head of PostgreSQL's grammar.
+/// Operator precedence, lowest first, as declared at the top of PostgreSQL's grammar.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Binding {
-    /// Nothing stands before an item of a select list. An operator's word behind it may be its label.
+    /// The start of a select-list item. An operator keyword after the item may be its column label.
     Target,
-    /// Nothing stands before SUBSTRING's first argument. SIMILAR behind it may be no operator.
+    /// The start of SUBSTRING's first argument. A following SIMILAR may belong to SUBSTRING rather than be an operator.
     Substring,
-    /// Nothing stands before the operand.
+    /// The start of any other expression, with no preceding operator.
     Nothing,
     Or,
     And,
@@ -33,37 +33,37 @@ pub(crate) enum Binding {
     Comparison,
     /// BETWEEN, IN, LIKE, ILIKE, SIMILAR TO.
     Pattern,
-    /// All operators that are not below.
+    /// Any operator that has no level of its own.
     Operator,
     Sum,
     Product,
     Power,
     TimeZone,
     Collation,
-    /// + and - before an operand.
+    /// Unary `+` and `-`.
     Sign,
     Cast,
 }
 
 impl Binding {
-    /// Whether `a op b op c` is an error.
+    /// Whether the level is non-associative, so that `a op b op c` is an error.
     fn is_exclusive(self) -> bool {
         matches!(self, Binding::Is | Binding::Comparison | Binding::Pattern)
     }
 }
 
 impl Parser<'_> {
-    /// Any expression (a_expr).
+    /// Parses any expression (a_expr).
     pub(crate) fn expression(&mut self) -> Parse<Expr> {
         self.operation(Binding::Nothing, false)
     }
 
-    /// An expression that has no AND, OR, NOT, IN, LIKE and BETWEEN outside parentheses (b_expr).
+    /// Parses an expression that has no AND, OR, NOT, IN, LIKE and BETWEEN outside parentheses (b_expr).
     pub(crate) fn restricted_expression(&mut self) -> Parse<Expr> {
         self.operation(Binding::Nothing, true)
     }
 
-    /// An operand and the operators behind it that bind more strongly than the one before it.
+    /// Parses an operand and the following operators whose precedence is higher than `before`.
     pub(super) fn operation(&mut self, before: Binding, restricted: bool) -> Parse<Expr> {
         let beside = self.enter(2)?;
         let operand = self.operand(restricted)?;
@@ -72,7 +72,7 @@ impl Parser<'_> {
         Ok(operation)
     }
 
-    /// The operators behind an operand that bind more strongly than the one before it.
+    /// Parses the operators after `left` whose precedence is higher than `before`.
     pub(super) fn operators(&mut self, mut left: Expr, before: Binding, restricted: bool) -> Parse<Expr> {
         while let Some(binding) = self.binding(restricted) {
             if binding <= before {
@@ -95,7 +95,7 @@ impl Parser<'_> {
         Ok(left)
     }
 
-    /// How strongly the next token binds, if it is an operator behind an operand.
+    /// Returns the precedence of the next token, if it is an infix or postfix operator.
     fn binding(&self, restricted: bool) -> Option<Binding> {
         Some(match self.kind() {
             TokenKind::Operator => Binding::Operator,
@@ -125,8 +125,8 @@ impl Parser<'_> {
         })
     }
 
-    /// Whether the next word, an operator elsewhere, names a column of the select list, as in `SELECT a is, b`, or
-    /// belongs to `SUBSTRING(a SIMILAR b ESCAPE c)`.
+    /// Whether the next keyword, normally an operator, is instead a column label as in `SELECT a is, b`, or part of `SUBSTRING(a
+    /// SIMILAR b ESCAPE c)`.
     #[inline(never)]
     fn is_no_operator(&self, before: Binding) -> bool {
         let TokenKind::Keyword(word) = self.kind() else { return false };
@@ -142,7 +142,7 @@ impl Parser<'_> {
         ends && word.is_bare_label()
     }
 
-    /// `left + right`, `left = ANY (...)`.
+    /// Parses an infix operator and its right side, as in `left + right` or `left = ANY (...)`.
     #[inline(never)]
     fn infix_operator(&mut self, left: Expr, binding: Binding, restricted: bool) -> Parse<Expr> {
         let at = self.at();
@@ -157,7 +157,7 @@ impl Parser<'_> {
         Ok(join_operation(left, Operation { op, at, right }))
     }
 
-    /// `left::type`.
+    /// Parses `left::type`.
     #[inline(never)]
     fn cast(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.at();
@@ -168,7 +168,7 @@ impl Parser<'_> {
     }
 }
 
-/// Adds an operation behind those that an expression has already.
+/// Appends an operation to the infix chain `left`, or starts a new chain.
 fn join_operation(mut left: Expr, operation: Operation) -> Expr {
     let at = operation.at;
     if let ExprKind::Infix { rest, .. } = &mut left.kind {

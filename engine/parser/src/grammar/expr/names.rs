@@ -1,4 +1,4 @@
-//! Operands that begin with a name: columns, calls, typed constants; and what dots and brackets do to an operand.
+//! Parses operands that start with a name (columns, function calls and typed constants), and subscripts and field selections.
 
 use super::call::Arguments;
 use crate::ast::{At, Expr, ExprKind, Literal, ObjectName, Subscript, TypeName};
@@ -7,7 +7,7 @@ use crate::grammar::types::plain_type;
 use crate::lexer::keywords::Category;
 
 impl Parser<'_> {
-    /// `column`, `table.column`, `f(x)`, `type 'x'`.
+    /// Parses an operand that starts with a name: `column`, `table.column`, `f(x)` or `type 'x'`.
     pub(super) fn named_operand(&mut self) -> Parse<Expr> {
         let at = self.at();
         let category = self.keyword().map(K::category);
@@ -33,13 +33,13 @@ impl Parser<'_> {
         }
     }
 
-    /// `table.*`.
+    /// Parses `table.*`.
     #[inline(never)]
     fn all_columns(&mut self, parts: Vec<String>, at: At) -> Parse<Expr> {
         self.expect_sign(Sign::Dot)?;
         self.expect_sign(Sign::Star)?;
         match self.refuse_steps() {
-            // What looks like the name of a type or a function is refused as such.
+            // If it is followed by a string or parenthesis like a type or function name, report a plain syntax error.
             Err(_) if self.kind() == TokenKind::String || self.is_sign(Sign::LeftParen) => {
                 Err(self.unexpected())
             }
@@ -48,7 +48,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `f(x)` or `type 'x'`, from behind the name on.
+    /// Parses the rest of `f(x)` or `type 'x'` after the name.
     #[inline(never)]
     fn call_or_typed_constant(&mut self, name: ObjectName) -> Parse<Expr> {
         if self.kind() == TokenKind::String {
@@ -61,7 +61,7 @@ impl Parser<'_> {
         self.call_clauses(arguments.call)
     }
 
-    /// The constant that `type(modifiers) 'x'` is.
+    /// Parses the string of `type(modifiers) 'x'`, whose type was first parsed as a function call.
     #[inline(never)]
     fn constant_with_modifiers(&mut self, arguments: Arguments) -> Parse<Expr> {
         let Arguments { call, end_at, .. } = arguments;
@@ -75,7 +75,7 @@ impl Parser<'_> {
         self.typed_constant(TypeName { modifiers, ..plain_type(call.name) })
     }
 
-    /// The string behind a type: a constant of this type.
+    /// Parses the string after the type `ty` and returns it as a cast to that type.
     #[inline(never)]
     pub(super) fn typed_constant(&mut self, ty: TypeName) -> Parse<Expr> {
         let (at, string_at) = (ty.name.at, self.at());
@@ -84,7 +84,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Cast { arg, ty: Box::new(ty) }, at })
     }
 
-    /// The dots and brackets behind an operand: `.field`, `.*`, `[1]`, `[1:2]` (opt_indirection).
+    /// Parses the field selections and subscripts after an operand: `.field`, `.*`, `[1]`, `[1:2]` (opt_indirection).
     #[inline(never)]
     pub(super) fn indirection(&mut self, mut expr: Expr) -> Parse<Expr> {
         let at = expr.at;
@@ -111,7 +111,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Nothing may follow `.*`, but PostgreSQL says so only behind all that does.
+    /// Rejects subscripts and field selections after `.*`. Like PostgreSQL, it reports the error only after the last of them.
     fn refuse_steps(&mut self) -> Parse<()> {
         let mut refused = false;
         loop {
@@ -130,7 +130,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `[1]`, `[1:2]`, `[:]`.
+    /// Parses a subscript or slice: `[1]`, `[1:2]` or `[:]`.
     pub(crate) fn subscript(&mut self) -> Parse<Subscript> {
         self.expect_sign(Sign::LeftBracket)?;
         let lower = if self.is_sign(Sign::Colon) { None } else { Some(self.expression()?) };

@@ -1,11 +1,11 @@
-//! Operands: prefix operators, constants, and where all others begin (c_expr).
+//! Parses operands (c_expr): handles prefix operators and constants, and dispatches all other kinds.
 
 use super::Binding;
 use crate::ast::{At, Expr, ExprKind, Literal, Operator};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// What stands before or between operators.
+    /// Parses one operand, including any prefix operators.
     pub(crate) fn operand(&mut self, restricted: bool) -> Parse<Expr> {
         let at = self.at();
         match self.kind() {
@@ -28,7 +28,7 @@ impl Parser<'_> {
         }
     }
 
-    /// An operand without an operator before it (c_expr).
+    /// Parses an operand without a prefix operator (c_expr).
     pub(crate) fn primary(&mut self) -> Parse<Expr> {
         if self.is_operator() || self.is(K::Operator) && self.is_sign_at(1, Sign::LeftParen) {
             return Err(self.unexpected());
@@ -39,7 +39,7 @@ impl Parser<'_> {
         Ok(operand)
     }
 
-    /// `- operand`.
+    /// Parses a prefix operator and its operand.
     fn prefix_operator(&mut self, restricted: bool) -> Parse<Expr> {
         let at = self.at();
         let signed = matches!(self.kind(), TokenKind::Sign(_));
@@ -49,7 +49,7 @@ impl Parser<'_> {
         Ok(if signed && op.symbol == "-" { negated(op, arg, at) } else { prefixed(op, arg, at) })
     }
 
-    /// A number or a string.
+    /// Parses a number or a string.
     #[inline(never)]
     fn literal(&mut self) -> Parse<Literal> {
         let token = self.token();
@@ -67,12 +67,12 @@ impl Parser<'_> {
         Ok(literal)
     }
 
-    /// `$1`, `$1.field`, `$1[2]`.
+    /// Parses `$1`, `$1.field`, `$1[2]`.
     #[inline(never)]
     fn parameter(&mut self) -> Parse<Expr> {
         let token = self.token();
         let digits = &self.text[token.start as usize + 1..token.end as usize];
-        // No statement has so many parameters: the number is refused where they are looked up.
+        // An overflowing number becomes `u32::MAX`, which is rejected later as an undefined parameter.
         let kind = ExprKind::Parameter(digits.parse().unwrap_or(u32::MAX));
         let at = self.at();
         self.advance();
@@ -80,12 +80,12 @@ impl Parser<'_> {
     }
 }
 
-/// An operator before its operand.
+/// Builds a prefix operator node.
 fn prefixed(op: Operator, arg: Expr, at: At) -> Expr {
     Expr { kind: ExprKind::Unary { op, arg: Box::new(arg) }, at }
 }
 
-/// A minus before its operand; before a number it belongs to the number.
+/// Builds a negation. A minus before a numeric literal is folded into the literal.
 fn negated(op: Operator, mut arg: Expr, at: At) -> Expr {
     match &mut arg.kind {
         ExprKind::Literal(Literal::Integer(value)) => *value = value.wrapping_neg(),

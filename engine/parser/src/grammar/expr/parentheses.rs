@@ -1,14 +1,14 @@
-//! What begins with a parenthesis: an expression, a row, a sub-query.
+//! Parses operands that start with a parenthesis: expressions, row constructors and subqueries.
 
 use super::Binding;
 use crate::ast::{At, Expr, ExprKind, FunctionCall, Query, Spelling};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// `(a + b)`, `(a, b)`, `(SELECT ...)`, and what may follow each: `(a).field`, `(a, b) OVERLAPS (c, d)`.
+    /// Parses `(a + b)`, `(a, b)` or `(SELECT ...)`, and suffixes such as `(a).field` and `(a, b) OVERLAPS (c, d)`.
     ///
-    /// Parentheses that open side by side are closed in a loop. They leave no node, so they cost no stack, and a tree may be
-    /// written with more of them than its text had.
+    /// Consecutive opening parentheses are handled in a loop, so they use no stack. This matters because a tree may be rendered
+    /// with more parentheses than its original text had.
     pub(super) fn in_parentheses(&mut self, restricted: bool) -> Parse<Expr> {
         let outermost = self.tokens_read();
         while self.eat_sign(Sign::LeftParen) {}
@@ -29,8 +29,8 @@ impl Parser<'_> {
         }
     }
 
-    /// What follows an opening parenthesis. All of it is a query if the result is an [`ExprKind::Subquery`] and the
-    /// closing parenthesis comes next.
+    /// Parses the first item after an opening parenthesis. The whole contents are a query if the result is an
+    /// [`ExprKind::Subquery`] and the closing parenthesis is next.
     pub(super) fn first_in_parentheses(&mut self) -> Parse<Expr> {
         if !self.is_sign(Sign::LeftParen) {
             return self.innermost();
@@ -39,7 +39,7 @@ impl Parser<'_> {
         self.behind_parentheses(inner)
     }
 
-    /// What stands in parentheses and does not begin with others.
+    /// Parses a query or expression inside the innermost of several opening parentheses.
     fn innermost(&mut self) -> Parse<Expr> {
         if self.is_query_start() {
             return self.subquery();
@@ -48,7 +48,8 @@ impl Parser<'_> {
         self.operators(operand, Binding::Nothing, false)
     }
 
-    /// The rest of what began with parentheses: `((SELECT 1) UNION SELECT 2)` and `((SELECT 1) + 2)` differ only here.
+    /// Parses the continuation after an inner parenthesized item. This is where `((SELECT 1) UNION SELECT 2)` and `((SELECT 1) +
+    /// 2)` diverge.
     fn behind_parentheses(&mut self, inner: Expr) -> Parse<Expr> {
         if matches!(inner.kind, ExprKind::Subquery(_)) && self.is_query_continued() {
             return self.continued_subquery(inner);
@@ -56,7 +57,7 @@ impl Parser<'_> {
         self.operators(inner, Binding::Nothing, false)
     }
 
-    /// The closing parenthesis, and dots and brackets behind it.
+    /// Parses the closing parenthesis and any subscripts or field selections after it.
     fn closed(&mut self, mut expr: Expr, at: At) -> Parse<Expr> {
         self.expect_sign(Sign::RightParen)?;
         if matches!(expr.kind, ExprKind::Subquery(_)) {
@@ -69,7 +70,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A query that ends with the parentheses around it.
+    /// Parses a subquery up to its closing parenthesis.
     #[inline(never)]
     fn subquery(&mut self) -> Parse<Expr> {
         let at = self.at();
@@ -77,7 +78,7 @@ impl Parser<'_> {
         self.whole_subquery(query, at)
     }
 
-    /// A query that began with another one in parentheses.
+    /// Parses the rest of a subquery whose first operand was a parenthesized query.
     #[inline(never)]
     fn continued_subquery(&mut self, inner: Expr) -> Parse<Expr> {
         let ExprKind::Subquery(query) = inner.kind else { return Ok(inner) };
@@ -85,7 +86,8 @@ impl Parser<'_> {
         self.whole_subquery(query, inner.at)
     }
 
-    /// A query behind which its parentheses must close: one in parentheses of its own may be part of an expression.
+    /// Checks that the closing parenthesis follows `query` and wraps it as an expression. A query can be an operand only inside
+    /// its own parentheses.
     fn whole_subquery(&mut self, query: Box<Query>, at: At) -> Parse<Expr> {
         if !self.is_sign(Sign::RightParen) {
             return Err(self.unexpected());
@@ -93,7 +95,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Subquery(query), at })
     }
 
-    /// `(first, ...)`, from the first comma on.
+    /// Parses the rest of the row constructor `(first, ...)`, starting at the first comma.
     #[inline(never)]
     fn row(&mut self, first: Expr, at: At, restricted: bool) -> Parse<Expr> {
         let mut fields = vec![first];
@@ -104,7 +106,7 @@ impl Parser<'_> {
         self.overlaps(Expr { kind: ExprKind::Row { fields, explicit: false }, at }, restricted)
     }
 
-    /// `ROW (a, b)`.
+    /// Parses `ROW (a, b)`.
     #[inline(never)]
     pub(super) fn explicit_row(&mut self, restricted: bool) -> Parse<Expr> {
         let at = self.at();
@@ -116,7 +118,7 @@ impl Parser<'_> {
         self.overlaps(Expr { kind: ExprKind::Row { fields, explicit: true }, at }, restricted)
     }
 
-    /// `row OVERLAPS row`, if the word follows.
+    /// Parses `OVERLAPS row` after the row `left`, if present.
     fn overlaps(&mut self, left: Expr, restricted: bool) -> Parse<Expr> {
         if restricted || !self.is(K::Overlaps) {
             return Ok(left);
@@ -138,7 +140,7 @@ impl Parser<'_> {
         Ok(call.into_expr())
     }
 
-    /// `(a, b)`, where only a row can stand.
+    /// Parses `(a, b)` in a position where only a row is allowed.
     fn implicit_row(&mut self) -> Parse<ExprKind> {
         self.expect_sign(Sign::LeftParen)?;
         let mut fields = vec![self.expression()?];

@@ -1,11 +1,11 @@
-//! LIKE, ILIKE, SIMILAR TO, BETWEEN and IN, each with NOT before it.
+//! Parses LIKE, ILIKE, SIMILAR TO, BETWEEN and IN, each with an optional NOT.
 
 use super::Binding;
 use crate::ast::{At, Expr, ExprKind, Matching, Operator};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// A condition that may begin with NOT.
+    /// Parses [NOT] IN, BETWEEN, LIKE, ILIKE or SIMILAR TO after the operand `left`.
     #[inline(never)]
     pub(super) fn pattern_condition(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.at();
@@ -20,7 +20,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `BETWEEN [SYMMETRIC] low AND high`.
+    /// Parses `BETWEEN [SYMMETRIC] low AND high`.
     fn between(&mut self, left: Expr, negated: bool, at: At) -> Parse<Expr> {
         self.expect(K::Between)?;
         let symmetric = self.eat(K::Symmetric);
@@ -34,7 +34,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Between { arg: Box::new(left), low, high, symmetric, negated }, at })
     }
 
-    /// `LIKE pattern [ESCAPE x]`, `LIKE ANY (...)`.
+    /// Parses `LIKE pattern [ESCAPE x]`, `LIKE ANY (...)`.
     fn like(&mut self, left: Expr, matching: Matching, negated: bool, at: At) -> Parse<Expr> {
         self.advance();
         if matching == Matching::Similar {

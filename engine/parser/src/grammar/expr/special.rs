@@ -1,4 +1,4 @@
-//! Operands that begin with a keyword: CASE, ARRAY, EXISTS, and functions with a syntax of their own.
+//! Parses operands that start with a keyword: CASE, ARRAY, EXISTS, and functions with special syntax.
 
 use super::Binding;
 use crate::ast::{At, Expr, ExprKind, FunctionCall, KeywordValue, Literal, Spelling, TypeName};
@@ -6,7 +6,7 @@ use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::types::{integer_literal, system_name, system_type};
 
 impl Parser<'_> {
-    /// An operand whose first word is a keyword. Most keywords are names like any other.
+    /// Parses an operand that starts with a keyword. Most keywords are treated as ordinary names.
     pub(super) fn keyword_operand(&mut self, word: K, restricted: bool) -> Parse<Expr> {
         let opens = self.is_sign_at(1, Sign::LeftParen);
         match word {
@@ -41,7 +41,7 @@ impl Parser<'_> {
         Expr { kind: ExprKind::Default, at }
     }
 
-    /// SQL's UNIQUE predicate, which PostgreSQL reads and does not have.
+    /// Parses the UNIQUE predicate and returns PostgreSQL's "not yet implemented" error.
     #[inline(never)]
     fn refuse_unique(&mut self) -> crate::error::Refusal {
         let at = self.at();
@@ -58,7 +58,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `timestamp with time zone '...'`.
+    /// Parses a constant whose type is spelled with keywords, such as `timestamp with time zone '...'`.
     #[inline(never)]
     fn keyword_typed_constant(&mut self) -> Parse<Expr> {
         let ty = match self.keyword_type()? {
@@ -78,7 +78,7 @@ impl Parser<'_> {
         self.typed_constant(ty)
     }
 
-    /// `CASE x WHEN a THEN b ELSE c END`.
+    /// Parses `CASE x WHEN a THEN b ELSE c END`.
     #[inline(never)]
     fn case(&mut self) -> Parse<Expr> {
         let at = self.at();
@@ -96,7 +96,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Case { operand, whens, otherwise }, at })
     }
 
-    /// `ARRAY[a, b]`, `ARRAY(SELECT ...)`.
+    /// Parses `ARRAY[a, b]`, `ARRAY(SELECT ...)`.
     #[inline(never)]
     fn array(&mut self) -> Parse<Expr> {
         let at = self.at();
@@ -109,7 +109,7 @@ impl Parser<'_> {
         Ok(Expr { at, ..elements })
     }
 
-    /// `[a, b]`, `[[a], [b]]`: expressions, or arrays of the same kind.
+    /// Parses the bracketed elements of an array constructor: `[a, b]` or nested `[[a], [b]]`.
     fn array_elements(&mut self) -> Parse<Expr> {
         let at = self.at();
         self.expect_sign(Sign::LeftBracket)?;
@@ -124,7 +124,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Array(elements), at })
     }
 
-    /// `EXISTS (SELECT ...)`.
+    /// Parses `EXISTS (SELECT ...)`.
     #[inline(never)]
     fn exists(&mut self) -> Parse<Expr> {
         let at = self.at();
@@ -132,7 +132,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Exists(self.query_in_parentheses()?), at })
     }
 
-    /// `GROUPING (a, b)`.
+    /// Parses `GROUPING (a, b)`.
     #[inline(never)]
     fn grouping(&mut self) -> Parse<Expr> {
         let at = self.at();
@@ -140,7 +140,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Grouping(self.parenthesised_list(Self::expression)?), at })
     }
 
-    /// A function that keywords call (func_expr_common_subexpr), or `None` if this keyword calls none here.
+    /// Parses a function with special syntax (func_expr_common_subexpr). Returns `None` if `word` does not start one here.
     #[inline(never)]
     pub(crate) fn special_function(&mut self, word: K, opens: bool) -> Parse<Option<Expr>> {
         let at = self.at();
@@ -179,7 +179,7 @@ impl Parser<'_> {
         self.parenthesised(|p| inner(p, at)).map(Some)
     }
 
-    /// CURRENT_DATE and its siblings.
+    /// Parses an SQL value function such as CURRENT_DATE, if `word` is one.
     fn keyword_value(&mut self, word: K, opens: bool) -> Parse<Option<KeywordValue>> {
         let timed: fn(Option<i32>) -> KeywordValue = match word {
             K::CurrentTime => KeywordValue::CurrentTime,
@@ -194,7 +194,7 @@ impl Parser<'_> {
                     K::SessionUser => KeywordValue::SessionUser,
                     K::User => KeywordValue::User,
                     K::CurrentCatalog => KeywordValue::CurrentCatalog,
-                    // `current_schema()` is a call like any other.
+                    // `current_schema()` with parentheses is an ordinary function call.
                     K::CurrentSchema if !opens && self.kind_at(1) != TokenKind::String => {
                         KeywordValue::CurrentSchema
                     }
@@ -209,26 +209,26 @@ impl Parser<'_> {
         Ok(Some(timed(precision)))
     }
 
-    /// `a, b` in COALESCE and its siblings.
+    /// Parses the arguments of COALESCE, GREATEST or LEAST.
     fn expression_list(&mut self, at: At, kind: fn(Vec<Expr>) -> ExprKind) -> Parse<Expr> {
         Ok(Expr { kind: kind(self.comma_list(Self::expression)?), at })
     }
 
-    /// `a, b` in NULLIF.
+    /// Parses `a, b` in NULLIF.
     fn null_if(&mut self, at: At) -> Parse<Expr> {
         let first = Box::new(self.expression()?);
         self.expect_sign(Sign::Comma)?;
         Ok(Expr { kind: ExprKind::NullIf(first, Box::new(self.expression()?)), at })
     }
 
-    /// `x AS type` in CAST.
+    /// Parses `x AS type` in CAST.
     fn explicit_cast(&mut self, at: At) -> Parse<Expr> {
         let arg = Box::new(self.expression()?);
         self.expect(K::As)?;
         Ok(Expr { kind: ExprKind::Cast { arg, ty: Box::new(self.type_name()?) }, at })
     }
 
-    /// `x AS type` in TREAT: PostgreSQL calls the function that has the type's name.
+    /// Parses `x AS type` in TREAT. As in PostgreSQL, this becomes a call of the function named after the type.
     fn treat(&mut self, at: At) -> Parse<Expr> {
         let arg = self.expression()?;
         self.expect(K::As)?;
@@ -236,7 +236,7 @@ impl Parser<'_> {
         Ok(FunctionCall::plain(system_name(name.name(), at), vec![arg]).into_expr())
     }
 
-    /// `year FROM x` in EXTRACT.
+    /// Parses `year FROM x` in EXTRACT.
     fn extract(&mut self, at: At) -> Parse<Expr> {
         let field_at = self.at();
         let field = match self.kind() {
@@ -253,7 +253,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("extract", args, Spelling::Extract, at).into_expr())
     }
 
-    /// `a IN b` in POSITION.
+    /// Parses `a IN b` in POSITION.
     fn position(&mut self, at: At) -> Parse<Expr> {
         let sought = self.restricted_expression()?;
         self.expect(K::In)?;
@@ -261,7 +261,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("position", args, Spelling::Position, at).into_expr())
     }
 
-    /// `x FROM a FOR b` and its variants in SUBSTRING, or arguments between commas.
+    /// Parses `x FROM a FOR b` and its variants in SUBSTRING, or arguments separated by commas.
     fn substring(&mut self, at: At) -> Parse<Expr> {
         let first = match self.first_argument("substring", at)? {
             Ok(first) => first,
@@ -292,7 +292,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("substring", args, Spelling::Substring, at).into_expr())
     }
 
-    /// `x PLACING y FROM a FOR b` in OVERLAY, or arguments between commas.
+    /// Parses `x PLACING y FROM a FOR b` in OVERLAY, or arguments separated by commas.
     fn overlay(&mut self, at: At) -> Parse<Expr> {
         let first = match self.first_argument("overlay", at)? {
             Ok(first) => first,
@@ -308,7 +308,8 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("overlay", args, Spelling::Overlay, at).into_expr())
     }
 
-    /// What stands before the keywords of SUBSTRING and OVERLAY; or the whole call, if commas part its arguments.
+    /// Parses the first argument of SUBSTRING or OVERLAY. If the call uses ordinary comma-separated arguments, returns the whole
+    /// call in the inner `Err`.
     fn first_argument(&mut self, name: &str, at: At) -> Parse<Result<Expr, Expr>> {
         let mut call =
             FunctionCall::plain(crate::ast::ObjectName { parts: vec![name.to_owned()], at }, Vec::new());
@@ -325,7 +326,7 @@ impl Parser<'_> {
         Ok(Err(call.into_expr()))
     }
 
-    /// `BOTH x FROM y` and its variants in TRIM.
+    /// Parses `BOTH x FROM y` and its variants in TRIM.
     fn trim(&mut self, at: At) -> Parse<Expr> {
         let (name, spelling) = match self.keyword() {
             Some(K::Leading) => ("ltrim", Spelling::TrimLeading),
@@ -351,7 +352,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled(name, args, spelling, at).into_expr())
     }
 
-    /// `x, NFC` in NORMALIZE.
+    /// Parses `x, NFC` in NORMALIZE.
     fn normalize(&mut self, at: At) -> Parse<Expr> {
         let mut args = vec![self.expression()?];
         if self.eat_sign(Sign::Comma) {
@@ -360,7 +361,7 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("normalize", args, Spelling::Normalize, at).into_expr())
     }
 
-    /// NFC, NFD, NFKC or NFKD, if it follows, as a string.
+    /// Parses NFC, NFD, NFKC or NFKD as a string literal, if present.
     pub(super) fn normal_form(&mut self) -> Option<Expr> {
         let at = self.at();
         let form = match self.keyword()? {

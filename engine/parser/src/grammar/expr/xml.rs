@@ -1,4 +1,4 @@
-//! Functions for XML, and XMLTABLE.
+//! Parses the SQL/XML functions and XMLTABLE.
 
 use crate::ast::{
     At, Expr, ExprKind, FunctionCall, Spelling, XmlAttribute, XmlFunction, XmlStandalone, XmlTable,
@@ -6,11 +6,11 @@ use crate::ast::{
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
-/// What reads the arguments of a function that begins at a place.
+/// A parser for the arguments of an XML function that starts at the given position.
 type Arguments<'a> = fn(&mut Parser<'a>, At) -> Parse<Expr>;
 
 impl<'a> Parser<'a> {
-    /// What reads the arguments of the XML function that a keyword names.
+    /// Returns the argument parser for the XML function `word`, if it is one.
     pub(super) fn xml_function(&self, word: K) -> Option<Arguments<'a>> {
         Some(match word {
             K::Xmlconcat => |p, at| p.xml(at, |p| Ok(XmlFunction::Concat(p.comma_list(Self::expression)?))),
@@ -25,12 +25,12 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// A call of an XML function.
+    /// Runs `arguments` and wraps the result in an expression.
     fn xml(&mut self, at: At, arguments: fn(&mut Self) -> Parse<XmlFunction>) -> Parse<Expr> {
         Ok(Expr { kind: ExprKind::Xml(Box::new(arguments(self)?)), at })
     }
 
-    /// `value AS name, value`.
+    /// Parses a list of `value [AS name]` items.
     fn xml_attributes(&mut self) -> Parse<Vec<XmlAttribute>> {
         self.comma_list(|p| {
             let value = p.expression()?;
@@ -57,7 +57,7 @@ impl<'a> Parser<'a> {
         Ok(XmlFunction::Element { name, attributes, content })
     }
 
-    /// DOCUMENT (true) or CONTENT.
+    /// Parses DOCUMENT (true) or CONTENT.
     fn is_document(&mut self) -> Parse<bool> {
         let document = self.eat(K::Document);
         if !document {
@@ -108,13 +108,13 @@ impl<'a> Parser<'a> {
         Ok(XmlFunction::Serialize { document, value, ty: self.simple_type_name()? })
     }
 
-    /// `path PASSING document` in XMLEXISTS.
+    /// Parses `path PASSING document` in XMLEXISTS.
     fn xml_exists(&mut self, at: At) -> Parse<Expr> {
         let args = vec![self.primary()?, self.xml_document()?];
         Ok(FunctionCall::spelled("xmlexists", args, Spelling::XmlExists, at).into_expr())
     }
 
-    /// `PASSING [BY REF | BY VALUE] document [BY REF | BY VALUE]`: how it is passed makes no difference.
+    /// Parses `PASSING [BY REF | BY VALUE] document [BY REF | BY VALUE]`. The passing mode is ignored.
     fn xml_document(&mut self) -> Parse<Expr> {
         self.expect(K::Passing)?;
         self.xml_passing()?;
@@ -130,7 +130,7 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    /// `XMLTABLE (...)` in FROM, without its alias.
+    /// Parses `XMLTABLE (...)` in FROM, without its alias.
     pub(crate) fn xml_table(&mut self, lateral: bool) -> Parse<XmlTable> {
         self.expect(K::Xmltable)?;
         self.parenthesised(|p| {

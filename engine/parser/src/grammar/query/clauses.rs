@@ -1,23 +1,24 @@
-//! What applies to a query's whole result: ORDER BY, LIMIT, OFFSET, FOR UPDATE.
+//! Parses the clauses that apply to a query's whole result: ORDER BY, LIMIT, OFFSET and FOR UPDATE.
 
 use crate::ast::{At, Expr, Limit, LockStrength, LockWait, LockingClause, Query, SortBy};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::expr::Binding;
 use crate::grammar::types::integer_literal;
 
-/// What follows a query's body.
+/// The clauses that follow a query's body.
 #[derive(Default)]
 struct Clauses {
     order_by: Vec<SortBy>,
     limit: Option<Limit>,
-    /// Where the number of rows stands, if it was written.
+    /// The source position of the row count, if one was written.
     limit_at: Option<At>,
     offset: Option<Expr>,
     locking: Vec<LockingClause>,
 }
 
 impl Parser<'_> {
-    /// ORDER BY, LIMIT, OFFSET and FOR UPDATE: a query in parentheses may have some of them already.
+    /// Parses ORDER BY, LIMIT, OFFSET and FOR UPDATE into `query`. A parenthesized query may already have some of them, and
+    /// duplicates are errors.
     #[inline(never)]
     pub(super) fn query_clauses(&mut self, query: &mut Query) -> Parse<()> {
         let mut clauses = Clauses { order_by: self.order_by()?, ..Clauses::default() };
@@ -59,7 +60,7 @@ impl Parser<'_> {
         Err(crate::SyntaxError::new(conflict, crate::SyntaxErrorCode::Syntax))
     }
 
-    /// ORDER BY, if it follows (opt_sort_clause).
+    /// Parses ORDER BY, if present (opt_sort_clause).
     pub(crate) fn order_by(&mut self) -> Parse<Vec<SortBy>> {
         if !self.eat(K::Order) {
             return Ok(Vec::new());
@@ -68,7 +69,7 @@ impl Parser<'_> {
         self.comma_list(Self::sort_by)
     }
 
-    /// `a DESC NULLS LAST` (sortby).
+    /// Parses `a DESC NULLS LAST` (sortby).
     fn sort_by(&mut self) -> Parse<SortBy> {
         let value = self.expression()?;
         let using = if self.eat(K::Using) { Some(self.qualified_operator()?) } else { None };
@@ -79,7 +80,7 @@ impl Parser<'_> {
         Ok(SortBy { value, descending, using, nulls_first: self.nulls_order() })
     }
 
-    /// NULLS FIRST (true) or NULLS LAST (false), if it follows.
+    /// Parses NULLS FIRST (true) or NULLS LAST (false), if present.
     pub(crate) fn nulls_order(&mut self) -> Option<bool> {
         if self.eat_all(&[K::Nulls, K::First]) {
             return Some(true);
@@ -87,7 +88,7 @@ impl Parser<'_> {
         self.eat_all(&[K::Nulls, K::Last]).then_some(false)
     }
 
-    /// LIMIT and OFFSET in either order, each at most once.
+    /// Parses LIMIT and OFFSET in either order, each at most once.
     fn limits(&mut self, clauses: &mut Clauses) -> Parse<()> {
         loop {
             let at = self.at();
@@ -111,7 +112,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `FIRST 3 ROWS WITH TIES` behind FETCH.
+    /// Parses `FIRST 3 ROWS WITH TIES` after FETCH.
     fn fetch_first(&mut self, count_at: &mut Option<At>) -> Parse<Limit> {
         if !self.eat(K::First) {
             self.expect(K::Next)?;
@@ -139,7 +140,7 @@ impl Parser<'_> {
         Ok(Limit { count: Some(count), with_ties })
     }
 
-    /// The value behind OFFSET; ROWS may follow an operand or a number with its sign (offset_clause).
+    /// Parses the value after OFFSET. ROW or ROWS may follow only a simple operand or a signed number (offset_clause).
     fn offset(&mut self) -> Parse<Expr> {
         let is_operation = self.is_operator() || self.is(K::Not) || self.is(K::Default);
         let may_name_rows = !is_operation || self.is_sign_and_number();
@@ -156,7 +157,7 @@ impl Parser<'_> {
         signed && matches!(self.kind_at(1), TokenKind::Integer | TokenKind::Number)
     }
 
-    /// FOR UPDATE and its siblings, as many as follow; FOR READ ONLY is what every query is that locks nothing.
+    /// Parses any row-locking clauses such as FOR UPDATE. FOR READ ONLY is accepted and has no effect.
     fn locking_clauses(&mut self) -> Parse<Vec<LockingClause>> {
         let mut clauses = Vec::new();
         while self.is(K::For) {
@@ -181,7 +182,7 @@ impl Parser<'_> {
         Ok(clauses)
     }
 
-    /// UPDATE, NO KEY UPDATE, SHARE, KEY SHARE.
+    /// Parses UPDATE, NO KEY UPDATE, SHARE, KEY SHARE.
     fn lock_strength(&mut self) -> Parse<LockStrength> {
         if self.eat(K::Update) {
             return Ok(LockStrength::Update);

@@ -1,29 +1,29 @@
-//! FROM: joins, and what stands in parentheses (table_ref, joined_table).
+//! Parses joins and parenthesized items in FROM (table_ref, joined_table).
 
 use crate::ast::{At, FromItem, JoinCondition, JoinKind, Query, QueryBody};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
-/// What parentheses in FROM hold.
+/// The contents of a parenthesized FROM item.
 enum Inside {
-    /// A query, which needs an alias.
+    /// A subquery, which requires an alias.
     Query(Box<Query>),
-    /// A join, which may have one.
+    /// A join, whose alias is optional.
     Join(FromItem),
 }
 
-/// How a join says what belongs together.
+/// How a join's condition is specified.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Condition {
-    /// CROSS: not at all.
+    /// A CROSS JOIN, which has no condition.
     None,
-    /// NATURAL: by the columns' names.
+    /// A NATURAL join, which matches columns by name.
     Natural,
-    /// ON or USING behind the right side.
+    /// An ON or USING clause after the right input.
     Written,
 }
 
 impl Parser<'_> {
-    /// An item of FROM with all joins behind it (table_ref).
+    /// Parses a FROM item and all joins that follow it (table_ref).
     pub(crate) fn table_reference(&mut self) -> Parse<FromItem> {
         let beside = self.enter(2)?;
         let first = self.joined_operand()?;
@@ -32,7 +32,7 @@ impl Parser<'_> {
         Ok(item)
     }
 
-    /// What stands before or between joins.
+    /// Parses one input of a join: a table, function, subquery or parenthesized join.
     fn joined_operand(&mut self) -> Parse<FromItem> {
         if !self.is_sign(Sign::LeftParen) {
             return self.table_or_function();
@@ -44,7 +44,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `(SELECT ...)`, `((SELECT ...) UNION ...)`, `(a JOIN b ON c)`.
+    /// Parses `(SELECT ...)`, `((SELECT ...) UNION ...)`, `(a JOIN b ON c)`.
     fn tables_in_parentheses(&mut self) -> Parse<Inside> {
         self.expect_sign(Sign::LeftParen)?;
         if self.is_query_start() {
@@ -74,7 +74,7 @@ impl Parser<'_> {
             }
         };
         if self.is_sign(Sign::RightParen) {
-            // A table alone stands without parentheses.
+            // A single table must not be parenthesized.
             return Err(self.unexpected());
         }
         let join = self.joins(first)?;
@@ -82,12 +82,12 @@ impl Parser<'_> {
         Ok(Inside::Join(join))
     }
 
-    /// The joins behind an item.
+    /// Parses the joins that follow the FROM item `left`.
     fn joins(&mut self, mut left: FromItem) -> Parse<FromItem> {
         loop {
             let at = self.at();
             let Some((kind, condition)) = self.join_words()? else { return Ok(left) };
-            // `a JOIN b JOIN c ON x ON y` joins b and c first: the first condition is theirs.
+            // `a JOIN b JOIN c ON x ON y` joins b and c first, on the condition x.
             let right = if condition == Condition::Written {
                 self.table_reference()?
             } else {
@@ -113,7 +113,7 @@ impl Parser<'_> {
         self.keyword().is_some_and(|word| words.contains(&word))
     }
 
-    /// `LEFT OUTER JOIN` and its siblings, if one follows.
+    /// Parses the keywords of a join, such as `LEFT OUTER JOIN`, if present.
     fn join_words(&mut self) -> Parse<Option<(JoinKind, Condition)>> {
         let condition = if self.eat(K::Cross) {
             Condition::None
@@ -141,7 +141,7 @@ impl Parser<'_> {
         Ok(Some((outer.unwrap_or(JoinKind::Inner), condition)))
     }
 
-    /// `ON condition`, `USING (columns) [AS name]` (join_qual).
+    /// Parses `ON condition`, `USING (columns) [AS name]` (join_qual).
     fn join_condition(&mut self) -> Parse<JoinCondition> {
         if !self.eat(K::Using) {
             self.expect(K::On)?;
@@ -152,7 +152,7 @@ impl Parser<'_> {
         Ok(JoinCondition::Using(columns, alias))
     }
 
-    /// The alias that a query in FROM must have.
+    /// Parses the mandatory alias of a subquery in FROM.
     pub(super) fn aliased_query(&mut self, query: Box<Query>, lateral: bool, at: At) -> Parse<FromItem> {
         let alias = self.alias()?;
         if alias.is_some() {
@@ -167,7 +167,7 @@ impl Parser<'_> {
         Err(error)
     }
 
-    /// The alias that a join in parentheses may have.
+    /// Parses the optional alias of a parenthesized join.
     fn aliased_join(&mut self, mut join: FromItem) -> Parse<FromItem> {
         if let FromItem::Join { alias, .. } = &mut join {
             *alias = self.alias()?;

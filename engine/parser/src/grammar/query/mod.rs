@@ -1,4 +1,4 @@
-//! Queries (SelectStmt): WITH, set operations, and what they combine.
+//! Parses queries (SelectStmt): WITH, set operations and their operands.
 
 mod clauses;
 mod from;
@@ -14,21 +14,21 @@ impl Parser<'_> {
     pub(crate) fn is_query_start(&self) -> bool {
         match self.keyword() {
             Some(K::Select | K::Table | K::With) => true,
-            // Elsewhere the word may be a column's name.
+            // Without a following parenthesis, VALUES may be a column name.
             Some(K::Values) => self.is_sign_at(1, Sign::LeftParen),
             _ => false,
         }
     }
 
-    /// Whether what follows belongs to a query that ended: a set operation, ORDER BY, LIMIT, FOR UPDATE ...
+    /// Whether the next token continues the preceding query, with a set operation or a clause such as ORDER BY or LIMIT.
     pub(crate) fn is_query_continued(&self) -> bool {
         let clauses = [K::Order, K::Limit, K::Offset, K::Fetch, K::For];
         set_operator(self.kind()).is_some() || self.keyword().is_some_and(|word| clauses.contains(&word))
     }
 
-    /// A query, with or without parentheses around it (SelectStmt).
+    /// Parses a query, with or without parentheses around it (SelectStmt).
     pub(crate) fn query(&mut self) -> Parse<Box<Query>> {
-        // What reads a query needs twice the stack of an expression.
+        // Parsing a query needs twice as much stack as parsing an expression.
         let beside = self.enter(2)?;
         let with = if self.is(K::With) { Some(self.with()?) } else { None };
         let query = self.query_behind(with)?;
@@ -36,12 +36,12 @@ impl Parser<'_> {
         Ok(query)
     }
 
-    /// A query in parentheses, which must be next (select_with_parens).
+    /// Parses a query in parentheses, which must be next (select_with_parens).
     pub(crate) fn query_in_parentheses(&mut self) -> Parse<Box<Query>> {
         self.parenthesised(Self::query)
     }
 
-    /// The query behind WITH.
+    /// Parses a query whose WITH clause, if any, has already been parsed.
     pub(crate) fn query_behind(&mut self, with: Option<With>) -> Parse<Box<Query>> {
         let first = self.query_operand()?;
         let mut query = self.continued_query(first)?;
@@ -54,14 +54,14 @@ impl Parser<'_> {
         Ok(query)
     }
 
-    /// The rest of a query whose first operand has been read.
+    /// Parses the rest of a query whose first operand has been read.
     pub(crate) fn continued_query(&mut self, first: Box<Query>) -> Parse<Box<Query>> {
         let mut query = self.set_operations(first, 0)?;
         self.query_clauses(&mut query)?;
         Ok(query)
     }
 
-    /// The set operations behind a query that bind more strongly than the one before it.
+    /// Parses the set operations after `left` whose precedence is higher than `before`.
     fn set_operations(&mut self, mut left: Box<Query>, before: u8) -> Parse<Box<Query>> {
         while let Some((op, binding)) = set_operator(self.kind()).filter(|&(_, binding)| binding > before) {
             self.advance();
@@ -81,7 +81,7 @@ impl Parser<'_> {
         Ok(left)
     }
 
-    /// What stands before or between set operations (select_clause).
+    /// Parses one operand of a set operation (select_clause).
     fn query_operand(&mut self) -> Parse<Box<Query>> {
         let at = self.at();
         let body = match self.keyword() {
@@ -93,7 +93,7 @@ impl Parser<'_> {
         Ok(Query::bare(body, at))
     }
 
-    /// `VALUES (a, b), (c, d)`.
+    /// Parses `VALUES (a, b), (c, d)`.
     #[inline(never)]
     fn values(&mut self) -> Parse<QueryBody> {
         self.expect(K::Values)?;
@@ -101,7 +101,7 @@ impl Parser<'_> {
     }
 }
 
-/// The set operator that a token is, and how strongly it binds.
+/// Returns the set operator for `token` with its precedence, if it is one.
 fn set_operator(token: TokenKind) -> Option<(SetOperator, u8)> {
     match token {
         TokenKind::Keyword(K::Union) => Some((SetOperator::Union, 1)),
@@ -112,7 +112,7 @@ fn set_operator(token: TokenKind) -> Option<(SetOperator, u8)> {
 }
 
 impl Query {
-    /// A query without clauses of its own.
+    /// Builds a query with no WITH, ORDER BY, LIMIT or locking clauses.
     pub(crate) fn bare(body: QueryBody, at: At) -> Box<Query> {
         let query = Query {
             with: None,
@@ -126,7 +126,7 @@ impl Query {
         Box::new(query)
     }
 
-    /// Whether it is set operations without a clause that applies to the whole result.
+    /// Whether the query is a chain of set operations with no clause that applies to the whole result.
     fn has_operations(&self) -> bool {
         matches!(self.body, QueryBody::SetOperations { .. })
             && self.with.is_none()
@@ -136,7 +136,7 @@ impl Query {
             && self.locking.is_empty()
     }
 
-    /// This query with a set operation behind those that it has already.
+    /// Appends a set operation to the query's chain, or starts a new chain.
     fn with_operation(mut self: Box<Self>, operation: SetOperation) -> Box<Query> {
         let goes_on = self.has_operations();
         match &mut self.body {

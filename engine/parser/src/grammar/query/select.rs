@@ -1,4 +1,4 @@
-//! SELECT without set operations (simple_select), and TABLE.
+//! Parses a SELECT without set operations (simple_select), and TABLE.
 
 use crate::ast::{
     Distinct, Expr, ExprKind, FromItem, GroupBy, GroupingItem, IntoTable, Persistence, QueryBody, Select,
@@ -8,7 +8,7 @@ use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::grammar::expr::Binding;
 
 impl Parser<'_> {
-    /// SELECT up to WINDOW. Its clauses are filled in on the heap, not on the stack, which deep queries need.
+    /// Parses a SELECT up to its WINDOW clause. The node is built on the heap to save stack in deeply nested queries.
     #[inline(never)]
     pub(super) fn select(&mut self) -> Parse<Box<Select>> {
         self.expect(K::Select)?;
@@ -17,7 +17,7 @@ impl Parser<'_> {
         if select.distinct.is_none() {
             self.eat(K::All);
         }
-        // PostgreSQL allows an empty list, but not behind DISTINCT.
+        // PostgreSQL allows an empty select list, but not after DISTINCT.
         if select.distinct.is_some() || !self.is_target_end() {
             select.targets = self.comma_list(Self::target)?;
         }
@@ -40,7 +40,7 @@ impl Parser<'_> {
         Ok(select)
     }
 
-    /// `a AS (...), b AS (...)` behind WINDOW.
+    /// Parses `a AS (...), b AS (...)` after WINDOW.
     #[inline(never)]
     fn windows(&mut self) -> Parse<Vec<(String, Box<Window>)>> {
         self.comma_list(|p| {
@@ -50,7 +50,7 @@ impl Parser<'_> {
         })
     }
 
-    /// DISTINCT, DISTINCT ON (...), if it follows.
+    /// Parses DISTINCT, DISTINCT ON (...), if present.
     #[inline(never)]
     fn distinct(&mut self) -> Parse<Option<Distinct>> {
         if !self.eat(K::Distinct) {
@@ -72,7 +72,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `*`, `value`, `value AS name`, `value name` (target_el).
+    /// Parses a select-list item: `*`, `value`, `value AS name` or `value name` (target_el).
     pub(crate) fn target(&mut self) -> Parse<Target> {
         let at = self.at();
         if self.eat_sign(Sign::Star) {
@@ -83,10 +83,10 @@ impl Parser<'_> {
         Ok(Target { value, alias })
     }
 
-    /// `[TEMPORARY | UNLOGGED] [TABLE] name` behind INTO (OptTempTableName).
+    /// Parses `[TEMPORARY | UNLOGGED] [TABLE] name` after INTO (OptTempTableName).
     #[inline(never)]
     fn select_into(&mut self) -> Parse<IntoTable> {
-        // Each of these words may be the table's name instead.
+        // TEMPORARY, UNLOGGED and the like may be the table's name instead.
         let scope = usize::from(self.is(K::Local) || self.is(K::Global));
         let persistence = match self.keyword_at(scope) {
             Some(K::Temporary | K::Temp) => Persistence::Temporary,
@@ -102,12 +102,12 @@ impl Parser<'_> {
         Ok(IntoTable { name: self.relation_path()?, persistence })
     }
 
-    /// WHERE, if it follows.
+    /// Parses WHERE, if present.
     pub(crate) fn where_clause(&mut self) -> Parse<Option<Expr>> {
         if self.eat(K::Where) { self.expression().map(Some) } else { Ok(None) }
     }
 
-    /// `BY a, ROLLUP (b, c)` behind GROUP.
+    /// Parses `BY a, ROLLUP (b, c)` after GROUP.
     #[inline(never)]
     fn group_by(&mut self) -> Parse<GroupBy> {
         self.expect(K::By)?;
@@ -118,7 +118,7 @@ impl Parser<'_> {
         Ok(GroupBy { distinct, items: self.comma_list(Self::grouping_item)? })
     }
 
-    /// `a`, `()`, `CUBE (a, b)`, `GROUPING SETS (...)` (group_by_item).
+    /// Parses a grouping item: `a`, `()`, `CUBE (a, b)` or `GROUPING SETS (...)` (group_by_item).
     fn grouping_item(&mut self) -> Parse<GroupingItem> {
         let opens = self.is_sign_at(1, Sign::LeftParen);
         match self.kind() {
@@ -145,7 +145,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `TABLE t`, which is `SELECT * FROM t`.
+    /// Parses `TABLE t`, which is `SELECT * FROM t`.
     #[inline(never)]
     pub(super) fn table_command(&mut self) -> Parse<QueryBody> {
         self.expect(K::Table)?;

@@ -1,4 +1,4 @@
-//! Tables and functions in FROM, their aliases and samples.
+//! Parses tables and functions in FROM, with their aliases and TABLESAMPLE clauses.
 
 use crate::ast::{
     Alias, ColumnDeclaration, Expr, ExprKind, FromItem, FunctionCall, ObjectName, RelationName, TableSample,
@@ -7,7 +7,7 @@ use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 use crate::lexer::keywords::Category;
 
 impl Parser<'_> {
-    /// An item of FROM without joins and parentheses around it.
+    /// Parses a FROM item that is neither a join nor parenthesized.
     pub(super) fn table_or_function(&mut self) -> Parse<FromItem> {
         let lateral = self.eat(K::Lateral);
         if lateral && self.is_sign(Sign::LeftParen) {
@@ -33,7 +33,7 @@ impl Parser<'_> {
         Ok(FromItem::Table { relation, alias, sample })
     }
 
-    /// Whether a call follows, not a table's name.
+    /// Whether a function call follows, rather than a table name.
     fn is_function(&self) -> bool {
         if let Some(word) = self.keyword()
             && matches!(word.category(), Category::Reserved | Category::TypeOrFunctionName)
@@ -47,7 +47,7 @@ impl Parser<'_> {
         self.is_sign_at(ahead, Sign::LeftParen) && !self.is(K::Only)
     }
 
-    /// A call without FILTER and OVER, or what keywords call (func_expr_windowless).
+    /// Parses a function call without FILTER and OVER, including functions with special syntax (func_expr_windowless).
     pub(crate) fn function_expression(&mut self) -> Parse<Expr> {
         if let Some(word) = self.keyword()
             && let Some(expr) = self.special_function(word, self.is_sign_at(1, Sign::LeftParen))?
@@ -58,7 +58,7 @@ impl Parser<'_> {
         Ok(Expr { kind: ExprKind::Call(self.function_call()?), at })
     }
 
-    /// `ROWS FROM (f(), g() AS (a int))`.
+    /// Parses `ROWS FROM (f(), g() AS (a int))`.
     fn rows_from(&mut self, lateral: bool) -> Parse<FromItem> {
         self.expect_all(&[K::Rows, K::From])?;
         let functions = self.parenthesised_list(|p| {
@@ -69,7 +69,7 @@ impl Parser<'_> {
         self.function_item(lateral, functions, true)
     }
 
-    /// What may stand behind functions in FROM: WITH ORDINALITY, an alias, declared columns (func_alias_clause).
+    /// Parses the clauses after a function in FROM: WITH ORDINALITY, an alias and a column definition list (func_alias_clause).
     fn function_item(
         &mut self,
         lateral: bool,
@@ -83,7 +83,7 @@ impl Parser<'_> {
             columns = self.column_declarations()?;
         } else if as_written || self.is_identifier() {
             let name = self.identifier()?;
-            // `(a, b)` are names, `(a int, b text)` declarations.
+            // `(a, b)` is a list of column aliases, and `(a int, b text)` a column definition list.
             let declared = self.is_sign(Sign::LeftParen)
                 && self.is_identifier_at(1)
                 && !self.is_sign_at(2, Sign::Comma)
@@ -97,7 +97,7 @@ impl Parser<'_> {
         Ok(FromItem::Function { lateral, functions, rows_from, ordinality, alias, columns })
     }
 
-    /// `(a int, b text COLLATE "C")` (TableFuncElementList).
+    /// Parses `(a int, b text COLLATE "C")` (TableFuncElementList).
     pub(crate) fn column_declarations(&mut self) -> Parse<Vec<ColumnDeclaration>> {
         self.parenthesised_list(|p| {
             let name = p.identifier()?;
@@ -107,7 +107,7 @@ impl Parser<'_> {
         })
     }
 
-    /// `AS name (columns)`, if it follows (opt_alias_clause).
+    /// Parses `AS name (columns)`, if present (opt_alias_clause).
     pub(crate) fn alias(&mut self) -> Parse<Option<Alias>> {
         if !self.eat(K::As) && !self.is_identifier() {
             return Ok(None);
@@ -115,7 +115,7 @@ impl Parser<'_> {
         Ok(Some(Alias { name: self.identifier()?, columns: self.optional_column_names()? }))
     }
 
-    /// `name`, `ONLY name`, `name *` (relation_expr).
+    /// Parses `name`, `ONLY name`, `name *` (relation_expr).
     pub(crate) fn relation(&mut self) -> Parse<RelationName> {
         if !self.eat(K::Only) {
             let name = self.relation_path()?;
@@ -130,7 +130,7 @@ impl Parser<'_> {
         Ok(RelationName { name, only: true })
     }
 
-    /// `method (arguments) REPEATABLE (seed)` behind TABLESAMPLE.
+    /// Parses `method (arguments) REPEATABLE (seed)` after TABLESAMPLE.
     #[inline(never)]
     fn table_sample(&mut self) -> Parse<TableSample> {
         let name = self.function_name()?;

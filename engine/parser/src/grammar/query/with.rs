@@ -1,21 +1,21 @@
-//! WITH (with_clause).
+//! Parses the WITH clause and its CTEs (with_clause).
 
 use crate::ast::{CommonTable, Cycle, Expr, ExprKind, Search, With};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// `WITH [RECURSIVE] name AS (...), ...`.
+    /// Parses `WITH [RECURSIVE] name AS (...), ...`.
     #[inline(never)]
     pub(crate) fn with(&mut self) -> Parse<With> {
         let at = self.at();
         self.expect(K::With)?;
-        // The word may be a query's name.
+        // `recursive` may be the name of the first CTE.
         let is_name = self.is_at(1, K::As) || self.is_sign_at(1, Sign::LeftParen);
         let recursive = !is_name && self.eat(K::Recursive);
         Ok(With { recursive, queries: self.comma_list(Self::common_table)?, at })
     }
 
-    /// `name (columns) AS [NOT] MATERIALIZED (...) SEARCH ... CYCLE ...` (common_table_expr).
+    /// Parses `name (columns) AS [NOT] MATERIALIZED (...) SEARCH ... CYCLE ...` (common_table_expr).
     fn common_table(&mut self) -> Parse<CommonTable> {
         let at = self.at();
         let name = self.identifier()?;
@@ -33,7 +33,7 @@ impl Parser<'_> {
         Ok(CommonTable { name, columns, materialized, statement, search, cycle, at })
     }
 
-    /// `SEARCH DEPTH FIRST BY a, b SET c`, if it follows.
+    /// Parses `SEARCH DEPTH FIRST BY a, b SET c`, if present.
     fn search(&mut self) -> Parse<Option<Search>> {
         let at = self.at();
         if !self.eat(K::Search) {
@@ -49,7 +49,7 @@ impl Parser<'_> {
         Ok(Some(Search { breadth, columns, sequence: self.identifier()?, at }))
     }
 
-    /// `CYCLE a, b SET c TO x DEFAULT y USING d`, if it follows.
+    /// Parses `CYCLE a, b SET c TO x DEFAULT y USING d`, if present.
     fn cycle(&mut self) -> Parse<Option<Cycle>> {
         let at = self.at();
         if !self.eat(K::Cycle) {
@@ -69,7 +69,7 @@ impl Parser<'_> {
         Ok(Some(Cycle { columns, mark, values, path: self.identifier()?, at }))
     }
 
-    /// A constant, perhaps with its type before it (AexprConst).
+    /// Parses a constant, optionally preceded by its type (AexprConst).
     fn constant(&mut self) -> Parse<Expr> {
         if self.is_sign(Sign::LeftParen) || self.is(K::Cast) {
             return Err(self.unexpected());

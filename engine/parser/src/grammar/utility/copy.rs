@@ -1,11 +1,11 @@
-//! COPY.
+//! Parses the COPY statement.
 
 use crate::ast::{Copy, CopySource, DefinitionOption, OptionValue, Statement};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// COPY.
+    /// Parses COPY.
     pub(crate) fn copy(&mut self) -> Parse<Statement> {
         self.expect(K::Copy)?;
         let mut options = Vec::new();
@@ -56,12 +56,12 @@ impl Parser<'_> {
         Ok(Statement::Copy(Box::new(Copy { source, from, program, file, options, filter })))
     }
 
-    /// A file or program; `None` for STDIN and STDOUT, which the grammar does not tell apart.
+    /// Parses the file name or command. Returns `None` for STDIN and STDOUT, which the grammar treats alike.
     fn copy_file(&mut self) -> Parse<Option<String>> {
         if self.eat(K::Stdin) || self.eat(K::Stdout) { Ok(None) } else { Ok(Some(self.string()?)) }
     }
 
-    /// [USING] DELIMITERS 'x', if it follows.
+    /// Parses [USING] DELIMITERS 'x', if present.
     fn copy_delimiters(&mut self) -> Parse<Option<DefinitionOption>> {
         let using = self.eat(K::Using);
         let at = self.at();
@@ -74,7 +74,7 @@ impl Parser<'_> {
         Ok(Some(DefinitionOption { name: "delimiter".to_owned(), value, at }))
     }
 
-    /// `name [value]` (copy_generic_opt_elem).
+    /// Parses `name [value]` (copy_generic_opt_elem).
     fn copy_option(&mut self) -> Parse<DefinitionOption> {
         let at = self.at();
         let name = self.column_label()?;
@@ -88,7 +88,7 @@ impl Parser<'_> {
         Ok(DefinitionOption { name, value, at })
     }
 
-    /// An option in the spelling without parentheses, if one follows (copy_opt_item): as the other spelling would say it.
+    /// Parses an option in the legacy syntax without parentheses, if present, and converts it to the modern form (copy_opt_item).
     fn old_copy_option(&mut self) -> Parse<Option<DefinitionOption>> {
         let at = self.at();
         let Some(word) = self.keyword() else { return Ok(None) };
@@ -132,7 +132,7 @@ impl Parser<'_> {
         Ok(Some(DefinitionOption { name: name.to_owned(), value, at }))
     }
 
-    /// The columns behind FORCE.
+    /// Parses the column list of FORCE QUOTE, FORCE NOT NULL or FORCE NULL.
     fn forced_columns(&mut self, may_be_all: bool) -> Parse<OptionValue> {
         if may_be_all && self.eat_sign(Sign::Star) {
             return Ok(OptionValue::Star);

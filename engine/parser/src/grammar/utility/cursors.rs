@@ -1,11 +1,11 @@
-//! DECLARE, FETCH, MOVE, CLOSE.
+//! Parses the cursor statements DECLARE, FETCH, MOVE and CLOSE.
 
 use crate::ast::{DeclareCursor, Fetch, FetchDirection, Statement};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// DECLARE.
+    /// Parses DECLARE.
     pub(crate) fn declare_cursor(&mut self) -> Parse<Statement> {
         self.expect(K::Declare)?;
         let name = self.identifier()?;
@@ -53,7 +53,7 @@ impl Parser<'_> {
         })))
     }
 
-    /// FETCH, MOVE.
+    /// Parses FETCH, MOVE.
     pub(crate) fn fetch(&mut self) -> Parse<Statement> {
         let is_move = self.eat(K::Move);
         if !is_move {
@@ -66,7 +66,7 @@ impl Parser<'_> {
         Ok(Statement::Fetch(Box::new(Fetch { is_move, cursor: self.identifier()?, direction })))
     }
 
-    /// Where to. The words that say it may name the cursor instead, when nothing stands behind them.
+    /// Parses the direction of FETCH or MOVE. A direction keyword with nothing after it is the cursor's name instead.
     fn fetch_direction(&mut self) -> Parse<FetchDirection> {
         if self.eat(K::All) {
             return Ok(FetchDirection::Forward(None));
@@ -114,7 +114,7 @@ impl Parser<'_> {
         }
     }
 
-    /// CLOSE.
+    /// Parses CLOSE.
     pub(crate) fn close_cursor(&mut self) -> Parse<Statement> {
         self.expect(K::Close)?;
         let all = self.eat(K::All);

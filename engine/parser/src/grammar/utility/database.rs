@@ -1,17 +1,17 @@
-//! Databases.
+//! Parses CREATE DATABASE and ALTER DATABASE.
 
 use crate::ast::{AlterDatabase, CreateDatabase, DatabaseChange, DefinitionOption, OptionValue, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// What stands behind CREATE DATABASE.
+    /// Parses the rest of the statement after CREATE DATABASE.
     pub(crate) fn create_database(&mut self) -> Parse<Statement> {
         let name = self.identifier()?;
         self.eat_unbound(K::With);
         Ok(Statement::CreateDatabase(Box::new(CreateDatabase { name, options: self.database_options()? })))
     }
 
-    /// `name [=] value ...` (createdb_opt_list).
+    /// Parses `name [=] value ...` (createdb_opt_list).
     fn database_options(&mut self) -> Parse<Vec<DefinitionOption>> {
         let mut options = Vec::new();
         loop {
@@ -41,7 +41,7 @@ impl Parser<'_> {
         }
     }
 
-    /// What stands behind ALTER DATABASE name, when it is none of the changes that all objects have.
+    /// Parses the rest of `ALTER DATABASE name`. The caller handles RENAME and OWNER TO.
     pub(crate) fn alter_database(&mut self, name: String) -> Parse<Statement> {
         let is_tablespace = self.is_all(&[K::Set, K::Tablespace]) && self.is_identifier_at(2);
         let change = if self.eat(K::Refresh) {

@@ -1,10 +1,10 @@
-//! EXPLAIN.
+//! Parses the EXPLAIN statement.
 
 use crate::ast::{DefinitionOption, Explain, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// EXPLAIN.
+    /// Parses EXPLAIN.
     pub(crate) fn explain(&mut self) -> Parse<Statement> {
         self.expect(K::Explain)?;
         let options = if self.is_sign(Sign::LeftParen) && !self.is_query_behind_parenthesis() {
@@ -18,7 +18,7 @@ impl Parser<'_> {
         Ok(Statement::Explain(Box::new(Explain { options, statement, text })))
     }
 
-    /// Whether a query begins inside the parenthesis that follows: options are words.
+    /// Whether the next parenthesis opens a query rather than an option list.
     fn is_query_behind_parenthesis(&self) -> bool {
         matches!(self.keyword_at(1), Some(K::Select | K::Table | K::With))
             || self.is_sign_at(1, Sign::LeftParen)
@@ -26,7 +26,7 @@ impl Parser<'_> {
             || self.is_at(1, K::Values) && self.is_sign_at(2, Sign::LeftParen)
     }
 
-    /// Options as words without parentheses, each at most once and in this order.
+    /// Parses legacy options without parentheses. Each of `words` may appear at most once, in the given order.
     pub(crate) fn plain_options(&mut self, words: &[K]) -> Vec<DefinitionOption> {
         let mut options = Vec::new();
         for &word in words {
@@ -38,7 +38,7 @@ impl Parser<'_> {
         options
     }
 
-    /// What EXPLAIN takes (ExplainableStmt).
+    /// Parses a statement that can be explained (ExplainableStmt).
     fn explainable(&mut self) -> Parse<Statement> {
         match self.keyword() {
             Some(K::Create) => self.create_from_query(),
@@ -49,7 +49,7 @@ impl Parser<'_> {
         }
     }
 
-    /// CREATE TABLE ... AS and CREATE MATERIALIZED VIEW, no other CREATE.
+    /// Parses CREATE TABLE AS or CREATE MATERIALIZED VIEW, the only CREATE statements that EXPLAIN accepts.
     fn create_from_query(&mut self) -> Parse<Statement> {
         self.expect(K::Create)?;
         if self.is_all(&[K::Unlogged, K::Materialized]) || self.is(K::Materialized) {

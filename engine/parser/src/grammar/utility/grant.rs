@@ -1,4 +1,4 @@
-//! GRANT, REVOKE, ALTER DEFAULT PRIVILEGES.
+//! Parses GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
 use crate::ast::{
     AlterDefaultPrivileges, Grant, GrantRole, GrantTarget, ObjectKind, ObjectName, ObjectReference,
@@ -8,7 +8,7 @@ use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// GRANT.
+    /// Parses GRANT.
     pub(crate) fn grant(&mut self) -> Parse<Statement> {
         self.expect(K::Grant)?;
         let privileges = self.privileges()?;
@@ -33,7 +33,7 @@ impl Parser<'_> {
         Ok(Statement::Grant(Box::new(grant)))
     }
 
-    /// REVOKE.
+    /// Parses REVOKE.
     pub(crate) fn revoke(&mut self) -> Parse<Statement> {
         self.expect(K::Revoke)?;
         let admin_option = self.eat_all(&[K::Admin, K::Option]);
@@ -61,7 +61,7 @@ impl Parser<'_> {
         Ok(Statement::Grant(Box::new(revoke)))
     }
 
-    /// GRANT OPTION FOR, if it follows.
+    /// Parses GRANT OPTION FOR, if present.
     fn grant_option_for(&mut self) -> Parse<bool> {
         if !self.is(K::Grant) {
             return Ok(false);
@@ -70,7 +70,7 @@ impl Parser<'_> {
         Ok(true)
     }
 
-    /// ALL [PRIVILEGES] (an empty list), or privileges between commas.
+    /// Parses ALL [PRIVILEGES] (an empty list), or privileges separated by commas.
     fn privileges(&mut self) -> Parse<Vec<Privilege>> {
         if !self.eat(K::All) {
             return self.comma_list(Self::privilege);
@@ -82,7 +82,7 @@ impl Parser<'_> {
         Ok(vec![Privilege { name: "all".to_owned(), columns: self.column_names()? }])
     }
 
-    /// A privilege, or a role that is granted: both are words.
+    /// Parses a privilege or a granted role, which have the same syntax.
     fn privilege(&mut self) -> Parse<Privilege> {
         if self.eat_all(&[K::Alter, K::System]) {
             return Ok(Privilege { name: "alter system".to_owned(), columns: Vec::new() });
@@ -97,7 +97,7 @@ impl Parser<'_> {
         Ok(Privilege { name, columns: self.optional_column_names()? })
     }
 
-    /// What privileges are granted on (privilege_target).
+    /// Parses the objects after ON in GRANT or REVOKE (privilege_target).
     fn grant_target(&mut self) -> Parse<GrantTarget> {
         if self.eat(K::All) {
             let kind = self.plural(&[K::Tables, K::Sequences, K::Functions, K::Procedures, K::Routines])?;
@@ -118,9 +118,9 @@ impl Parser<'_> {
         Ok(GrantTarget::Objects(kind, objects))
     }
 
-    /// The kind of what follows: tables, if no words say another.
+    /// Parses the object kind after ON, which defaults to TABLE.
     fn granted_kind(&mut self) -> Parse<ObjectKind> {
-        // `ON schema TO x` is about a table of this name.
+        // In `ON schema TO x`, `schema` is the name of a table.
         let is_name =
             self.is_identifier() && self.is_name_before(&[Sign::Comma, Sign::Dot], &[K::To, K::From]);
         let begins_kind = matches!(
@@ -169,7 +169,7 @@ impl Parser<'_> {
         })
     }
 
-    /// A kind that is named by its plural.
+    /// Parses a plural object kind such as TABLES, if it is in `allowed`.
     fn plural(&mut self, allowed: &[K]) -> Parse<ObjectKind> {
         for (word, kind) in [
             (K::Tables, ObjectKind::Table),
@@ -187,7 +187,7 @@ impl Parser<'_> {
         Err(self.unexpected())
     }
 
-    /// TO roles [WITH GRANT OPTION].
+    /// Parses TO roles [WITH GRANT OPTION].
     fn grantees(&mut self) -> Parse<(Vec<RoleName>, bool)> {
         self.expect(K::To)?;
         let roles = self.comma_list(Self::grantee)?;
@@ -198,13 +198,13 @@ impl Parser<'_> {
         Ok((roles, grant_option))
     }
 
-    /// `[GROUP] role`
+    /// Parses `[GROUP] role`.
     fn grantee(&mut self) -> Parse<RoleName> {
         self.eat(K::Group);
         self.role()
     }
 
-    /// GRANTED BY role, if it follows.
+    /// Parses GRANTED BY role, if present.
     fn granted_by(&mut self) -> Parse<Option<RoleName>> {
         if !self.eat(K::Granted) {
             return Ok(None);
@@ -213,7 +213,7 @@ impl Parser<'_> {
         Ok(Some(self.role()?))
     }
 
-    /// ALTER DEFAULT PRIVILEGES, from DEFAULT on.
+    /// Parses ALTER DEFAULT PRIVILEGES, starting at DEFAULT.
     pub(crate) fn alter_default_privileges(&mut self) -> Parse<Statement> {
         self.expect_all(&[K::Default, K::Privileges])?;
         let (mut roles, mut schemas) = (Vec::new(), Vec::new());
@@ -238,7 +238,7 @@ impl Parser<'_> {
         Ok(Statement::AlterDefaultPrivileges(Box::new(AlterDefaultPrivileges { roles, schemas, grant })))
     }
 
-    /// GRANT and REVOKE of what is made later (DefACLAction).
+    /// Parses the GRANT or REVOKE inside ALTER DEFAULT PRIVILEGES (DefACLAction).
     fn default_grant(&mut self) -> Parse<Grant> {
         let grant = self.eat(K::Grant);
         if !grant {
@@ -259,7 +259,7 @@ impl Parser<'_> {
         Ok(Grant { grant, privileges, on, roles, grant_option, granted_by: None, cascade })
     }
 
-    /// The roles that were read as privileges.
+    /// Reinterprets a parsed privilege list as role names.
     fn granted_roles(&mut self, privileges: Vec<Privilege>) -> Vec<String> {
         if privileges.iter().any(|privilege| !privilege.columns.is_empty()) {
             let message = "column names cannot be included in GRANT/REVOKE ROLE";

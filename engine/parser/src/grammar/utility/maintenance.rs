@@ -1,4 +1,4 @@
-//! VACUUM, ANALYZE, CLUSTER, REINDEX, LOCK, TRUNCATE.
+//! Parses VACUUM, ANALYZE, CLUSTER, REINDEX, LOCK and TRUNCATE.
 
 use crate::ast::{
     Cluster, LockTable, LockWait, ObjectKind, Reindex, Statement, TableLockMode, Truncate, Vacuum,
@@ -6,7 +6,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// VACUUM.
+    /// Parses VACUUM.
     pub(crate) fn vacuum(&mut self) -> Parse<Statement> {
         self.expect(K::Vacuum)?;
         let options = if self.is_sign(Sign::LeftParen) {
@@ -17,7 +17,7 @@ impl Parser<'_> {
         Ok(Statement::Vacuum(Box::new(Vacuum { options, tables: self.vacuumed_tables()? })))
     }
 
-    /// ANALYZE.
+    /// Parses ANALYZE.
     pub(crate) fn analyze(&mut self) -> Parse<Statement> {
         if !self.eat(K::Analyze) {
             self.expect(K::Analyse)?;
@@ -30,7 +30,7 @@ impl Parser<'_> {
         Ok(Statement::Analyze(Box::new(Vacuum { options, tables: self.vacuumed_tables()? })))
     }
 
-    /// `table (columns), ...`, if they follow.
+    /// Parses `table (columns), ...`, if present.
     fn vacuumed_tables(&mut self) -> Parse<Vec<(crate::ast::ObjectName, Vec<String>)>> {
         if !self.is_identifier() {
             return Ok(Vec::new());
@@ -38,7 +38,7 @@ impl Parser<'_> {
         self.comma_list(|p| Ok((p.relation_path()?, p.optional_column_names()?)))
     }
 
-    /// CLUSTER.
+    /// Parses CLUSTER.
     pub(crate) fn cluster(&mut self) -> Parse<Statement> {
         self.expect(K::Cluster)?;
         let in_parentheses = self.is_sign(Sign::LeftParen);
@@ -60,7 +60,7 @@ impl Parser<'_> {
         Ok(Statement::Cluster(Box::new(Cluster { options, table: Some(name), index })))
     }
 
-    /// REINDEX.
+    /// Parses REINDEX.
     pub(crate) fn reindex(&mut self) -> Parse<Statement> {
         self.expect(K::Reindex)?;
         let options = if self.is_sign(Sign::LeftParen) { self.command_options()? } else { Vec::new() };
@@ -79,7 +79,7 @@ impl Parser<'_> {
         Ok(Statement::Reindex(Box::new(Reindex { options, kind, concurrently, name })))
     }
 
-    /// LOCK.
+    /// Parses LOCK.
     pub(crate) fn lock_table(&mut self) -> Parse<Statement> {
         self.expect(K::Lock)?;
         self.eat(K::Table);
@@ -89,7 +89,7 @@ impl Parser<'_> {
         Ok(Statement::LockTable(LockTable { tables, mode, wait }))
     }
 
-    /// `ROW SHARE MODE` and its siblings.
+    /// Parses a table lock mode such as `ROW SHARE MODE`.
     fn table_lock_mode(&mut self) -> Parse<TableLockMode> {
         let mode = if self.eat(K::Access) {
             let share = self.eat(K::Share);
@@ -121,7 +121,7 @@ impl Parser<'_> {
         Ok(mode)
     }
 
-    /// TRUNCATE.
+    /// Parses TRUNCATE.
     pub(crate) fn truncate(&mut self) -> Parse<Statement> {
         self.expect(K::Truncate)?;
         self.eat(K::Table);

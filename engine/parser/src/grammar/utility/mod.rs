@@ -1,4 +1,4 @@
-//! Statements that steer a session, grant rights, move data in bulk, or look after the database.
+//! Parses utility statements: session and transaction control, privileges, COPY and maintenance commands.
 
 mod copy;
 mod cursors;
@@ -16,7 +16,7 @@ use crate::ast::{DiscardTarget, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser};
 
 impl Parser<'_> {
-    /// A statement that is no query and changes no rows itself.
+    /// Parses a utility statement, which is any statement other than a query, INSERT, UPDATE, DELETE or MERGE.
     pub(crate) fn utility(&mut self) -> Parse<Statement> {
         let start = self.at();
         let mut statement = self.utility_statement()?;
@@ -26,7 +26,7 @@ impl Parser<'_> {
         Ok(statement)
     }
 
-    /// The same, without the text of statements that are only named.
+    /// Dispatches on a utility statement's first keyword. The caller fills in the source text of a `Statement::Other`.
     fn utility_statement(&mut self) -> Parse<Statement> {
         let Some(word) = self.keyword() else { return Err(self.unexpected()) };
         match word {
@@ -90,7 +90,7 @@ impl Parser<'_> {
         }
     }
 
-    /// DISCARD.
+    /// Parses DISCARD.
     fn discard(&mut self) -> Parse<Statement> {
         self.expect(K::Discard)?;
         for (word, target) in [

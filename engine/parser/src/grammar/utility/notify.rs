@@ -1,10 +1,10 @@
-//! LISTEN, UNLISTEN, NOTIFY.
+//! Parses LISTEN, UNLISTEN and NOTIFY.
 
 use crate::ast::{Notify, Statement};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// LISTEN, UNLISTEN.
+    /// Parses LISTEN, UNLISTEN.
     pub(crate) fn listen(&mut self) -> Parse<Statement> {
         if self.eat(K::Listen) {
             return Ok(Statement::Listen(self.identifier()?));
@@ -14,7 +14,7 @@ impl Parser<'_> {
         Ok(Statement::Unlisten(if all { None } else { Some(self.identifier()?) }))
     }
 
-    /// NOTIFY.
+    /// Parses NOTIFY.
     pub(crate) fn notify(&mut self) -> Parse<Statement> {
         self.expect(K::Notify)?;
         let channel = self.identifier()?;

@@ -1,11 +1,11 @@
-//! PREPARE, EXECUTE, DEALLOCATE, DO.
+//! Parses PREPARE, EXECUTE, DEALLOCATE and DO.
 
 use crate::ast::{Do, Execute, Prepare, Statement};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// PREPARE name AS, PREPARE TRANSACTION.
+    /// Parses PREPARE name AS, PREPARE TRANSACTION.
     pub(crate) fn prepare(&mut self) -> Parse<Statement> {
         self.expect(K::Prepare)?;
         if self.is(K::Transaction) && self.kind_at(1) == TokenKind::String {
@@ -25,7 +25,7 @@ impl Parser<'_> {
         Ok(Statement::Prepare(Box::new(Prepare { name, types, statement, text })))
     }
 
-    /// EXECUTE name (values).
+    /// Parses EXECUTE name (values).
     pub(crate) fn execute(&mut self) -> Parse<Execute> {
         self.expect(K::Execute)?;
         let name = self.identifier()?;
@@ -37,7 +37,7 @@ impl Parser<'_> {
         Ok(Execute { name, args })
     }
 
-    /// DEALLOCATE [PREPARE] name; the word may be the name itself.
+    /// Parses `DEALLOCATE [PREPARE] name`. `prepare` may itself be the name.
     pub(crate) fn deallocate(&mut self) -> Parse<Statement> {
         self.expect(K::Deallocate)?;
         if self.is(K::Prepare) && (self.is_identifier_at(1) || self.is_at(1, K::All)) {
@@ -47,7 +47,7 @@ impl Parser<'_> {
         Ok(Statement::Deallocate(if all { None } else { Some(self.identifier()?) }))
     }
 
-    /// DO: a block and its language, in any order.
+    /// Parses DO. The code block and the LANGUAGE clause may be in either order.
     pub(crate) fn do_block(&mut self) -> Parse<Statement> {
         self.expect(K::Do)?;
         let (mut body, mut language) = (None, None);

@@ -1,4 +1,4 @@
-//! Roles.
+//! Parses CREATE ROLE, ALTER ROLE and REASSIGN OWNED.
 
 use crate::ast::{
     AlterRole, AlterRoleSet, CreateRole, ObjectKind, ObjectReference, RoleName, RoleOption, Statement,
@@ -7,7 +7,7 @@ use crate::grammar::cursor::{Keyword as K, Parse, Parser, TokenKind};
 use crate::grammar::ddl::rename;
 
 impl Parser<'_> {
-    /// What stands behind CREATE ROLE, USER, GROUP.
+    /// Parses the rest of the statement after CREATE ROLE, USER, GROUP.
     pub(crate) fn create_role(&mut self, user: bool) -> Parse<Statement> {
         let name = self.role_name()?;
         self.eat_unbound(K::With);
@@ -18,7 +18,7 @@ impl Parser<'_> {
         Ok(Statement::CreateRole(Box::new(CreateRole { user, name, options })))
     }
 
-    /// An option of CREATE ROLE, if one follows (CreateOptRoleElem).
+    /// Parses an option of CREATE ROLE, if present (CreateOptRoleElem).
     fn new_role_option(&mut self) -> Parse<Option<RoleOption>> {
         if self.eat(K::Sysid) {
             return Ok(Some(RoleOption::SystemId(self.integer()?.unsigned_abs())));
@@ -38,7 +38,7 @@ impl Parser<'_> {
         self.role_option()
     }
 
-    /// An option that ALTER ROLE has, too, if one follows (AlterOptRoleElem).
+    /// Parses an option common to CREATE ROLE and ALTER ROLE, if present (AlterOptRoleElem).
     fn role_option(&mut self) -> Parse<Option<RoleOption>> {
         let at = self.at();
         if matches!(self.kind(), TokenKind::Identifier | TokenKind::QuotedIdentifier) {
@@ -81,7 +81,7 @@ impl Parser<'_> {
         Ok(None)
     }
 
-    /// ALTER ROLE and ALTER USER, from ROLE or USER on.
+    /// Parses ALTER ROLE or ALTER USER, starting at ROLE or USER.
     pub(crate) fn alter_role(&mut self) -> Parse<Statement> {
         if self.is_all(&[K::User, K::Mapping, K::For]) {
             return self.other("ALTER USER MAPPING");
@@ -113,7 +113,7 @@ impl Parser<'_> {
         Ok(Statement::AlterRole(Box::new(AlterRole { role, options })))
     }
 
-    /// IN DATABASE name, if it follows.
+    /// Parses IN DATABASE name, if present.
     fn in_database(&mut self) -> Parse<Option<String>> {
         if !self.eat(K::In) {
             return Ok(None);
@@ -122,7 +122,7 @@ impl Parser<'_> {
         Ok(Some(self.identifier()?))
     }
 
-    /// `name RENAME TO name`, of a role.
+    /// Parses `name RENAME TO name`, of a role.
     fn rename_role(&mut self) -> Parse<Statement> {
         let at = self.at();
         let name = self.role_name()?;
@@ -132,7 +132,7 @@ impl Parser<'_> {
         Ok(rename(ObjectKind::Role, object, new_name))
     }
 
-    /// ALTER GROUP, from GROUP on.
+    /// Parses ALTER GROUP, starting at GROUP.
     pub(crate) fn alter_group(&mut self) -> Parse<Statement> {
         self.expect(K::Group)?;
         if self.is_at(1, K::Rename) {
@@ -149,7 +149,7 @@ impl Parser<'_> {
         Ok(Statement::AlterRole(Box::new(AlterRole { role, options: vec![option] })))
     }
 
-    /// REASSIGN OWNED BY.
+    /// Parses REASSIGN OWNED BY.
     pub(crate) fn reassign_owned(&mut self) -> Parse<Statement> {
         self.expect_all(&[K::Reassign, K::Owned, K::By])?;
         let roles: Vec<RoleName> = self.roles()?;
@@ -159,7 +159,7 @@ impl Parser<'_> {
     }
 }
 
-/// The options that are words but no keywords.
+/// Looks up a role option that is not a keyword, such as `superuser`.
 fn role_flag(word: &str) -> Option<RoleOption> {
     Some(match word {
         "superuser" => RoleOption::Superuser(true),

@@ -1,4 +1,4 @@
-//! SET, RESET, SHOW, in all their spellings.
+//! Parses all forms of SET, RESET and SHOW.
 
 use crate::ast::{
     Expr, ExprKind, IntervalFields, Literal, ObjectName, SetTransaction, SetValue, SetVariable, Statement,
@@ -7,7 +7,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
 impl Parser<'_> {
-    /// SET.
+    /// Parses SET.
     pub(crate) fn set(&mut self) -> Parse<Statement> {
         self.expect(K::Set)?;
         if self.is(K::Constraints) && !self.is_variable() {
@@ -43,7 +43,7 @@ impl Parser<'_> {
         Ok(Statement::Set(Box::new(SetVariable { local, ..self.set_variable()? })))
     }
 
-    /// Whether SESSION AUTHORIZATION or SESSION CHARACTERISTICS AS follows, not a setting of the session.
+    /// Whether SESSION starts SESSION AUTHORIZATION or SESSION CHARACTERISTICS, rather than being the scope of the setting.
     fn begins_session_setting(&self) -> bool {
         let is_variable = matches!(
             self.kind_at(2),
@@ -52,13 +52,13 @@ impl Parser<'_> {
         self.is_at(1, K::Authorization) || self.is_at(1, K::Characteristics) && !is_variable
     }
 
-    /// SET or RESET behind ALTER ROLE and ALTER DATABASE (SetResetClause); `None` for RESET ALL.
+    /// Parses SET or RESET after ALTER ROLE and ALTER DATABASE (SetResetClause); `None` for RESET ALL.
     pub(crate) fn set_or_reset(&mut self) -> Parse<Option<SetVariable>> {
         if self.eat(K::Reset) {
             return self.reset_variable();
         }
         self.expect(K::Set)?;
-        // The grammar takes modes of transactions, too. PostgreSQL then finds no setting of that name.
+        // The grammar also accepts transaction modes here. PostgreSQL later rejects them as an unknown setting.
         if !self.is_variable() && self.is(K::Transaction) && !self.is_at(1, K::Snapshot) {
             self.advance();
             self.set_transaction(false)?;
@@ -72,12 +72,12 @@ impl Parser<'_> {
         self.set_variable().map(Some)
     }
 
-    /// Whether the next word is the name of a setting: words with a syntax of their own serve as names, too.
+    /// Whether the next word is a setting's name. Keywords that start special forms of SET can also be names.
     fn is_variable(&self) -> bool {
         self.is_name_before(&[Sign::Equal, Sign::Dot], &[K::To, K::From])
     }
 
-    /// A setting and its value, behind SET (set_rest_more).
+    /// Parses a setting and its value, after SET (set_rest_more).
     pub(crate) fn set_variable(&mut self) -> Parse<SetVariable> {
         if !self.is_variable()
             && let Some(variable) = self.spelled_variable()?
@@ -101,7 +101,7 @@ impl Parser<'_> {
         self.is_at(end, K::From)
     }
 
-    /// `name TO value, ...` (generic_set).
+    /// Parses `name TO value, ...` (generic_set).
     fn plain_variable(&mut self) -> Parse<SetVariable> {
         let name = self.variable_name()?;
         if !self.eat(K::To) {
@@ -117,7 +117,7 @@ impl Parser<'_> {
         Ok(variable(name, SetValue::Values(values)))
     }
 
-    /// `a`, `a.b` (var_name).
+    /// Parses `a`, `a.b` (var_name).
     pub(crate) fn variable_name(&mut self) -> Parse<String> {
         let mut name = self.identifier()?;
         while self.eat_sign(Sign::Dot) {
@@ -126,7 +126,7 @@ impl Parser<'_> {
         Ok(name.to_ascii_lowercase())
     }
 
-    /// The settings that have words of their own.
+    /// Parses a setting with special syntax, such as TIME ZONE or ROLE, if present.
     fn spelled_variable(&mut self) -> Parse<Option<SetVariable>> {
         let Some(word) = self.keyword() else { return Ok(None) };
         if !matches!(
@@ -170,7 +170,7 @@ impl Parser<'_> {
                 ("xmloption", one(if document { "DOCUMENT" } else { "CONTENT" }.to_owned()))
             }
             _ => {
-                // Behind SET TRANSACTION, functions may say SNAPSHOT only.
+                // The only form of SET TRANSACTION allowed in a function's SET clause is SNAPSHOT.
                 self.expect(K::Snapshot)?;
                 ("transaction snapshot", one(self.string()?))
             }
@@ -178,7 +178,7 @@ impl Parser<'_> {
         Ok(Some(variable(name, value)))
     }
 
-    /// What stands behind TIME ZONE (zone_value).
+    /// Parses the value after SET TIME ZONE (zone_value).
     fn time_zone(&mut self) -> Parse<SetValue> {
         match self.kind() {
             TokenKind::String => Ok(one(self.string()?)),
@@ -192,7 +192,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `INTERVAL '...' [HOUR [TO MINUTE]]`, `INTERVAL(p) '...'`.
+    /// Parses `INTERVAL '...' [HOUR [TO MINUTE]]`, `INTERVAL(p) '...'`.
     fn time_zone_interval(&mut self) -> Parse<SetValue> {
         let start = self.at();
         self.expect(K::Interval)?;
@@ -227,7 +227,7 @@ impl Parser<'_> {
         Ok(SetValue::Interval(Box::new(Expr { kind: ExprKind::Cast { arg, ty }, at: start })))
     }
 
-    /// What stands behind RESET: a setting that gets its default; `None` for ALL.
+    /// Parses the setting after RESET and returns it as SET ... TO DEFAULT, or `None` for RESET ALL.
     pub(crate) fn reset_variable(&mut self) -> Parse<Option<SetVariable>> {
         if self.eat(K::All) {
             return Ok(None);
@@ -235,14 +235,14 @@ impl Parser<'_> {
         Ok(Some(variable(self.shown_variable()?, SetValue::Default)))
     }
 
-    /// SHOW.
+    /// Parses SHOW.
     pub(crate) fn show(&mut self) -> Parse<Statement> {
         self.expect(K::Show)?;
         let all = self.eat(K::All);
         Ok(Statement::Show(if all { None } else { Some(self.shown_variable()?) }))
     }
 
-    /// The name of a setting, or the words that stand for one.
+    /// Parses a setting's name in SHOW or RESET, including special forms such as TIME ZONE.
     fn shown_variable(&mut self) -> Parse<String> {
         if self.eat_all(&[K::Time, K::Zone]) {
             return Ok("timezone".to_owned());
@@ -257,7 +257,7 @@ impl Parser<'_> {
         self.variable_name()
     }
 
-    /// ALTER SYSTEM, from SYSTEM on.
+    /// Parses ALTER SYSTEM, starting at SYSTEM.
     pub(crate) fn alter_system(&mut self) -> Parse<Statement> {
         self.expect(K::System)?;
         if self.eat(K::Reset) {
@@ -271,12 +271,12 @@ impl Parser<'_> {
     }
 }
 
-/// A setting with its value.
+/// Builds a non-local SET of `name` to `value`.
 fn variable(name: impl Into<String>, value: SetValue) -> SetVariable {
     SetVariable { name: name.into(), value, local: false }
 }
 
-/// A single value.
+/// Builds a setting value that has a single item.
 fn one(value: String) -> SetValue {
     SetValue::Values(vec![value])
 }

@@ -1,4 +1,4 @@
-//! Transactions.
+//! Parses transaction control statements.
 
 use crate::ast::{
     IsolationLevel, SetConstraints, SetTransaction, Statement, TransactionEnd, TransactionModes,
@@ -6,7 +6,7 @@ use crate::ast::{
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
-    /// BEGIN and END, which are statements of their own only outside of BEGIN ATOMIC (TransactionStmtLegacy).
+    /// Parses BEGIN and END, which are statements of their own only outside of BEGIN ATOMIC (TransactionStmtLegacy).
     pub(crate) fn begin_or_end(&mut self) -> Parse<Statement> {
         if self.eat(K::End) {
             return Ok(Statement::Commit(self.transaction_end()?));
@@ -16,7 +16,7 @@ impl Parser<'_> {
         Ok(Statement::Begin(self.transaction_modes()?.unwrap_or_default()))
     }
 
-    /// START, COMMIT, ROLLBACK, ABORT, SAVEPOINT, RELEASE.
+    /// Parses START, COMMIT, ROLLBACK, ABORT, SAVEPOINT, RELEASE.
     pub(crate) fn transaction(&mut self) -> Parse<Statement> {
         let Some(word) = self.keyword() else { return Err(self.unexpected()) };
         self.advance();
@@ -41,7 +41,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `[SAVEPOINT] name`; the word may be the name itself.
+    /// Parses `[SAVEPOINT] name`. `savepoint` may itself be the name.
     fn savepoint_name(&mut self) -> Parse<String> {
         if self.is(K::Savepoint) && self.is_identifier_at(1) {
             self.advance();
@@ -49,20 +49,20 @@ impl Parser<'_> {
         self.identifier()
     }
 
-    /// WORK, TRANSACTION, or nothing.
+    /// Consumes the optional noise word WORK or TRANSACTION.
     fn eat_work(&mut self) {
         if !self.eat(K::Work) {
             self.eat(K::Transaction);
         }
     }
 
-    /// What stands behind COMMIT and its siblings.
+    /// Parses the rest of COMMIT, END or ABORT.
     fn transaction_end(&mut self) -> Parse<TransactionEnd> {
         self.eat_work();
         self.chain()
     }
 
-    /// AND [NO] CHAIN, if it follows.
+    /// Parses AND [NO] CHAIN, if present.
     fn chain(&mut self) -> Parse<TransactionEnd> {
         if !self.eat(K::And) {
             return Ok(TransactionEnd { chain: false });
@@ -72,7 +72,7 @@ impl Parser<'_> {
         Ok(TransactionEnd { chain: !no })
     }
 
-    /// Modes with or without commas between them, if some follow. The last of a kind counts.
+    /// Parses transaction modes, if present. Commas are optional, and the last mode of each kind wins.
     pub(crate) fn transaction_modes(&mut self) -> Parse<Option<TransactionModes>> {
         let mut modes = TransactionModes::default();
         if !self.transaction_mode(&mut modes)? {
@@ -86,7 +86,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A mode, if one follows (transaction_mode_item).
+    /// Parses one transaction mode into `modes`, if present (transaction_mode_item).
     fn transaction_mode(&mut self, modes: &mut TransactionModes) -> Parse<bool> {
         if self.eat(K::Isolation) {
             self.expect(K::Level)?;
@@ -108,7 +108,7 @@ impl Parser<'_> {
         Ok(true)
     }
 
-    /// What stands behind ISOLATION LEVEL.
+    /// Parses the level after ISOLATION LEVEL.
     fn isolation_level(&mut self) -> Parse<IsolationLevel> {
         if self.eat(K::Serializable) {
             return Ok(IsolationLevel::Serializable);
@@ -125,13 +125,13 @@ impl Parser<'_> {
         Ok(IsolationLevel::ReadUncommitted)
     }
 
-    /// Modes that must follow, behind SET TRANSACTION.
+    /// Parses the mandatory transaction modes after SET TRANSACTION.
     pub(crate) fn set_transaction(&mut self, session: bool) -> Parse<Statement> {
         let modes = self.transaction_modes()?.ok_or_else(|| self.unexpected())?;
         Ok(Statement::SetTransaction(Box::new(SetTransaction { session, modes, snapshot: None })))
     }
 
-    /// What stands behind SET CONSTRAINTS.
+    /// Parses the rest of the statement after SET CONSTRAINTS.
     pub(crate) fn set_constraints(&mut self) -> Parse<Statement> {
         let names = if self.eat(K::All) { Vec::new() } else { self.comma_list(Self::relation_path)? };
         let deferred = self.eat(K::Deferred);

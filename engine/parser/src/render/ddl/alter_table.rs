@@ -1,4 +1,4 @@
-//! ALTER TABLE.
+//! Renders ALTER TABLE as SQL.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -68,7 +68,7 @@ impl Display for Action {
 }
 
 impl Action {
-    /// ALTER COLUMN.
+    /// Writes an ALTER COLUMN subcommand.
     fn fmt_column(&self, f: &mut Formatter<'_>) -> Result {
         let column = match self {
             Action::SetType { column, .. }
@@ -124,12 +124,12 @@ impl Action {
     }
 }
 
-/// ALWAYS, BY DEFAULT.
+/// Returns `ALWAYS` or `BY DEFAULT`.
 pub(crate) fn generated(always: bool) -> &'static str {
     if always { "ALWAYS" } else { "BY DEFAULT" }
 }
 
-/// Changes to an identity: each option has a SET of its own, RESTART has none.
+/// Writes the changes to an identity column. Every option except RESTART is preceded by SET.
 fn set_identity(f: &mut Formatter<'_>, always: Option<bool>, options: &[SequenceOption]) -> Result {
     let mut space = "";
     if let Some(always) = always {
@@ -144,19 +144,19 @@ fn set_identity(f: &mut Formatter<'_>, always: Option<bool>, options: &[Sequence
     Ok(())
 }
 
-/// DROP COLUMN, DROP CONSTRAINT.
+/// Writes DROP COLUMN or DROP CONSTRAINT.
 fn drop_part(f: &mut Formatter<'_>, what: &str, if_exists: bool, name: &str, cascade: bool) -> Result {
     write!(f, "DROP {what} {}{}{}", when(if_exists, "IF EXISTS "), Name(name), when(cascade, " CASCADE"))
 }
 
-/// RESET (names).
+/// Writes `RESET (names)`.
 fn reset(f: &mut Formatter<'_>, names: &[String]) -> Result {
     let names: Vec<StorageName<'_>> = names.iter().map(|name| StorageName(name)).collect();
     write!(f, "RESET ({})", Joined(&names, ", "))
 }
 
 impl FiringState {
-    /// The words before TRIGGER and RULE.
+    /// Returns the ENABLE or DISABLE keywords that precede TRIGGER or RULE.
     pub(crate) fn words(self) -> &'static str {
         match self {
             FiringState::Enabled => "ENABLE",

@@ -1,4 +1,4 @@
-//! Columns and constraints.
+//! Renders column definitions and constraints as SQL.
 
 use std::fmt::{Display, Formatter, Result};
 

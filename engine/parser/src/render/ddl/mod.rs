@@ -1,4 +1,4 @@
-//! Statements that define objects.
+//! Renders DDL statements as SQL.
 
 mod alter_table;
 mod column;

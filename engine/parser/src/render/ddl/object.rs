@@ -1,4 +1,4 @@
-//! What is done to any object alike, and how objects are named.
+//! Renders object references and the commands common to all object kinds, such as DROP and COMMENT.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -9,7 +9,7 @@ use crate::ast::{
 use crate::render::expr::BareOperator;
 use crate::render::{Joined, Name, NameClause, Text, when};
 
-/// An object as statements name it: aggregates and domains have ways of their own.
+/// Renders an object reference. The kind is needed because aggregates and domain constraints have special syntax.
 pub(crate) struct Object<'a>(pub(crate) ObjectKind, pub(crate) &'a ObjectReference);
 
 impl Display for Object<'_> {
@@ -49,7 +49,7 @@ impl Display for OperatorSignature {
     }
 }
 
-/// The type of an operator's side.
+/// Renders an operator's operand type, or NONE.
 struct Side<'a>(&'a Option<TypeName>);
 
 impl Display for Side<'_> {
@@ -122,7 +122,7 @@ impl Display for SecurityLabel {
     }
 }
 
-/// A string, or NULL.
+/// Renders a string literal, or NULL.
 pub(crate) struct TextOrNull<'a>(pub(crate) &'a Option<String>);
 
 impl Display for TextOrNull<'_> {

@@ -1,4 +1,4 @@
-//! Options in parentheses.
+//! Renders parenthesized option lists.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -6,7 +6,7 @@ use crate::ast::{DefinitionOption, ForeignOptionChange, OptionValue};
 use crate::lexer::keywords::{Category, Keyword};
 use crate::render::{Clause, Joined, Name, Text};
 
-/// A name where every word can be one (ColLabel).
+/// Renders a name in a position where keywords need no quotes (ColLabel).
 struct Label<'a>(&'a str);
 
 impl Display for Label<'_> {
@@ -18,7 +18,7 @@ impl Display for Label<'_> {
     }
 }
 
-/// `name = value`, of definitions.
+/// Renders `name = value` in an object definition.
 pub(crate) struct Definition<'a>(pub(crate) &'a DefinitionOption);
 
 impl Display for Definition<'_> {
@@ -27,7 +27,7 @@ impl Display for Definition<'_> {
     }
 }
 
-/// `name = value`, of relations, whose names may have a namespace.
+/// Renders a storage parameter as `name = value`. The name may have a namespace.
 pub(crate) struct Storage<'a>(pub(crate) &'a DefinitionOption);
 
 impl Display for Storage<'_> {
@@ -36,7 +36,7 @@ impl Display for Storage<'_> {
     }
 }
 
-/// The name of an option of a relation.
+/// Renders the name of a storage parameter.
 pub(crate) struct StorageName<'a>(pub(crate) &'a str);
 
 impl Display for StorageName<'_> {
@@ -48,7 +48,7 @@ impl Display for StorageName<'_> {
     }
 }
 
-/// `name = value`, of ALTER TYPE and ALTER OPERATOR, where an option always has a value.
+/// Renders `name = value` in ALTER TYPE or ALTER OPERATOR, writing NONE for a missing value.
 pub(crate) struct Changed<'a>(pub(crate) &'a DefinitionOption);
 
 impl Display for Changed<'_> {
@@ -61,7 +61,7 @@ impl Display for Changed<'_> {
     }
 }
 
-/// `name value`, of commands.
+/// Renders an option of a utility command as `name value`.
 pub(crate) struct Command<'a>(pub(crate) &'a DefinitionOption);
 
 impl Display for Command<'_> {
@@ -71,7 +71,7 @@ impl Display for Command<'_> {
     }
 }
 
-/// The value of a command's option, where more words stand for themselves than in a definition.
+/// Renders the value of a utility command's option, where more keywords can stay unquoted than in a definition.
 struct CommandValue<'a>(&'a OptionValue);
 
 impl Display for CommandValue<'_> {
@@ -92,7 +92,7 @@ impl Display for CommandValue<'_> {
     }
 }
 
-/// Options with words before them; nothing when there are none.
+/// Renders a prefix and a parenthesized option list, or nothing if the list is empty.
 pub(crate) struct Options<'a, T>(
     pub(crate) &'static str,
     pub(crate) &'a [DefinitionOption],
@@ -114,7 +114,7 @@ impl Display for OptionValue {
         match self {
             OptionValue::String(text) => Text(text).fmt(f),
             OptionValue::Number(number) => f.write_str(number),
-            // Reserved words mean themselves here.
+            // Reserved words need no quotes in this position.
             OptionValue::Word(word) => match Keyword::find(word) {
                 Some(found)
                     if found.word() == word
@@ -132,7 +132,7 @@ impl Display for OptionValue {
     }
 }
 
-/// `name 'value'`, of foreign objects.
+/// Renders an option of a foreign object as `name 'value'`.
 pub(crate) struct Foreign<'a>(pub(crate) &'a (String, String));
 
 impl Display for Foreign<'_> {

@@ -1,4 +1,4 @@
-//! Indexes, views, sequences, statistics, schemas.
+//! Renders DDL for indexes, views, sequences, statistics and schemas.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -41,7 +41,7 @@ impl Display for IndexColumn {
     }
 }
 
-/// A column, a call or an expression in parentheses.
+/// Renders an index key: a column, a function call, or a parenthesized expression.
 struct IndexValue<'a>(&'a Expr);
 
 impl Display for IndexValue<'_> {

@@ -1,4 +1,4 @@
-//! Functions, aggregates, operators, casts.
+//! Renders DDL for functions, aggregates, operators and casts.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -89,7 +89,7 @@ impl Display for FunctionOption {
     }
 }
 
-/// `FOR TYPE t`, of TRANSFORM.
+/// Renders `FOR TYPE t` in a TRANSFORM clause.
 struct ForType<'a>(&'a TypeName);
 
 impl Display for ForType<'_> {

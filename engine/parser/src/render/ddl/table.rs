@@ -1,4 +1,4 @@
-//! CREATE TABLE.
+//! Renders CREATE TABLE as SQL.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -10,7 +10,7 @@ use crate::ast::{
 use crate::render::{Clause, Joined, ListClause, NameClause, NamesClause, when};
 
 impl Persistence {
-    /// The words behind CREATE.
+    /// Returns the persistence keyword that follows CREATE, with a trailing space, or an empty string.
     pub(crate) fn words(self) -> &'static str {
         match self {
             Persistence::Permanent => "",

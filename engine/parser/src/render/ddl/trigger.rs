@@ -1,4 +1,4 @@
-//! Triggers, rules, policies.
+//! Renders DDL for triggers, rules and policies.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -95,7 +95,7 @@ impl Display for AlterPolicy {
     }
 }
 
-/// USING and WITH CHECK.
+/// Writes a policy's USING and WITH CHECK clauses.
 fn policy_conditions(f: &mut Formatter<'_>, using: &Option<Expr>, check: &Option<Expr>) -> Result {
     if let Some(using) = using {
         write!(f, " USING ({using})")?;

@@ -1,4 +1,4 @@
-//! Types, domains, collations, extensions.
+//! Renders DDL for types, domains, collations and extensions.
 
 use std::fmt::{Display, Formatter, Result};
 

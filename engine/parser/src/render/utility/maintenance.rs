@@ -1,4 +1,4 @@
-//! VACUUM and its like.
+//! Renders VACUUM, ANALYZE, CLUSTER, REINDEX, LOCK and TRUNCATE.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -6,7 +6,7 @@ use crate::ast::{Cluster, LockTable, LockWait, Reindex, TableLockMode, Truncate,
 use crate::render::ddl::{Command, Options};
 use crate::render::{Clause, Joined, NameClause, NamesClause, when};
 
-/// What stands behind VACUUM and ANALYZE.
+/// Writes the options and tables that follow VACUUM or ANALYZE.
 impl Display for Vacuum {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         Options(" ", &self.options, Command).fmt(f)?;
@@ -20,7 +20,7 @@ impl Display for Vacuum {
 
 impl Display for Cluster {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        // Without a table, the grammar has no parentheses.
+        // CLUSTER without a table does not accept parenthesized options.
         if self.table.is_none() {
             return write!(f, "CLUSTER{}", when(!self.options.is_empty(), " VERBOSE"));
         }

@@ -1,4 +1,4 @@
-//! Statements that steer a session, grant rights, move data in bulk, or look after the database.
+//! Renders utility statements: session and transaction control, privileges, COPY and maintenance commands.
 
 mod maintenance;
 mod role;

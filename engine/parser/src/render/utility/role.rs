@@ -1,4 +1,4 @@
-//! Roles, privileges, databases.
+//! Renders statements for roles, privileges and databases.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -37,7 +37,7 @@ impl Display for AlterRole {
         }
         write!(f, "ALTER ROLE {}", self.role)?;
         self.options.iter().try_for_each(|option| match option {
-            // ALTER ROLE knows its members by this word only.
+            // ALTER ROLE accepts members only after USER, not after ROLE.
             RoleOption::Members(members) => write!(f, " USER {}", Joined(members, ", ")),
             _ => write!(f, " {option}"),
         })
@@ -76,7 +76,7 @@ impl Display for AlterRoleSet {
     }
 }
 
-/// SET of a variable, or RESET ALL.
+/// Renders SET for a setting, or RESET ALL.
 pub(crate) struct SetOrReset<'a>(pub(crate) Option<&'a SetVariable>);
 
 impl Display for SetOrReset<'_> {
@@ -178,7 +178,7 @@ impl Display for CreateDatabase {
     }
 }
 
-/// `NAME value`, of a database.
+/// Renders an option of CREATE DATABASE or ALTER DATABASE.
 struct DatabaseOption<'a>(&'a DefinitionOption);
 
 impl Display for DatabaseOption<'_> {

@@ -1,4 +1,4 @@
-//! Prepared statements, cursors, COPY, EXPLAIN, NOTIFY, DO.
+//! Renders prepared statement and cursor commands, COPY, EXPLAIN, NOTIFY and DO.
 
 use std::fmt::{Display, Formatter, Result};
 

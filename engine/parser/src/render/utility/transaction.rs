@@ -1,4 +1,4 @@
-//! Transactions and settings.
+//! Renders transaction control statements and SET.
 
 use std::fmt::{Display, Formatter, Result};
 
@@ -62,7 +62,7 @@ impl Display for SetVariable {
     }
 }
 
-/// The name of a setting, with its dots.
+/// Renders a setting's dotted name, quoting each part as needed.
 pub(crate) struct Setting<'a>(pub(crate) &'a str);
 
 impl Display for Setting<'_> {
@@ -72,7 +72,7 @@ impl Display for Setting<'_> {
     }
 }
 
-/// `INTERVAL '...' HOUR TO MINUTE`, the only way to write an interval behind TIME ZONE.
+/// Renders `INTERVAL '...' HOUR TO MINUTE`, the only interval syntax allowed after TIME ZONE.
 struct Interval<'a>(&'a Expr);
 
 impl Display for Interval<'_> {
