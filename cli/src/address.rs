@@ -9,12 +9,12 @@ use std::str::FromStr;
 use serde::Deserialize;
 use sextant_node::names;
 
-/// A `HOST:PORT` that was not looked up yet.
+/// An unresolved `HOST:PORT`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) struct Address(String);
 
-/// Why there is no address behind a name.
+/// A failure to resolve a host name.
 #[derive(Debug, thiserror::Error)]
 #[error("\"{address}\" cannot be looked up: {reason}. Correct the name, or write its IP address")]
 pub(crate) struct LookupError {
@@ -23,17 +23,17 @@ pub(crate) struct LookupError {
 }
 
 impl Address {
-    /// The IP address and port.
+    /// Resolves the address to an IP address and port.
     pub(crate) fn look_up(&self) -> Result<SocketAddr, LookupError> {
         names::find(&self.0).map_err(|error| LookupError { address: self.clone(), reason: error.to_string() })
     }
 
-    /// The same for a process that may be away, and its name with it.
+    /// Like `look_up`, but tolerates a name that does not resolve yet because its process is down.
     pub(crate) fn look_up_or_wait(&self) -> SocketAddr {
         names::find_or_wait(&self.0)
     }
 
-    /// The same for several processes of which some may be away, and their names with them: one must be found.
+    /// Resolves several addresses, of which some may be down and unresolvable. Fails only if none resolves.
     pub(crate) fn look_up_all(addresses: &[Address]) -> Result<Vec<SocketAddr>, LookupError> {
         let found: Vec<_> = addresses.iter().map(Address::look_up).collect();
         if found.iter().all(Result::is_err) {

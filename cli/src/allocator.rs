@@ -1,11 +1,11 @@
-//! The allocator of every role: mimalloc, asked for an alignment only where its blocks may lack it. A short statement allocates some dozen
-//! times, and the way for aligned blocks is longer.
+//! The global allocator: mimalloc, with its slower aligned path used only where a plain block might be misaligned. Even a short
+//! statement allocates dozens of times.
 
 use std::alloc::{GlobalAlloc, Layout};
 
 use mimalloc::MiMalloc;
 
-/// mimalloc's blocks are aligned as their size is, up to this.
+/// mimalloc aligns a block according to its size, up to this many bytes.
 const NATURAL: usize = 16;
 
 struct Allocator;
@@ -13,7 +13,7 @@ struct Allocator;
 #[global_allocator]
 static ALLOCATOR: Allocator = Allocator;
 
-// SAFETY: all blocks are mimalloc's, which frees and resizes them alike however they were asked for.
+// SAFETY: all blocks come from mimalloc, which frees and resizes plain and aligned blocks alike.
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
@@ -45,7 +45,7 @@ unsafe impl GlobalAlloc for Allocator {
     }
 }
 
-/// Has it give back what it holds and nobody uses.
+/// Returns unused memory to the operating system.
 pub(crate) fn collect() {
     // SAFETY: it may be called at any time, on any thread.
     unsafe { libmimalloc_sys::mi_collect(true) }

@@ -1,4 +1,4 @@
-//! The key for encrypted volumes in archives: flags of every role and command that reads or writes one, and keys of a role's file.
+//! Flags and configuration keys for the key that encrypts volumes in the archive.
 
 use std::path::{Path, PathBuf};
 
@@ -8,27 +8,27 @@ use sextant_history::archive::{self, ArchiveKey};
 use sextant_node::config::{self, ConfigError};
 use sextant_node::encryption::{KeyError, KeySource};
 
-/// The key of a cluster of `sextant dev`, beside its archive.
+/// Name of the key file of a `sextant dev` cluster, stored next to its archive.
 pub(crate) const FILE: &str = "archive.key";
 
-/// See the module.
+/// Options that specify the archive encryption key.
 #[derive(Debug, Clone, Default, Args, Deserialize)]
 #[serde(default)]
-// Its group would clash with others of that name.
+// The argument group would clash with other groups of the same name.
 #[group(skip)]
 pub(crate) struct ArchiveKeys {
-    /// File with the key that protects encrypted volumes in the archive: 32 bytes, as `openssl rand -hex 32` prints them. Of several, one a
-    /// line, the first protects new volumes, and each opens what it protects. Default: the environment's SEXTANT_ARCHIVE_KEY_FILE;
-    /// without any, plain volumes alone are archived and read
+    /// File with the key for encrypted volumes in the archive: 32 bytes, as printed by `openssl rand -hex 32`. With several keys,
+    /// one per line, the first encrypts new volumes and each decrypts the volumes that it encrypted. Default: the environment
+    /// variable SEXTANT_ARCHIVE_KEY_FILE. Without a key, only unencrypted volumes are archived and read
     #[arg(long, value_name = "FILE")]
     archive_key_file: Option<PathBuf>,
-    /// Command that prints this key instead, for a key management service. A shell runs it once at the start, for 30 seconds at most;
-    /// what it prints is not logged
+    /// Shell command that prints the archive key, for use with a key management service. It runs once at startup, for at most 30
+    /// seconds; its output is not logged
     #[arg(long, value_name = "COMMAND")]
     archive_key_command: Option<String>,
 }
 
-/// Why there is no key.
+/// A failure to load the archive key.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ArchiveKeyError {
     #[error("the key for the archive: {0}")]
@@ -49,7 +49,7 @@ impl ArchiveKeys {
         }
     }
 
-    /// Has this process use the key that the flags name, or else the file of its role.
+    /// Installs the archive key given by the flags, or else by the configuration file or the environment.
     pub(crate) async fn start(&self, file: Option<&Path>) -> Result<(), ArchiveKeyError> {
         let file: ArchiveKeys = file.map_or_else(|| Ok(ArchiveKeys::default()), config::load)?;
         let given = match self.source()? {
@@ -59,7 +59,8 @@ impl ArchiveKeys {
         use_key(given.or_else(of_environment)).await
     }
 
-    /// Has this command use the key that the flags name; for the archive of a cluster of `sextant dev`, else that one's.
+    /// Installs the archive key given by the flags or the environment, or else the key that `sextant dev` stores next to
+    /// `archive`.
     pub(crate) async fn start_for(&self, archive: &str) -> Result<(), ArchiveKeyError> {
         let beside = || Some(Path::new(archive).with_file_name(FILE)).filter(|file| file.is_file());
         let given = self.source()?.or_else(of_environment);
@@ -79,7 +80,7 @@ async fn use_key(source: Option<KeySource>) -> Result<(), ArchiveKeyError> {
     Ok(())
 }
 
-/// The keys that stand there.
+/// Reads all archive keys from `source`.
 pub(crate) async fn read(source: &KeySource) -> Result<Vec<ArchiveKey>, KeyError> {
     Ok(source.read_all().await?.iter().map(|key| ArchiveKey::new(key.bytes())).collect())
 }

@@ -1,4 +1,4 @@
-//! `sextant audit`: who changed what, and who was not let in, as the metadata group remembers it.
+//! `sextant audit`: shows the audit records stored by the metadata group.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -11,26 +11,26 @@ use crate::status::StatusError;
 use crate::table::{Table, or_dash};
 use crate::target::Ask;
 
-/// Show who changed what: failed logins, changes of roles and rights, files read again, verbs of operators. The newest comes last
+/// Show the audit log, newest last: failed logins, changes to roles and privileges, file reloads and operator commands
 #[derive(Debug, Args)]
 pub(crate) struct Audit {
     #[command(flatten)]
     ask: Ask,
-    /// Show these alone; separated by commas
+    /// Show only these classes, separated by commas
     #[arg(long, value_name = "CLASS", value_delimiter = ',')]
     class: Vec<Class>,
-    /// Show what this user did, or tried
+    /// Show only the actions and attempts of this user
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Show what came from this address
+    /// Show only records from this client address
     #[arg(long, value_name = "IP")]
     address: Option<std::net::IpAddr>,
-    /// Show the newest N; the group remembers 500 of each class
+    /// Show the newest N records; the metadata group retains 500 per class
     #[arg(long, value_name = "N", default_value_t = 50)]
     last: usize,
 }
 
-/// A class of records, as flags name it.
+/// An audit class as a command-line value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Class(AuditClass);
 
@@ -48,7 +48,7 @@ impl ValueEnum for Class {
     }
 }
 
-/// A record with its time in words.
+/// An audit record with its formatted time.
 #[derive(Debug, Serialize)]
 struct Shown {
     /// UTC.
@@ -70,7 +70,7 @@ impl Audit {
     }
 }
 
-/// Asks and prints.
+/// Runs `sextant audit`.
 pub(crate) async fn run(audit: Audit) -> Result<(), StatusError> {
     let mut known = MetaClient::new(audit.ask.target.addresses()?).audit().await?;
     known.retain(|record| audit.wants(record));

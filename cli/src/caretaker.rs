@@ -1,10 +1,10 @@
-//! Looks after volumes that no engine has open. It runs in the process of the metadata leader.
+//! Maintains volumes that no engine has open. Runs in the metadata leader's process.
 //!
-//! Only a volume's writer fills a new copy and reports it, and only the writer tells storage nodes what is durable. For a volume without
-//! an engine the caretaker does both, so that it is repaired, drained and archived like any other.
+//! Only a volume's writer fills a new copy and reports it complete, and only the writer reports the durable LSN to storage nodes.
+//! For a volume without an engine the caretaker does both, so that the volume is repaired, drained and archived like any other.
 //!
-//! What must hold: the caretaker writes no log. It opens a volume only while a copy is being replaced and no engine wants the volume, and
-//! gives it back as soon as one does.
+//! Invariants: the caretaker writes no log. It opens a volume only while a copy is being replaced and no engine is waiting for the
+//! volume, and closes it as soon as one is.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -20,19 +20,20 @@ use sextant_volume::{Candidacy, OpenOptions, Volume, VolumeError};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-/// Where nobody speaks SQL or HTTP.
+/// Placeholder address: the caretaker serves neither SQL nor HTTP.
 const NOWHERE: &str = "-";
-/// Between two looks at the cluster, on the leader and on other members.
+/// Interval between polls of the cluster on the leader; `LOOK_ELSEWHERE` applies on other members.
 const LOOK: Duration = Duration::from_secs(1);
 const LOOK_ELSEWHERE: Duration = Duration::from_secs(5);
-/// Between two looks at a volume that is open here.
+/// Polling interval while the caretaker has a volume open.
 const WATCH: Duration = Duration::from_millis(200);
-/// How long an opening may take, and the pause after one that failed.
+/// Timeout for opening a volume, and the delay after a failed attempt.
 const OPENING: Duration = Duration::from_secs(5);
-/// An engine that has not renewed its lease for so long and does not answer is gone. A replica would have replaced it ten times sooner.
+/// An unresponsive engine that has not renewed its lease for this long is considered dead. A replica would have taken over ten
+/// times sooner.
 const ABANDONED_MS: u64 = 10_000;
 
-/// Opens a volume that exists, without serving it. Any engine that waits for the volume comes first.
+/// Opens an existing volume without serving it. Any engine waiting for the volume takes priority.
 pub(crate) async fn open(
     client: &MetaClient,
     name: &str,
@@ -50,7 +51,7 @@ pub(crate) async fn open(
     Ok(Volume::open_writer(options).await?.0)
 }
 
-/// Does the caretaker's work whenever metadata member `member` leads.
+/// Runs the caretaker whenever metadata member `member` is the leader.
 pub(crate) async fn run(client: MetaClient, member: u64) -> Infallible {
     let instance = format!("caretaker-{member}");
     let (mut tasks, mut repairing) = (JoinSet::new(), BTreeMap::new());
@@ -96,15 +97,15 @@ fn needs_repair(volume: &VolumeInfo) -> bool {
     volume.pgs.iter().any(|pg| !pg.replacements.is_empty())
 }
 
-/// Keeps a volume open until its replacements are through, or an engine wants it.
+/// Holds a volume open until its copies are replaced or an engine wants the volume.
 async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
-    // An engine that only cannot reach the metadata group keeps its volume.
+    // An engine that is alive but cannot reach the metadata group keeps its volume.
     if let Some(writer) = &info.writer
         && http_get::health(&writer.http, OPENING).await.is_ok()
     {
         return sleep(OPENING).await;
     }
-    // The cluster may have changed while the engine was asked.
+    // The cluster may have changed during the health check.
     let is_still_so =
         |view: ClusterView| view.volumes.iter().any(|now| now.id == info.id && is_unattended(&view, now));
     if !client.cluster().await.is_ok_and(is_still_so) {
@@ -118,7 +119,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
         }
     };
     tracing::info!(volume = info.name, "a volume without an engine is opened to replace its copies");
-    // A drain replaces one copy after the other: the next one is waited for.
+    // A drain replaces copies one at a time, so wait briefly for the next replacement.
     let mut needed = Instant::now();
     while needed.elapsed() < LOOK && volume.status().lost.is_none() {
         sleep(WATCH).await;
@@ -131,7 +132,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
         }
     }
     volume.close().await;
-    // Routers wake an engine that rests by this record, which the opening has cleared.
+    // Opening the volume cleared the record that routers use to wake a paused engine. Restore it.
     if let Some(paused) = info.paused
         && let Err(error) =
             client.volume_paused(info.id, WriterInfo { epoch: volume.epoch(), ..paused }).await

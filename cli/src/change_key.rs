@@ -1,12 +1,12 @@
-//! `sextant segment change-key`: another key protects a data folder from now on. The data stays as it is: the keys that it is
-//! encrypted with are wrapped anew.
+//! `sextant segment change-key`: rotates the key of an encrypted data folder. Only the data keys are rewrapped; the data is not
+//! rewritten.
 
 use std::path::PathBuf;
 
 use clap::Args;
 use sextant_node::encryption::{DataKey, KeyError, KeySource};
 
-/// Protect an encrypted data folder with another key. One small file is written anew; the node may run meanwhile
+/// Change the key of an encrypted data folder. Only one small file is rewritten; the node may keep running
 #[derive(Debug, Args)]
 pub(crate) struct ChangeKey {
     /// The storage node's data folder
@@ -16,10 +16,10 @@ pub(crate) struct ChangeKey {
     keys: Keys,
 }
 
-/// A key in the place of another one.
+/// Options that specify the current key and its replacement.
 #[derive(Debug, Args)]
 pub(crate) struct Keys {
-    /// File with the key until now
+    /// File with the current key
     #[arg(
         long,
         value_name = "FILE",
@@ -27,10 +27,10 @@ pub(crate) struct Keys {
         conflicts_with = "key_command"
     )]
     key_file: Option<PathBuf>,
-    /// Command that prints it
+    /// Command that prints the current key
     #[arg(long, value_name = "COMMAND")]
     key_command: Option<String>,
-    /// File with the key from now on
+    /// File with the new key
     #[arg(
         long,
         value_name = "FILE",
@@ -38,19 +38,19 @@ pub(crate) struct Keys {
         conflicts_with = "new_key_command"
     )]
     new_key_file: Option<PathBuf>,
-    /// Command that prints it
+    /// Command that prints the new key
     #[arg(long, value_name = "COMMAND")]
     new_key_command: Option<String>,
 }
 
 impl Keys {
-    /// Where the key until now is, and the one from now on.
+    /// Returns the sources of the current key and the new key.
     pub(crate) fn sources(&self) -> [KeySource; 2] {
         [source(&self.key_file, &self.key_command), source(&self.new_key_file, &self.new_key_command)]
     }
 }
 
-/// Runs the verb.
+/// Runs `sextant segment change-key`.
 pub(crate) async fn run(change: ChangeKey) -> Result<(), KeyError> {
     let [old, new] = change.keys.sources();
     let (old, new) = (old.read().await?, new.read().await?);
@@ -63,7 +63,7 @@ pub(crate) async fn run(change: ChangeKey) -> Result<(), KeyError> {
     Ok(())
 }
 
-/// One of them is given: clap sees to it.
+/// Returns the specified key source. clap guarantees that exactly one is set.
 fn source(file: &Option<PathBuf>, command: &Option<String>) -> KeySource {
     match command {
         Some(command) => KeySource::Command(command.clone()),

@@ -1,4 +1,4 @@
-//! `sextant events`: what happened in the cluster, as the metadata group remembers it.
+//! `sextant events`: shows the cluster events stored by the metadata group.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -11,18 +11,17 @@ use crate::status::StatusError;
 use crate::table::Table;
 use crate::target::Ask;
 
-/// Show what happened: processes that went silent or came back, volumes opened by another engine, copies replaced. The newest
-/// comes last
+/// Show cluster events, newest last: processes that stopped responding or returned, writer changes and replaced copies
 #[derive(Debug, Args)]
 pub(crate) struct Events {
     #[command(flatten)]
     ask: Ask,
-    /// Show the newest N; the group remembers 1000
+    /// Show the newest N events; the metadata group retains 1000
     #[arg(long, value_name = "N", default_value_t = 50)]
     last: usize,
 }
 
-/// An event with its time in words.
+/// An event with its formatted time.
 #[derive(Debug, Serialize)]
 struct Shown {
     /// UTC.
@@ -35,7 +34,7 @@ struct Shown {
 #[serde(transparent)]
 struct Shows(Vec<Shown>);
 
-/// Asks and prints.
+/// Runs `sextant events`.
 pub(crate) async fn run(events: Events) -> Result<(), StatusError> {
     let Events { ask, last } = events;
     let mut known = MetaClient::new(ask.target.addresses()?).events().await?;
@@ -44,13 +43,13 @@ pub(crate) async fn run(events: Events) -> Result<(), StatusError> {
     Ok(ask.output.print(&Shows(shown.collect()))?)
 }
 
-/// A point of time in words.
+/// Formats Unix time in milliseconds as an ISO 8601 UTC timestamp.
 pub(crate) fn time(at_ms: u64) -> String {
     let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
     at.map_or_else(|| "-".to_owned(), |at| at.format("%Y-%m-%dT%H:%M:%S%.3fZ").to_string())
 }
 
-/// The same for a table, to the second.
+/// Shortens an ISO 8601 timestamp to whole seconds, for tables.
 pub(crate) fn second(at: &str) -> String {
     at.get(..19).unwrap_or(at).replace('T', " ")
 }

@@ -1,4 +1,4 @@
-//! What a process logs and how it looks: from flags, or from the file of its role.
+//! Log filter and format, from flags or the configuration file.
 
 use std::path::Path;
 
@@ -7,23 +7,22 @@ use serde::Deserialize;
 use sextant_node::config;
 use sextant_node::logging::{self, Format};
 
-/// Flags of every command, and keys of each role's file.
+/// Logging options: flags of every command, and keys of every configuration file.
 #[derive(Debug, Default, Args, Deserialize)]
 #[serde(default)]
 pub(crate) struct Logs {
-    /// What is logged to stderr: a level (error, warn, info, debug, trace) or levels by module, such as
-    /// "info,sextant_volume=debug". RUST_LOG overrides it. The Raft library tells errors alone unless it is named, as in
+    /// Filter for the log on stderr: a level (error, warn, info, debug, trace) or levels by module, such as
+    /// "info,sextant_volume=debug". RUST_LOG overrides it. The Raft library logs only errors unless it is named, as in
     /// "info,openraft=info". Default "info"
     #[arg(long, global = true, value_name = "FILTER")]
     pub(crate) log: Option<String>,
-    /// How a line of the log looks: "text", the default, or "json", one object a line
+    /// Log format: "text", the default, or "json", one object per line
     #[arg(long, global = true, value_name = "FORMAT")]
     pub(crate) log_format: Option<Format>,
 }
 
 impl Logs {
-    /// With what a configuration file says where no flag does. A file that cannot be read is told by the role, which reads it,
-    /// too.
+    /// Fills unset options from the configuration file. Read errors are ignored here, because the role reports them.
     pub(crate) fn or_from_file(self, path: Option<&Path>) -> Logs {
         let file: Logs = path.and_then(|path| config::load(path).ok()).unwrap_or_default();
         Logs { log: self.log.or(file.log), log_format: self.log_format.or(file.log_format) }

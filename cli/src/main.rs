@@ -1,39 +1,38 @@
-//! The one binary: every role of a cluster, a whole cluster on a laptop, and the admin verbs.
+//! The `sextant` binary: all server roles, a local development cluster, and the administration commands.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
 //! | [`address`] | `HOST:PORT` in flags and files |
-//! | [`allocator`] | memory |
-//! | [`logs`] | what is logged, and how it looks |
-//! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`: one process of a cluster, from flags or a TOML file |
-//! | [`dev`] | `sextant dev`: all of them under one supervisor |
-//! | [`archive_key`] | the setting that has encrypted volumes archived and read |
-//! | [`certs`] | `sextant certs`: the certificates of a cluster's processes |
-//! | [`tls`] | the setting that has them used |
-//! | [`status`] | `sextant status`: the cluster on one screen |
-//! | [`health`] | `sextant health`: what is wrong, and what to do |
-//! | [`top`] | `sextant top`: what a cluster does now |
-//! | [`events`] | `sextant events`: what happened |
+//! | [`allocator`] | the global allocator |
+//! | [`logs`] | log filter and format |
+//! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`: one server process, configured by flags or a TOML file |
+//! | [`dev`] | `sextant dev`: all roles under one supervisor |
+//! | [`archive_key`] | options for the archive encryption key |
+//! | [`certs`] | `sextant certs`: creates cluster certificates |
+//! | [`tls`] | options for TLS within the cluster |
+//! | [`status`] | `sextant status`: cluster overview |
+//! | [`health`] | `sextant health`: problems and remedies |
+//! | [`top`] | `sextant top`: live activity |
+//! | [`events`] | `sextant events`: cluster event log |
 //! | [`caretaker`] | repairs and archives volumes that no engine has open |
-//! | [`history`] | `sextant history`: what the archive has |
-//! | [`branch`] | `sextant clone`, `restore` and `rewind`: volumes that begin as one was |
-//! | [`region`] | `sextant region`: a volume follows one of another cluster |
-//! | [`audit`] | `sextant audit`: who changed what |
+//! | [`history`] | `sextant history`: the archive and restore points |
+//! | [`branch`] | `sextant clone`, `restore` and `rewind`: point-in-time recovery |
+//! | [`region`] | `sextant region`: cross-region replication |
+//! | [`audit`] | `sextant audit`: the audit log |
 //! | [`inventory`] | `sextant node list`, `volume list` and `show`, `instance list` |
-//! | [`node`], [`az`] | `sextant node` and `az`: storage nodes and zones are stopped, emptied, given up |
-//! | [`members`] | `sextant meta list`, `add`, `remove` and `replace`: who is in the metadata group |
-//! | [`config`] | `sextant config get` and `diff`: what a running process uses |
+//! | [`node`], [`az`] | `sextant node` and `az`: maintenance, draining and removal of storage nodes |
+//! | [`members`] | `sextant meta list`, `add`, `remove` and `replace`: metadata group membership |
+//! | [`config`] | `sextant config`: settings of running processes |
 //! | [`manual`] | `sextant completions` and `man` |
-//! | [`node`] | `sextant node drain`, `remove` and `can-stop`: storage nodes leave, or pause |
-//! | [`instance`] | `sextant instance switchover` and `promote`: another engine writes; `autoscale`: replicas come and go by load |
-//! | [`verify`] | `sextant verify`: the invariants of a live cluster |
-//! | [`check`] | `sextant check`: tables against their indexes and constraints, and stored definitions |
-//! | [`replace`] | `sextant segment replace` and `revert`: the copies of a lost storage node |
-//! | [`volume`] | `sextant volume drop`: a volume goes, and its space comes back |
-//! | `sextant_bench` | `sextant bench`: measurements beside peers |
+//! | [`instance`] | `sextant instance switchover`, `promote` and `autoscale` |
+//! | [`verify`] | `sextant verify`: checks the invariants of a live cluster |
+//! | [`check`] | `sextant check`: checks tables, indexes, constraints and stored definitions |
+//! | [`replace`] | `sextant segment replace` and `revert`: moves a copy to another storage node |
+//! | [`volume`] | `sextant volume drop`: deletes a volume |
+//! | `sextant_bench` | `sextant bench`: comparative benchmarks |
 //!
-//! What must hold: nothing is decided here that a room below could decide; every error that reaches `main` is printed
-//! once, with what to do, and becomes an exit code.
+//! Invariants: logic belongs in the lower crates wherever possible. Every error that reaches `main` is printed once, with advice,
+//! and becomes an exit code.
 
 use std::process::ExitCode;
 
@@ -81,7 +80,7 @@ mod volume;
 struct Cli {
     #[command(flatten)]
     logs: logs::Logs,
-    /// End when this process, the parent, ends
+    /// Exit when the parent process with this PID exits
     #[arg(long, global = true, hide = true, value_name = "PID")]
     supervisor: Option<u32>,
     #[command(subcommand)]
@@ -101,30 +100,30 @@ enum Verb {
     Clone(branch::CloneOf),
     Restore(branch::Restore),
     Rewind(branch::Rewind),
-    /// Have volumes follow others in other regions, and take their place
+    /// Replicate volumes across regions, and switch or fail over between regions
     #[command(subcommand)]
     Region(region::Verb),
-    /// See what the archive has of each volume, or read all of it
+    /// Inspect and verify the archive, and manage restore points
     #[command(subcommand)]
     History(history::Verb),
-    /// Make the certificates with which the processes of a cluster know each other
+    /// Create the certificates with which a cluster's processes authenticate each other
     #[command(subcommand)]
     Certs(certs::Verb),
-    /// See storage nodes, give them up, or ask whether they can be stopped
+    /// List, drain and remove storage nodes, or check whether they can be stopped
     #[command(subcommand)]
     Node(node::Verb),
-    /// See availability zones, or ask whether one can be stopped as a whole
+    /// List availability zones, or check whether a whole zone can be stopped
     #[command(subcommand)]
     Az(az::Verb),
-    /// See engines, or have another one write
+    /// List engines, change the writer, or autoscale replicas
     #[command(subcommand)]
     Instance(instance::Verb),
-    /// See the settings that processes use, or where these differ from their files
+    /// Show or change the settings of running processes, or compare them with the configuration files
     #[command(subcommand)]
     Config(config::Verb),
     Meta(Meta),
     Segment(Segment),
-    /// See volumes, or drop one
+    /// List, show or drop volumes
     #[command(subcommand)]
     Volume(volume::Verb),
     Engine(roles::engine::Options),
@@ -135,7 +134,7 @@ enum Verb {
     Man(manual::Man),
 }
 
-/// Run one metadata process, or see and change the members of the metadata group
+/// Run one metadata process, or list and change the members of the metadata group
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 struct Meta {
@@ -181,7 +180,7 @@ fn main() -> ExitCode {
     });
     logs.start();
     match cli.verb {
-        // On the main thread alone: the kernel ends children with the thread that started them.
+        // Stay on the main thread: the kernel kills children when the thread that started them exits.
         Verb::Dev(dev) => on(Builder::new_current_thread(), |runtime| {
             let outcome = runtime.block_on(dev::run(dev, logs));
             let wrong_use = outcome.as_ref().is_err_and(DevError::is_wrong_use);
@@ -190,14 +189,14 @@ fn main() -> ExitCode {
         }),
         Verb::Status(status) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(status::run(status)) {
-                // The report says why.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
         }),
         Verb::Health(health) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(health::run(health)) {
-                // It was said what.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
@@ -225,21 +224,21 @@ fn main() -> ExitCode {
         }
         Verb::History(verb) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(history::run(verb)) {
-                // It was said what.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
         }),
         Verb::Node(verb) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(node::run(verb)) {
-                // It was said why.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
         }),
         Verb::Az(verb) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(az::run(verb)) {
-                // It was said why.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
@@ -267,7 +266,7 @@ fn main() -> ExitCode {
         Verb::Meta(Meta { verb: Some(verb), .. }) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(members::run(verb))))
         }
-        // Its disk has a thread of its own; the rest is a few messages a second.
+        // One thread suffices: disk I/O has its own thread, and only a few messages arrive per second.
         Verb::Meta(Meta { member: options, verb: None }) => on(Builder::new_current_thread(), |runtime| {
             roles::prepare("meta");
             roles::exit(runtime.block_on(roles::meta::run(options)))
@@ -284,14 +283,14 @@ fn main() -> ExitCode {
         }
         Verb::Volume(verb) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(volume::run(verb)) {
-                // It was said what.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
         }),
         Verb::Config(verb) => on(Builder::new_current_thread(), |runtime| {
             match runtime.block_on(config::run(verb)) {
-                // It was said what.
+                // The command has already printed the reason.
                 Ok(false) => ExitCode::FAILURE,
                 outcome => report(outcome.map(drop)),
             }
@@ -321,7 +320,7 @@ fn on(mut builder: Builder, work: impl FnOnce(&Runtime) -> ExitCode) -> ExitCode
     match builder.enable_all().build() {
         Ok(runtime) => {
             let code = work(&runtime);
-            // Tasks that still wait for a peer must not hold the process.
+            // Tasks still waiting for a peer must not delay the exit.
             runtime.shutdown_background();
             code
         }

@@ -1,4 +1,4 @@
-//! `sextant completions` and `sextant man`: what shells and `man` need to know of every command, made from the commands themselves.
+//! `sextant completions` and `sextant man`: generate shell completions and man pages from the command definitions.
 
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use clap_complete::Shell;
 
 use crate::Cli;
 
-/// Print a script that has a shell complete commands and flags
+/// Print a shell completion script
 #[derive(Debug, Args)]
 pub(crate) struct Completions {
     /// The shell
@@ -16,15 +16,15 @@ pub(crate) struct Completions {
     shell: Shell,
 }
 
-/// Write the manual, a page for each command, as `man` reads it
+/// Write a man page for each command
 #[derive(Debug, Args)]
 pub(crate) struct Man {
-    /// Folder for the pages, such as /usr/local/share/man/man1; made when missing
+    /// Folder for the pages, such as /usr/local/share/man/man1; created if missing
     #[arg(value_name = "DIR")]
     dir: PathBuf,
 }
 
-/// Why there is no manual.
+/// A failure to write the man pages.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write the manual to {dir}: {source}", dir = .dir.display())]
 pub(crate) struct ManError {
@@ -32,14 +32,14 @@ pub(crate) struct ManError {
     source: io::Error,
 }
 
-/// Prints the script.
+/// Prints the completion script.
 pub(crate) fn completions(of: &Completions) -> io::Result<()> {
     let mut script = Vec::new();
     clap_complete::generate(of.shell, &mut Cli::command(), "sextant", &mut script);
     io::stdout().write_all(&script)
 }
 
-/// Writes the pages.
+/// Writes the man pages.
 pub(crate) fn man(Man { dir }: Man) -> Result<(), ManError> {
     let written = std::fs::create_dir_all(&dir).and_then(|()| clap_mangen::generate_to(Cli::command(), &dir));
     written.map_err(|source| ManError { dir, source })

@@ -1,14 +1,14 @@
-//! Files that their owner alone can read: keys.
+//! Writes files that only their owner can read, such as keys.
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Result, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Writes one whole or not at all, in place of what was there.
+/// Atomically creates or replaces a file with mode 0600.
 pub(crate) fn write(path: &Path, text: &str) -> Result<()> {
     let new = path.with_extension("new");
-    // One that was left over may be open to others.
+    // A leftover temporary file may have looser permissions, so remove it first.
     match std::fs::remove_file(&new) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}

@@ -1,22 +1,21 @@
-//! Tables for people: columns as wide as what is in them.
+//! Formats text tables with automatically sized columns.
 
 use std::fmt::{self, Display, Formatter};
 
-/// Rows under headings. What is in them is shown as text, whatever it is.
+/// A text table with a heading row. Control characters in cells are replaced.
 #[derive(Debug, Default)]
 pub(crate) struct Table {
     rows: Vec<Vec<String>>,
 }
 
 impl Table {
-    /// A table without rows.
+    /// Creates a table with only the headings.
     pub(crate) fn new<const N: usize>(headings: [&str; N]) -> Table {
         Table { rows: vec![headings.map(str::to_owned).to_vec()] }
     }
 
-    /// Adds a row.
     pub(crate) fn row<const N: usize>(&mut self, cells: [String; N]) {
-        // A name may have any character in it, and a terminal would obey some.
+        // Names may contain control characters, which a terminal would interpret.
         let plain =
             |cell: String| cell.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect();
         self.rows.push(cells.map(plain).to_vec());
@@ -43,12 +42,12 @@ impl Display for Table {
     }
 }
 
-/// `-` for what is not known.
+/// Formats a value, or `-` for `None`.
 pub(crate) fn or_dash(value: Option<impl Display>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
-/// Bytes in the unit that leaves one to four digits.
+/// Formats a byte count in the unit that needs at most four digits.
 pub(crate) fn bytes(count: u64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
     let (mut value, mut unit) = (count, 0);

@@ -1,4 +1,4 @@
-//! Which cluster an admin verb speaks to, and what all of them take.
+//! Options shared by the administration commands: which cluster to contact, output format and dry run.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -13,32 +13,32 @@ use crate::address::{Address, LookupError};
 use crate::dev::cluster_file::ClusterFile;
 use crate::dev::{DEFAULT_DATA, DevError};
 
-/// Where the metadata group is.
+/// Options that locate a cluster's metadata group.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Target {
     /// Folder of a cluster started by `sextant dev`, whose cluster.json names the metadata processes
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA, conflicts_with = "meta")]
     data: PathBuf,
-    /// Address of a metadata process; once per member, or separated by commas
+    /// Address of a metadata process; repeat for each member, or separate by commas
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     meta: Vec<Address>,
-    /// Folder with a certificate of the cluster, which this command needs where its processes have one (tls_dir). Default: the
-    /// environment's SEXTANT_TLS_DIR; for --data, what the cluster was started with
+    /// Folder with a cluster certificate, required if the cluster's processes use TLS (tls_dir). Default: the environment variable
+    /// SEXTANT_TLS_DIR; with --data, that cluster's certificate
     #[arg(long, value_name = "DIR")]
     tls_dir: Option<PathBuf>,
 }
 
-/// How an admin verb prints.
+/// The output format of an administration command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
-    /// For people
+    /// Human-readable text
     Text,
-    /// For programs
+    /// JSON, for scripts
     Json,
 }
 
 impl Output {
-    /// Prints to stdout: `Display` for people, the structure for programs.
+    /// Prints `report` to stdout as text or JSON.
     pub(crate) fn print(self, report: &(impl Serialize + std::fmt::Display)) -> std::io::Result<()> {
         use std::io::Write;
         let text = match self {
@@ -49,21 +49,21 @@ impl Output {
     }
 }
 
-/// What a verb takes that looks at a cluster.
+/// Options of the read-only administration commands.
 #[derive(Debug, Clone, Args)]
-// Its group would clash with that of a verb of the same name.
+// The argument group would clash with that of another struct of the same name.
 #[group(skip)]
 pub(crate) struct Ask {
     #[command(flatten)]
     pub(crate) target: Target,
-    /// How to print
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     pub(crate) output: Output,
 }
 
-/// What a verb takes that changes something.
+/// Options of the administration commands that change the cluster.
 #[derive(Debug, Clone, Args)]
-// Its group would clash with that of a verb of the same name.
+// The argument group would clash with that of another struct of the same name.
 #[group(skip)]
 pub(crate) struct Change {
     /// Show what would be done, and do nothing
@@ -74,13 +74,13 @@ pub(crate) struct Change {
 }
 
 impl Change {
-    /// A client for the operator, whom the audit trail names.
+    /// Returns a metadata client that identifies the operator for the audit log.
     pub(crate) fn client(&self) -> Result<MetaClient, TargetError> {
         Ok(MetaClient::new(self.ask.target.addresses()?).operated_by(&operator()))
     }
 }
 
-/// Why there is no cluster to speak to. Nothing was changed.
+/// A failure to locate the cluster. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum TargetError {
@@ -94,7 +94,7 @@ pub(crate) enum TargetError {
     NoCluster { dir: PathBuf },
 }
 
-/// Who runs this program, for the audit trail: behind sudo, who asked for it.
+/// Returns the operating system user for the audit log; under sudo, the invoking user.
 pub(crate) fn operator() -> String {
     let named = |name| std::env::var(name).ok().filter(|user: &String| !user.is_empty());
     named("SUDO_USER")
@@ -109,23 +109,23 @@ impl Target {
         self.addresses()
     }
 
-    /// The folder of a cluster that `sextant dev` made; `None` where metadata processes are named.
+    /// Returns the `sextant dev` data folder, or `None` if `--meta` was given.
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.meta.is_empty().then_some(self.data.as_path())
     }
 
-    /// The metadata processes as they were named, separated by commas.
+    /// Returns the unresolved `--meta` addresses, separated by commas.
     pub(crate) fn named(&self) -> String {
         self.meta.iter().map(Address::to_string).collect::<Vec<_>>().join(",")
     }
 
-    /// The archive of a cluster that `sextant dev` made.
+    /// Returns the archive folder, if the target is a `sextant dev` cluster that has one.
     pub(crate) fn archive(&self) -> Option<String> {
         let folder = self.data.join("archive");
         (self.meta.is_empty() && folder.is_dir()).then(|| folder.display().to_string())
     }
 
-    /// Has this command show the certificate that it was given, if any: enough to ask a process whose address is known.
+    /// Enables TLS with the given certificate, if any. This suffices to contact a process by address.
     pub(crate) fn certificate(&self) -> Result<(), TargetError> {
         let given = || std::env::var_os("SEXTANT_TLS_DIR").filter(|dir| !dir.is_empty()).map(PathBuf::from);
         match self.tls_dir.clone().or_else(given) {
@@ -134,7 +134,7 @@ impl Target {
         }
     }
 
-    /// The same, to be asked again.
+    /// Enables TLS if needed and resolves the addresses of the metadata processes.
     pub(crate) fn addresses(&self) -> Result<Vec<SocketAddr>, TargetError> {
         self.certificate()?;
         if !self.meta.is_empty() {

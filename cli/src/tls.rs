@@ -1,4 +1,4 @@
-//! The one setting for TLS between the processes of a cluster: flags of every role, and keys of its file.
+//! Flags and configuration keys for TLS between the processes of a cluster.
 
 use std::path::{Path, PathBuf};
 
@@ -9,23 +9,23 @@ use sextant_node::inside::{self, Mode};
 
 use crate::roles::RoleError;
 
-/// See the module.
+/// TLS options shared by all roles.
 #[derive(Debug, Default, Args, Deserialize)]
 #[serde(default)]
 pub(crate) struct Tls {
-    /// Folder with this process's certificate: ca.crt, node.crt and node.key, as `sextant certs issue` makes it. All that the
-    /// cluster's processes say to each other is then encrypted, and only who has a certificate of the cluster takes part. Read
-    /// again when it has changed. Default: none, and neither
+    /// Folder with this process's ca.crt, node.crt and node.key, as created by `sextant certs issue`. Enables mutual TLS: traffic
+    /// within the cluster is encrypted, and peers need a cluster certificate. Reloaded when the files change. Default: none, so
+    /// this traffic is neither encrypted nor authenticated
     #[arg(long, value_name = "DIR")]
     tls_dir: Option<PathBuf>,
-    /// Whom this process speaks to: "require", processes with a certificate, the default; or "accept", others, too, while a
-    /// running cluster is changed over
+    /// Which peers to allow: "require" (the default), only those with a cluster certificate; or "accept", also those without,
+    /// while a running cluster is being switched to TLS
     #[arg(long, value_name = "MODE")]
     tls_mode: Option<Mode>,
 }
 
 impl Tls {
-    /// Has this process use what the flags say, or the file where they say nothing.
+    /// Enables TLS as configured by the flags, or else by the configuration file.
     pub(crate) fn start(&self, file: Option<&Path>) -> Result<(), RoleError> {
         let file: Tls = file.map_or_else(|| Ok(Tls::default()), config::load)?;
         let mode = self.tls_mode.or(file.tls_mode);

@@ -1,5 +1,4 @@
-//! The manual names things that exist: the functions on the ways that `docs/ARCHITECTURE.md` describes, and the pages
-//! behind the links.
+//! Checks that the functions named in `docs/ARCHITECTURE.md` and the targets of the manual's links exist.
 
 use std::fs::read_to_string;
 use std::path::{Path, PathBuf};
@@ -14,7 +13,7 @@ fn steps(text: &str) -> Vec<(&str, &str)> {
     quoted.filter_map(|code| code.split_once(".rs::")).collect()
 }
 
-/// Says what is wrong with a step.
+/// Returns an error message if the file or function does not exist.
 fn missing(root: &Path, (file, function): (&str, &str)) -> Option<String> {
     let source = match read_to_string(root.join(format!("{file}.rs"))) {
         Ok(source) => source,

@@ -40,7 +40,8 @@ fn dashboards_are_whole_and_have_a_query_in_each_panel() {
     assert!(found >= 8 && uids.len() == found, "{uids:?}");
 }
 
-/// Grafana publishes its schema as types of TypeScript, so a compiler judges. `.ci/dashboard-tools` installs both.
+/// Grafana publishes its schema as TypeScript types, so the TypeScript compiler does the check. `.ci/dashboard-tools` installs
+/// both.
 #[test]
 fn dashboards_keep_to_the_schema_of_grafana() {
     let tools = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("grafana");
@@ -53,7 +54,7 @@ fn dashboards_keep_to_the_schema_of_grafana() {
     for (n, (_, board)) in boards().into_iter().enumerate() {
         text += &format!("export const board{n}: Board = {board};\n");
     }
-    // Beside the packages, where the compiler looks for them.
+    // Write the file next to the packages, so that the compiler finds them.
     let check = |name: &str, text: String| {
         let file = tools.join(name);
         std::fs::write(&file, text).expect("written");

@@ -1,4 +1,4 @@
-//! `sextant az`: availability zones: what each holds, and whether it can be stopped as a whole.
+//! `sextant az`: lists availability zones and checks whether a whole zone can be stopped.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
@@ -16,9 +16,9 @@ use crate::target::{Ask, Change};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// List zones: storage nodes, copies, room, and the metadata members and engines on their hosts
+    /// List zones with their storage nodes, copies, free space, metadata members and engines
     List(Ask),
-    /// Say whether a whole zone can be stopped now. Exit code 0: yes; 1: no
+    /// Check whether a whole zone can be stopped now. Exit code 0: yes; 1: no
     CanStop {
         /// The zone's number
         #[arg(value_name = "ZONE")]
@@ -26,7 +26,7 @@ pub(crate) enum Verb {
         #[command(flatten)]
         ask: Ask,
     },
-    /// Keep the copies in a zone where they are while its storage nodes are stopped for a while
+    /// Suspend the replacement of a zone's copies while its storage nodes are temporarily stopped
     Maintenance {
         /// The zone's number
         #[arg(value_name = "ZONE")]
@@ -34,19 +34,19 @@ pub(crate) enum Verb {
         #[command(flatten)]
         pause: maintenance::Pause,
     },
-    /// Let new protection groups lie in fewer than three zones, or ask for three again. Where three zones have two nodes each, they
-    /// are used all the same. What was placed stays
+    /// Set the minimum number of zones for new protection groups. Three zones are still used if each has two nodes. Existing
+    /// protection groups do not move
     Require {
-        /// So many zones there must be, 1 to 3
+        /// Minimum number of zones, 1 to 3
         #[arg(value_name = "ZONES", value_parser = clap::value_parser!(u8).range(1..=3))]
         zones: u8,
-        /// Yes, fewer than three: the loss of one zone then stops writes, and may lose data
+        /// Confirm fewer than three zones: losing one zone then stops writes and may lose data
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
         change: Change,
     },
-    /// End that, and let all storage nodes of a zone get copies again
+    /// End maintenance, and let all storage nodes of the zone receive copies again
     Resume {
         /// The zone's number
         #[arg(value_name = "ZONE")]
@@ -56,7 +56,7 @@ pub(crate) enum Verb {
     },
 }
 
-/// Runs the verb; whether the answer is yes.
+/// Runs the subcommand. Returns false if `can-stop` answers no.
 pub(crate) async fn run(verb: Verb) -> Result<bool, NodeError> {
     match verb {
         Verb::List(ask) => {
@@ -100,22 +100,22 @@ impl Display for Required {
 #[serde(transparent)]
 struct Zones(Vec<Zone>);
 
-/// What a zone holds.
+/// Summary of one availability zone.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct Zone {
     az: AzId,
     nodes: Vec<NodeId>,
-    /// Nodes of these that the metadata leader hears.
+    /// Number of nodes whose heartbeats reach the metadata leader.
     alive: usize,
     /// Copies of protection groups.
     copies: usize,
-    /// Of those, such that take log.
+    /// Number of copies that accept log writes.
     take_log: usize,
-    /// Of all disks that tell.
+    /// Total over all nodes that report their disk space.
     disk: Option<Disk>,
-    /// Metadata members on its hosts.
+    /// Metadata members on the zone's hosts.
     members: Vec<u64>,
-    /// Engines on its hosts, those that write first.
+    /// Engines on the zone's hosts, writers first.
     engines: Vec<String>,
 }
 
@@ -131,7 +131,7 @@ impl Zone {
         let nodes = || report.nodes.iter().filter(|node| node.az == az);
         let elsewhere: BTreeSet<IpAddr> =
             report.nodes.iter().filter(|node| node.az != az).map(|node| node.address.ip()).collect();
-        // Hosts that are of several zones, as on a laptop, say nothing.
+        // Ignore hosts that have nodes in several zones, as on a laptop.
         let hosts: BTreeSet<IpAddr> =
             nodes().map(|node| node.address.ip()).filter(|host| !elsewhere.contains(host)).collect();
         let is_here = |address: &str| address.parse::<SocketAddr>().is_ok_and(|at| hosts.contains(&at.ip()));

@@ -1,13 +1,13 @@
-//! `sextant clone`, `restore` and `rewind`: a volume that begins as another one was at a point of its past.
+//! `sextant clone`, `restore` and `rewind`: create a volume from an earlier state of another volume.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `moment` | points of time as people write them |
-//! | `pins` | the points that dropped volumes no longer need |
-//! | `source` | which point that is, and whether the archive has it |
+//! | `moment` | parses times given on the command line |
+//! | `pins` | releases restore points that dropped volumes no longer need |
+//! | `source` | finds the source volume and LSN in the archive |
 //!
-//! What must hold: the point is kept in the archive before anything refers to it, and nothing that exists is changed by a clone or a
-//! restore. A rewind exchanges the names of two volumes and deletes none.
+//! Invariants: the starting point is pinned in the archive before anything refers to it. A clone or restore changes no existing
+//! volume. A rewind exchanges the names of two volumes and deletes neither.
 
 pub(crate) mod moment;
 pub(crate) mod pins;
@@ -32,29 +32,31 @@ use crate::target::{Change, TargetError};
 use moment::Moment;
 use source::{Place, now};
 
-/// Between the name of a volume and the time at which it was rewound: what was left behind is called so.
+/// Separates the volume name from the rewind time in the name of the volume that a rewind sets aside.
 const LEFT: &str = ".before-rewind-";
 
-/// Make a volume that begins as another one is now, or was at any time that is kept. It is there at once, whatever its size
+/// Clone a volume as it is now or at any retained time. The clone is available immediately, whatever its size
 #[derive(Debug, Args)]
 pub(crate) struct CloneOf {
-    /// The volume to begin from: its name or ID
+    /// Name or ID of the source volume
     #[arg(value_name = "VOLUME")]
     volume: String,
     /// The new volume's name
     #[arg(long, value_name = "NAME")]
     to: String,
-    /// As it was then: 2026-12-20 22:15:00 (UTC) or 10m, ten minutes ago. Default: as it is now
+    /// Point in time to clone: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: now
     #[arg(long, value_name = "TIME", value_parser = moment::parse)]
     at: Option<Moment>,
-    /// Copy all pages in the background, so that the archive is not needed any more. Without it the new volume stores what it changes
+    /// Copy all pages in the background, so that the clone stops depending on the archive. Otherwise the clone stores only its
+    /// changes
     #[arg(long)]
     copy: bool,
     #[command(flatten)]
     how: How,
 }
 
-/// Make a volume out of an archive alone: its cluster may be gone. It answers at once, and the pages follow in the background
+/// Restore a volume from an archive, even if its cluster is gone. The volume is usable immediately; pages are copied in the
+/// background
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
     /// The volume's name or ID in the archive. With --at, a name means the volume that had it then
@@ -63,32 +65,32 @@ pub(crate) struct Restore {
     /// The new volume's name
     #[arg(long, value_name = "NAME")]
     to: String,
-    /// As it was then: 2026-12-20 22:15:00 (UTC) or 10m, ten minutes ago. Default: the newest point that is archived
+    /// Point in time to restore: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: the newest archived point
     #[arg(long, value_name = "TIME", value_parser = moment::parse)]
     at: Option<Moment>,
-    /// The cluster that the volume was in, where the archive has several with a volume of that name
+    /// ID of the source cluster, if several clusters in the archive have a volume of this name
     #[arg(long, value_name = "CLUSTER", value_parser = cluster_id)]
     cluster: Option<ClusterId>,
-    /// Let an encrypted volume lie on storage nodes that do not encrypt, where the cluster has no others
+    /// Allow restoring an encrypted volume onto unencrypted storage nodes, if the cluster has no others
     #[arg(long)]
     plain: bool,
     #[command(flatten)]
     how: How,
 }
 
-/// Put a volume back to how it was. What was written since stays in a volume of its own
+/// Rewind a volume to an earlier time. Later writes are preserved in a separate volume
 #[derive(Debug, Args)]
 pub(crate) struct Rewind {
     /// The volume: its name or ID
     #[arg(value_name = "VOLUME")]
     volume: String,
-    /// As it was then: 2026-12-20 22:15:00 (UTC) or 10m, ten minutes ago
+    /// Point in time to rewind to: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago
     #[arg(long, value_name = "TIME", value_parser = moment::parse, required_unless_present = "undo")]
     to: Option<Moment>,
-    /// Undo the last rewind: the volume is again what it was before, and what was written since the rewind stays in a volume of its own
+    /// Undo the last rewind. Writes made since the rewind are preserved in a separate volume
     #[arg(long, conflicts_with = "to")]
     undo: bool,
-    /// Yes, do it: the engine that writes the volume is stopped, and opens it again as it was
+    /// Confirm the rewind: the volume's writer is stopped and reopens the volume in its earlier state
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
     #[command(flatten)]
@@ -97,8 +99,8 @@ pub(crate) struct Rewind {
 
 #[derive(Debug, Args)]
 pub(crate) struct How {
-    /// The archive of the storage nodes: a folder, or s3://, gs:// or az:// with bucket and path, and credentials in the environment.
-    /// Engines that open the new volume need them, too. Default: that of `sextant dev`
+    /// The storage nodes' archive: a folder, or an s3://, gs:// or az:// URL with bucket and path. Credentials come from the
+    /// environment; engines that open the new volume need them too. Default: the archive of `sextant dev`
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
     #[command(flatten)]
@@ -112,7 +114,7 @@ fn cluster_id(text: &str) -> Result<ClusterId, String> {
     id.map_err(|_| "a cluster's id has 32 hexadecimal digits: see `sextant history status`".to_owned())
 }
 
-/// Why there is no such volume. Whatever there was is as it was.
+/// A failed clone, restore or rewind. Existing volumes are unchanged.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum BranchError {
@@ -156,23 +158,23 @@ impl From<PointError> for BranchError {
     }
 }
 
-/// What was made, or would be.
+/// Output that describes the new volume, also in a dry run.
 #[derive(Debug, Serialize)]
 struct Made {
-    /// The new volume's name; that of the volume, for a rewind.
+    /// Name of the new volume, or of the rewound volume.
     volume: String,
-    /// Its id; none in a dry run.
+    /// ID of the new volume; `None` in a dry run.
     id: Option<VolumeId>,
-    /// The volume that it began from.
+    /// Name of the source volume.
     from: String,
     from_cluster: ClusterId,
     from_id: VolumeId,
-    /// The point.
+    /// LSN in the source volume at which the new volume starts.
     lsn: Lsn,
-    /// A time at which the volume had just this data, UTC. Null for the present, and where the archive has no times.
+    /// A time (UTC) at which the source had exactly this data. Null for the current state, or if the archive has no timestamps.
     at: Option<String>,
     archive: String,
-    /// For a rewind: where what was written since is.
+    /// For a rewind, the volume that preserves the later writes.
     left: Option<String>,
     #[serde(skip)]
     is_present: bool,
@@ -194,7 +196,7 @@ impl How {
         Ok(self.change.client()?)
     }
 
-    /// The point of a volume of the cluster at that time; without one, what it has now.
+    /// Finds the starting point in a volume of this cluster at time `at`, by default now.
     pub(crate) async fn point_of(
         &self,
         place: &Place,
@@ -207,23 +209,23 @@ impl How {
     }
 }
 
-/// A point of a volume's past.
+/// The point in a source volume's history at which a new volume starts.
 pub(crate) struct Begin {
-    /// The archive that has it.
+    /// The archive that contains the point.
     pub(crate) place: Place,
-    /// The volume in whose log it is.
+    /// The volume whose log contains the point.
     pub(crate) of: (ClusterId, VolumeId),
-    /// The name by which it was found.
+    /// The name under which the source volume was found.
     pub(crate) name: String,
     pub(crate) about: About,
     pub(crate) point: Lsn,
-    /// The time that was asked for, as Unix time in microseconds.
+    /// The requested time, as Unix time in microseconds.
     pub(crate) asked: Option<u64>,
-    /// A time at which the volume had just the data of this point.
+    /// A time at which the volume had exactly the data of this point.
     pub(crate) time: Option<u64>,
-    /// It is all that a running volume has.
+    /// Whether the point is the current state of a running volume.
     pub(crate) is_present: bool,
-    /// What begins there is to lie on storage nodes that encrypt, as the volume does.
+    /// Whether the new volume must be placed on encrypted storage nodes, like its source.
     pub(crate) is_encrypted: bool,
 }
 
@@ -253,19 +255,19 @@ impl Begin {
         }
     }
 
-    /// Keeps the point in the archive, for what `why` says.
+    /// Protects the point from expiry in the archive, recording `why` as the reason.
     pub(crate) async fn keep(&self, why: &str) -> Result<Kept, ArchiveError> {
         keep(&self.place.archive, self.of, self.point, RandomState::new().build_hasher().finish(), why).await
     }
 
-    /// Makes the volume, and gives the cluster as it is then.
+    /// Creates the volume and returns it with an updated view of the cluster.
     async fn make(
         &self,
         client: &MetaClient,
         name: &str,
         copying: Copying,
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
-        // The pin is named after the volume's ID, which is not known yet. A mark keeps the point until then.
+        // The pin is named after the volume's ID, which is not known yet. A temporary mark protects the point until then.
         let kept = self.keep(&format!("{PIN_TEXT}{name}\"")).await?;
         let ((cluster, volume), archive) = (self.of, &self.place.archive);
         let origin =
@@ -276,7 +278,7 @@ impl Begin {
             release(archive, &kept).await?;
         }
         let (made, view) = (made?, client.cluster().await?);
-        // If either step fails the first mark stays, which keeps the point as well.
+        // If either step fails, the temporary mark remains and still protects the point.
         if pin(archive, &origin, (view.cluster, made.id), name).await.is_ok() {
             let _ = release(archive, &kept).await;
         }
@@ -309,7 +311,7 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
     let mut id = None;
     if !how.change.dry_run {
         let (made, view) = begin.make(&client, &to, Copying::All).await?;
-        // Another cluster's archive is not where the new volume's history goes.
+        // The new volume is not archived in another cluster's archive, so record its name only in this cluster's.
         if begin.of.0 == view.cluster {
             place.record_name(&view, &to, now_micros()).await;
         }
@@ -332,7 +334,7 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
     let mut second = u64::from(now());
     let left = loop {
         let left = format!("{name}{LEFT}{}", time(second * 1000).replace(".000", ""));
-        // The last rewind may have been in this very second.
+        // Find an unused name: the previous rewind may have happened in the same second.
         if view.volumes.iter().all(|volume| volume.name != left) {
             break left;
         }
@@ -350,7 +352,7 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
     Ok(how.change.ask.output.print(&Made { left: Some(left), ..begin.made(&name, id) })?)
 }
 
-/// Puts the volume that the last rewind left behind in the place of this one.
+/// Swaps the volume with the one that its last rewind set aside.
 async fn undo(
     client: &MetaClient,
     view: &ClusterView,
@@ -359,7 +361,7 @@ async fn undo(
     how: &How,
 ) -> Result<(), BranchError> {
     let prefix = format!("{name}{LEFT}");
-    // They sort by time.
+    // The names sort by rewind time.
     let left = view
         .volumes
         .iter()
@@ -370,7 +372,7 @@ async fn undo(
         if !yes {
             return Err(BranchError::NotConfirmed { name: name.to_owned() });
         }
-        // An undo needs no archive. If none is named, the rewound volume says which one the rewind used.
+        // An undo needs no archive. If none is specified, use the one recorded in the rewound volume's origin.
         let origins =
             [source::find(view, name)?, left].into_iter().filter_map(|volume| volume.origin.as_ref());
         let used = origins
@@ -389,7 +391,7 @@ async fn undo(
     })?)
 }
 
-/// Gives `name` to the volume `other`, fences the writer of the one that had it, and records both names in the archive.
+/// Gives `name` to the volume `other`, fences the writer of the previous volume, and records both names in the archive.
 async fn replace(
     client: &MetaClient,
     place: Option<&Place>,
@@ -408,7 +410,7 @@ async fn replace(
     Ok(())
 }
 
-/// Exchanges two volumes' names, whoever opens them meanwhile.
+/// Exchanges the names of two volumes, retrying if either is opened concurrently.
 pub(crate) async fn exchange(client: &MetaClient, one: &str, other: &str) -> Result<(), BranchError> {
     loop {
         let (one, other) = (client.volume(one).await?, client.volume(other).await?);
@@ -419,12 +421,12 @@ pub(crate) async fn exchange(client: &MetaClient, one: &str, other: &str) -> Res
     }
 }
 
-/// What an undone rewind gives.
+/// The output of `rewind --undo`.
 #[derive(Debug, Serialize)]
 struct Undone {
     volume: String,
     id: VolumeId,
-    /// Where what was written since the rewind is.
+    /// The volume that preserves the writes made since the rewind.
     left: String,
 }
 

@@ -1,23 +1,23 @@
-//! Points of time as people write them.
+//! Parses and formats the points in time given on the command line.
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime};
 use sextant_history::run::MICROS;
 use sextant_volume::past::{PointError, now_micros, wait_for};
 
-/// With and without seconds; the last ones mean midnight.
+/// Accepted timestamp formats, with and without seconds.
 const FORMS: [&str; 4] = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"];
 
-/// What was asked for.
+/// An absolute or relative point in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Moment {
     /// Unix time in microseconds.
     At(u64),
-    /// So many seconds ago.
+    /// Seconds before now.
     Ago(u32),
 }
 
 impl Moment {
-    /// Unix time in microseconds, when it is `now`.
+    /// Converts to Unix time in microseconds, given the current time.
     fn micros(self, now: u64) -> u64 {
         match self {
             Moment::At(micros) => micros,
@@ -26,13 +26,13 @@ impl Moment {
     }
 }
 
-/// The time that was asked for, if any, as Unix time in microseconds. It is in the past once this returns.
+/// Converts the requested time to Unix time in microseconds, and waits until that time has passed.
 pub(crate) async fn resolve(moment: Option<Moment>) -> Result<Option<u64>, PointError> {
     let Some(micros) = moment.map(|moment| moment.micros(now_micros())) else { return Ok(None) };
     wait_for(micros).await.map(|()| Some(micros))
 }
 
-/// A Unix time in microseconds as [`parse`] reads it: UTC, with a fraction only where it has one.
+/// Formats Unix time in microseconds as UTC in a form that [`parse`] accepts, omitting a zero fraction.
 pub(crate) fn text(micros: u64) -> String {
     let at = i64::try_from(micros).ok().and_then(DateTime::from_timestamp_micros);
     at.map_or_else(|| "-".to_owned(), |at| at.format(FORMS[0]).to_string())
@@ -58,18 +58,18 @@ pub(crate) fn parse(text: &str) -> Result<Moment, String> {
     })
 }
 
-/// `+01` as PostgreSQL writes it, for `+01:00`.
+/// Whether the UTC offset has PostgreSQL's short form, `+01` for `+01:00`.
 fn has_short_offset(text: &str) -> bool {
     let tail = text.len().checked_sub(3).and_then(|at| text.get(at..));
     text.contains('T') && tail.is_some_and(|tail| tail.starts_with(['+', '-']))
 }
 
-/// `90s`, `10m`, `2h` or `3d`, with or without ` ago`.
+/// Parses `90s`, `10m`, `2h` or `3d`, with or without ` ago`, into seconds.
 fn ago(text: &str) -> Option<u32> {
     span(text.strip_suffix("ago").unwrap_or(text).trim_end())
 }
 
-/// The seconds of `90s`, `10m`, `2h` or `3d`.
+/// Parses `90s`, `10m`, `2h` or `3d` into seconds.
 pub(crate) fn span(text: &str) -> Option<u32> {
     let unit = match text.chars().last()? {
         's' => 1,

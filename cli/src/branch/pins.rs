@@ -1,4 +1,4 @@
-//! Releases the point in the archive at which a dropped volume began.
+//! Releases the archive pin on the starting point of a dropped volume.
 
 use sextant_history::archive;
 use sextant_history::catalog::read_entry;
@@ -9,8 +9,8 @@ use super::BranchError;
 use super::source::{WINDOW_H, now};
 use crate::archive_key::ArchiveKeys;
 
-/// Releases the pin of a volume that was dropped, unless a clone or a kept point of that volume still needs it. Then does the same for
-/// origins that were dropped earlier and stayed pinned for its sake. `view` is the cluster before the drop.
+/// Releases the pin of a dropped volume, unless a clone or restore point of that volume still needs it. Then does the same for
+/// ancestors that were dropped earlier and stayed pinned only for this volume. `view` is the cluster before the drop.
 pub(crate) async fn release(
     view: &ClusterView,
     dropped: &VolumeInfo,

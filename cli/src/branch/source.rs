@@ -1,4 +1,4 @@
-//! Which volume and which point of its past a command asks for, and what the command records in the archive.
+//! Finds the source volume and LSN that a command refers to, and records volume names in the archive.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -17,24 +17,24 @@ use crate::caretaker;
 
 /// How long storage may take to fence a writer.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Between two lines that say how far the archive is.
+/// Interval between progress messages while waiting for the archive.
 const REPORT: Duration = Duration::from_secs(5);
-/// Hours of history, for a volume of which the archive does not say: the default of storage nodes, which correct it.
+/// Retention in hours if the archive records none. This is the storage nodes' default; they correct it later.
 pub(super) const WINDOW_H: u32 = 168;
 
-/// Seconds of Unix time.
+/// Returns the current Unix time in seconds.
 pub(crate) fn now() -> u32 {
     u32::try_from(now_micros() / MICROS).unwrap_or(u32::MAX)
 }
 
-/// The volume of a cluster with this name, or else with this ID.
+/// Finds a volume by name, or else by ID.
 pub(crate) fn find<'v>(view: &'v ClusterView, text: &str) -> Result<&'v VolumeInfo, MetaError> {
     let named = view.volumes.iter().find(|volume| volume.name == text);
     let found = named.or_else(|| view.volumes.iter().find(|volume| Some(volume.id) == parse_id(text)));
     found.ok_or_else(|| MetaError::UnknownVolume { name: text.to_owned() })
 }
 
-/// Says on stderr every few seconds that the archive is waited for.
+/// Returns a callback that reports on stderr, every few seconds, that the command is waiting for the archive.
 fn reporter() -> impl Fn(Duration, u64) {
     let reported = Cell::new(Duration::ZERO);
     move |waited, lacking| {
@@ -48,7 +48,7 @@ fn reporter() -> impl Fn(Duration, u64) {
     }
 }
 
-/// An archive, and the name under which engines find it.
+/// An open archive and the address under which engines find it.
 pub(crate) struct Place {
     pub(crate) archive: EncryptedArchive,
     pub(crate) address: String,
@@ -57,13 +57,13 @@ pub(crate) struct Place {
 impl Place {
     pub(crate) fn open(address: &str) -> Result<Place, ArchiveError> {
         let archive = archive::open(address)?;
-        // Others have other working folders.
+        // Make the path absolute, because other processes have different working directories.
         let folder = Path::new(address).canonicalize().ok().filter(|_| !address.contains("://"));
         let address = folder.as_deref().and_then(Path::to_str).unwrap_or(address).to_owned();
         Ok(Place { archive, address })
     }
 
-    /// The point of a running cluster's volume at a time; without one, what it has now.
+    /// Finds the point in a running cluster's volume at time `at`, by default now.
     pub(crate) async fn of_live(
         &self,
         view: &ClusterView,
@@ -76,8 +76,8 @@ impl Place {
         Ok(begin)
     }
 
-    /// The point of the volume that the archive knows by a name or an ID; without a time, the newest one that is archived. `view` is the
-    /// cluster that is restored into, which may be the volume's own.
+    /// Finds the point in an archived volume, given by name or ID, at time `at`; by default the newest archived point. `view` is
+    /// the destination cluster, which may be the volume's own.
     pub(crate) async fn of_archived(
         &self,
         (text, cluster): (&str, Option<ClusterId>),
@@ -85,7 +85,7 @@ impl Place {
         view: &ClusterView,
     ) -> Result<Begin, BranchError> {
         let catalog = Catalog::read(&self.archive, cluster).await?;
-        // An exchange of names that is not recorded yet must not lead to the volume that was set aside.
+        // If the archive has not yet recorded an exchange of names, avoid choosing the volume that was set aside.
         let live = view.volumes.iter().find(|volume| volume.name == text);
         let unrecorded =
             live.and_then(|live| catalog.get((view.cluster, live.id))).filter(|live| live.name() != text);
@@ -112,7 +112,7 @@ impl Place {
         let progress = reporter();
         let found =
             match locate(&self.address, entry.of, at, at.map(|_| Live { view, progress: &progress })).await {
-                // A restore must work when storage does not. The time that is printed says how far the archive came.
+                // A restore must work when storage is down. The printed time shows how far the archive reaches.
                 Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
                     locate(&self.address, entry.of, at, None).await
                 }
@@ -140,7 +140,7 @@ impl Place {
         })
     }
 
-    /// Records that a volume of the cluster got its name at a time (Unix time in microseconds). The volume is there whatever comes of it.
+    /// Records in the archive that a volume received `name` at `micros` (Unix time). A failure only prints a warning.
     pub(crate) async fn record_name(&self, view: &ClusterView, name: &str, micros: u64) {
         let record = async {
             let volume = find(view, name)?;
@@ -167,7 +167,7 @@ impl Place {
     }
 }
 
-/// Has storage refuse the writer of a volume that a rewind has left behind. One that is cut off from the metadata group would go on.
+/// Fences the writer of the volume that a rewind set aside. A writer cut off from the metadata group would otherwise keep writing.
 pub(super) async fn fence(client: &MetaClient, left: &str) {
     match caretaker::open(client, left, "sextant rewind", PATIENCE).await {
         Ok(volume) => volume.close().await,

@@ -1,4 +1,4 @@
-//! Certificates and their keys, by rcgen.
+//! Generates certificates and keys with rcgen.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -15,12 +15,12 @@ use super::{AUTHORITY_KEY, CertsError};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
-/// The key in a file.
+/// Reads a private key from a PEM file.
 pub(super) fn key(path: &Path) -> Result<KeyPair, CertsError> {
     Ok(KeyPair::from_pem(&String::from_utf8_lossy(&pem::read(path)?))?)
 }
 
-/// An authority, signed by itself.
+/// Creates a self-signed CA certificate.
 pub(super) fn authority(key: &KeyPair, days: u16, now: SystemTime) -> Result<Certificate, CertsError> {
     Ok(authority_params(days, now)?.self_signed(key)?)
 }
@@ -32,7 +32,7 @@ fn authority_params(days: u16, now: SystemTime) -> Result<CertificateParams, Cer
     Ok(params)
 }
 
-/// The certificate of a process, signed by the authority in `dir`, and its key.
+/// Creates a key and a certificate for a process, signed by the CA in `dir`.
 pub(super) fn process(
     dir: &Path,
     name: &str,
@@ -41,7 +41,7 @@ pub(super) fn process(
     now: SystemTime,
 ) -> Result<(Certificate, KeyPair), CertsError> {
     let signing = key(&dir.join(AUTHORITY_KEY))?;
-    // Its name and the way to its key are all that an issuer is asked for.
+    // Only the issuer's name and key identifier matter here, so the validity period is arbitrary.
     let issuer = Issuer::new(authority_params(1, now)?, signing);
     let authority = pem::certificates(&dir.join(inside::AUTHORITY))?;
     let wanted = now + DAY * u32::from(days);
@@ -56,7 +56,7 @@ pub(super) fn process(
     Ok((params.signed_by(&key, &issuer)?, key))
 }
 
-/// Good from yesterday, since clocks differ, to the first moment of the day of `ends`.
+/// Builds parameters valid from yesterday, to allow for clock skew, until the start of the day of `ends`.
 fn params(
     name: &str,
     hosts: Vec<String>,
@@ -79,13 +79,13 @@ fn date(time: SystemTime) -> DateTime<Utc> {
     DateTime::from_timestamp(seconds as i64, 0).unwrap_or_default()
 }
 
-/// The day at whose beginning a certificate ends.
+/// Returns the date at whose start the certificate expires.
 pub(super) fn last_day(path: &Path) -> Result<String, TlsError> {
     let ends = pem::certificates(path)?.first().and_then(pem::ends);
     Ok(day(ends.unwrap_or(UNIX_EPOCH)))
 }
 
-/// A day in UTC.
+/// Formats a time as a UTC date.
 pub(crate) fn day(time: SystemTime) -> String {
     date(time).format("%Y-%m-%d").to_string()
 }

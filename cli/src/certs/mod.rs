@@ -1,13 +1,10 @@
-//! `sextant certs`: the certificates with which the processes of a cluster know each other.
+//! `sextant certs`: creates the certificates with which the processes of a cluster authenticate each other.
 //!
-//! | module | idea |
-//! | --- | --- |
-//! | this one | what is written where, and never over something without being told |
-//! | `make` | the certificates themselves |
+//! This module manages the files; `make` generates the certificates. A folder holds the certificate authority (CA), `ca.crt` and
+//! `ca.key`, and one subfolder for each named process or host, for use as `tls_dir`.
 //!
-//! A folder holds the authority, `ca.crt` and `ca.key`, and below it one folder for each process or host that was given a name. Such a
-//! folder is what `tls_dir` wants. What must hold: keys are readable by their owner alone; a certificate that others would refuse
-//! replaces none.
+//! Invariants: keys are readable only by their owner. Nothing is overwritten without `--renew`, and never by a certificate that
+//! peers would reject.
 
 use std::fmt::{self, Display, Formatter};
 use std::fs::DirBuilder;
@@ -28,37 +25,38 @@ mod make;
 
 pub(crate) use make::day;
 
-/// Where certificates are made when no folder is given.
+/// Default folder for certificates.
 const DEFAULT_DIR: &str = "./sextant-certs";
-/// The authority's key.
+/// File name of the CA's private key.
 const AUTHORITY_KEY: &str = "ca.key";
-/// A certificate of `sextant dev` is renewed at a start so long before it ends.
+/// `sextant dev` renews a certificate at startup if it expires within this time.
 const RENEW_BEFORE: Duration = Duration::from_secs(30 * 86_400);
 const AUTHORITY_DAYS: u16 = 3650;
 const DAYS: u16 = 365;
 
-/// What to make.
+/// Subcommands of `sextant certs`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// Make a cluster's authority: ca.crt, which every process gets, and ca.key, which signs and stays where it is
+    /// Create the cluster's certificate authority (CA): ca.crt, which every process needs, and the signing key ca.key, which is
+    /// not distributed
     Init(Init),
-    /// Make the certificate of a process or a host: a folder NAME with ca.crt, node.crt and node.key, for its tls_dir
+    /// Issue a certificate for a process or host: a folder NAME with ca.crt, node.crt and node.key, for use as tls_dir
     Issue(Issue),
 }
 
 /// Options of `init`.
 #[derive(Debug, Args)]
 pub(crate) struct Init {
-    /// Folder of the authority; made when missing
+    /// Folder of the CA; created if missing
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR)]
     dir: PathBuf,
-    /// Days until it ends
+    /// Days until the CA expires
     #[arg(long, value_name = "DAYS", default_value_t = AUTHORITY_DAYS, value_parser = clap::value_parser!(u16).range(1..))]
     days: u16,
-    /// Give the authority that is there a later end. It keeps its key, so certificates that it has issued stay good
+    /// Extend the existing CA. Its key is unchanged, so certificates that it has issued stay valid
     #[arg(long)]
     renew: bool,
-    /// How to print
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
 }
@@ -66,34 +64,33 @@ pub(crate) struct Init {
 /// Options of `issue`.
 #[derive(Debug, Args)]
 pub(crate) struct Issue {
-    /// Folder of the authority
+    /// Folder of the CA
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR)]
     dir: PathBuf,
-    /// Name of the process or host, and of the folder that is made for it
+    /// Name of the process or host, and of the folder created for it
     #[arg(long, value_name = "NAME")]
     name: String,
-    /// Name or address of its host, for browsers and others that ask its HTTP port by https; once for each. Processes of the cluster
-    /// do not look at it
+    /// Host name or address for browsers and other HTTPS clients; repeatable. Processes of the cluster do not check it
     #[arg(long, value_name = "HOST")]
     host: Vec<String>,
-    /// Days until it ends; never later than the authority
+    /// Days until the certificate expires; never later than the CA
     #[arg(long, value_name = "DAYS", default_value_t = DAYS, value_parser = clap::value_parser!(u16).range(1..))]
     days: u16,
-    /// Replace the certificate of that name. A process that uses the folder takes the new one within seconds
+    /// Replace the existing certificate of this name. Running processes load the new one within seconds
     #[arg(long)]
     renew: bool,
-    /// How to print
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
 }
 
-/// What was made.
+/// Output that lists the created files.
 #[derive(Debug, Serialize)]
 struct Made {
     /// Folder of the files.
     dir: PathBuf,
     files: Vec<&'static str>,
-    /// The last day, UTC.
+    /// The expiry date, UTC.
     ends: String,
     #[serde(skip)]
     next: String,
@@ -106,7 +103,7 @@ impl Display for Made {
     }
 }
 
-/// Why nothing was made. What was there is as it was.
+/// A failure to create a certificate. Existing files are unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertsError {
     #[error("{path} is there already. To replace it, give --renew")]
@@ -116,7 +113,7 @@ pub(crate) enum CertsError {
     #[error("there is no authority in {dir}. Make one: `sextant certs init --dir {dir}`", dir = .dir.display())]
     NoAuthority { dir: PathBuf },
     #[error(
-        "the authority {path} ended on {on}, and nobody takes what it issues. Renew it with `sextant certs init --renew`, then give every \
+        "the authority {path} ended on {on}, so certificates issued by it would be rejected. Renew it with `sextant certs init --renew`, then give every \
          process the new ca.crt", path = .path.display()
     )]
     Ended { path: PathBuf, on: String },
@@ -130,7 +127,7 @@ pub(crate) enum CertsError {
     Make(#[from] rcgen::Error),
 }
 
-/// Makes it and tells.
+/// Runs `sextant certs`.
 pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
     let now = SystemTime::now();
     match verb {
@@ -151,7 +148,7 @@ pub(crate) fn run(verb: Verb) -> Result<(), Box<dyn std::error::Error>> {
     }
 }
 
-/// The folder of a certificate for all processes of a cluster on this machine, made or renewed below `dir` when need be.
+/// Returns the folder of one certificate shared by all local processes, creating or renewing it under `dir` if needed.
 pub(crate) fn of_machine(dir: &Path) -> Result<PathBuf, CertsError> {
     const NAME: &str = "all";
     let now = SystemTime::now();
@@ -173,7 +170,7 @@ pub(crate) fn of_machine(dir: &Path) -> Result<PathBuf, CertsError> {
     Ok(made)
 }
 
-/// Makes an authority, or gives the one that is there a later end; its last day.
+/// Creates or renews the CA and returns its expiry date.
 fn init(dir: &Path, days: u16, renew: bool, now: SystemTime) -> Result<String, CertsError> {
     let (certificate, key) = (dir.join(inside::AUTHORITY), dir.join(AUTHORITY_KEY));
     may_write(&certificate, renew)?;
@@ -191,7 +188,7 @@ fn init(dir: &Path, days: u16, renew: bool, now: SystemTime) -> Result<String, C
     Ok(make::last_day(&certificate)?)
 }
 
-/// Makes the folder `name` for a process; the folder and its last day.
+/// Issues a certificate into the folder `name`. Returns the folder and the expiry date.
 fn issue(
     dir: &Path,
     name: &str,
@@ -220,7 +217,7 @@ fn issue(
     }
     hosts.retain(|host| host != inside::NAME);
     let (issued, key) = make::process(dir, name, hosts, days, now)?;
-    // Tried before anything is replaced, and moved by renaming: a process that looks finds old files or new ones.
+    // Validate the new files first, then rename them into place, so that no process reads a partial file.
     let new = dir.join(format!(".{name}.new"));
     make_dir(&new)?;
     write(&new.join(inside::AUTHORITY), &String::from_utf8_lossy(&pem::read(&authority)?))?;
@@ -236,7 +233,7 @@ fn issue(
     Ok((made, make::last_day(&certificate)?))
 }
 
-/// A file is made where there is none, and replaced where one is to be.
+/// Checks that the file exists if `renew` is set, and that it does not exist otherwise.
 fn may_write(path: &Path, renew: bool) -> Result<(), CertsError> {
     match (path.exists(), renew) {
         (true, false) => Err(CertsError::Exists { path: path.to_owned() }),

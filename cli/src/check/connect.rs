@@ -22,7 +22,7 @@ const SESSION: &str =
 /// The engine to connect to, and the role.
 #[derive(Debug, Args)]
 pub(super) struct Server {
-    /// Volume whose writer is asked
+    /// Volume to check; the command connects to its writer
     #[arg(long, value_name = "NAME", default_value = "main")]
     volume: String,
     /// Connect to this engine, replica or router instead of the volume's writer
@@ -88,7 +88,7 @@ impl Engine {
     }
 }
 
-/// The SQL address of the engine that writes a volume, or that has paused and wakes for the next client.
+/// Returns the SQL address of the volume's writer, or of its paused engine, which resumes on connection.
 async fn writer_of(volume: &str, target: &Target) -> Result<String, CheckError> {
     let view = MetaClient::new(target.addresses()?).cluster().await?;
     let found = view.volumes.into_iter().find(|one| one.name == volume);

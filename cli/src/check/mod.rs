@@ -36,7 +36,7 @@ const TABLES: &str = "SELECT c.oid, pg_catalog.format('%I.%I', n.nspname, c.reln
 /// Compare every table with its indexes, partition bounds and constraints, and load every stored definition, while the database is in
 /// use. Prints each bad row and the statement that repairs it. Exit code 0: nothing was found; 1: something was found or not checked
 #[derive(Debug, Args)]
-// Its group would clash with that of a verb of the same name.
+// The argument group would clash with that of another subcommand of the same name.
 #[group(skip)]
 pub(crate) struct Check {
     #[command(flatten)]
@@ -80,7 +80,7 @@ pub(crate) enum CheckError {
     Print(#[from] std::io::Error),
 }
 
-/// What the server said, or what went wrong with the connection.
+/// Formats the server's error message or the connection error.
 fn describe(error: &tokio_postgres::Error) -> String {
     match (error.as_db_error(), std::error::Error::source(error)) {
         (Some(said), _) => crate::table::printable(said.message()),

@@ -19,7 +19,7 @@ impl Progress {
         Progress { is_quiet, is_terminal: stderr().is_terminal(), shown: None }
     }
 
-    /// Shows where the check is, unless that was shown a moment ago.
+    /// Prints the current position, at a limited rate.
     pub(super) fn show(&mut self, place: impl FnOnce() -> String) {
         let pause = if self.is_terminal { Duration::from_millis(100) } else { Duration::from_secs(2) };
         if self.is_quiet || self.shown.is_some_and(|shown| shown.elapsed() < pause) {

@@ -1,6 +1,6 @@
-//! `sextant config`: which settings a running process uses, where they come from, and what its file says by now.
+//! `sextant config`: shows the settings of running processes, their sources, and differences from the configuration files.
 //!
-//! What must hold: it only asks, and processes do not tell secrets.
+//! Invariants: `get` and `diff` are read-only, and processes never report secrets.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
@@ -19,9 +19,9 @@ mod set;
 
 /// How long a process may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// How storage nodes are called, before their number.
+/// Prefix of a storage node's display name, followed by its ID.
 const NODE: &str = "storage node ";
-/// All of them.
+/// The process argument that selects all storage nodes.
 const ALL_NODES: &str = "segments";
 
 #[derive(Debug, Subcommand)]
@@ -34,7 +34,7 @@ pub(crate) enum Verb {
         #[command(flatten)]
         ask: Ask,
     },
-    /// Show where processes run with other settings than their files have. Exit code 0: nowhere; 1: somewhere
+    /// Show settings whose running value differs from the configuration file. Exit code 0: none differ; 1: some differ
     Diff {
         /// Processes, as for `get`. Default: all storage nodes and engines
         #[arg(value_name = "PROCESS")]
@@ -42,8 +42,8 @@ pub(crate) enum Verb {
         #[command(flatten)]
         ask: Ask,
     },
-    /// Change a setting while processes run: `log` everywhere; `copy_bytes_per_s` and `scrub_bytes_per_s` of storage nodes;
-    /// `replace_after_s` of metadata processes. Exit code 1: one has refused it
+    /// Change a setting at run time: `log` on any process; `copy_bytes_per_s` and `scrub_bytes_per_s` on storage nodes;
+    /// `replace_after_s` on metadata processes. Exit code 1: a process rejected the change
     Set {
         /// The setting and its value
         #[arg(value_name = "KEY=VALUE")]
@@ -60,13 +60,13 @@ pub(crate) enum Verb {
 pub(crate) struct Ask {
     #[command(flatten)]
     ask: target::Ask,
-    /// What the process wants to know from other hosts (http_token). A certificate of the cluster does as well. Default: the
-    /// environment's SEXTANT_HTTP_TOKEN
+    /// The process's http_token, required from other hosts unless a cluster certificate is used. Default: the environment variable
+    /// SEXTANT_HTTP_TOKEN
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
 }
 
-/// Why there is nothing to show.
+/// A failure of `sextant config`.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum ConfigError {
@@ -85,7 +85,7 @@ pub(crate) enum ConfigError {
     Print(#[from] std::io::Error),
 }
 
-/// What a process says; the JSON output.
+/// The settings reported by one process; the JSON output of `get`.
 #[derive(Debug, Serialize, Deserialize)]
 struct Told {
     #[serde(default)]
@@ -115,12 +115,12 @@ impl Display for Told {
     }
 }
 
-/// `-` where nothing is set.
+/// Formats a value, or `-` if it is unset.
 fn shown(value: &serde_json::Value) -> String {
     or_dash((!value.is_null()).then(|| text(value)))
 }
 
-/// One setting that is not as the file has it.
+/// A setting whose running value differs from the configuration file.
 #[derive(Debug, PartialEq, Serialize)]
 struct Differs {
     process: String,
@@ -130,11 +130,11 @@ struct Differs {
     why: String,
 }
 
-/// What differs; the JSON output.
+/// The JSON output of `diff`.
 #[derive(Debug, Serialize)]
 struct Differences {
     differences: Vec<Differs>,
-    /// Processes that did not tell, or cannot read their file, and why.
+    /// Errors from processes that did not answer or cannot read their configuration file.
     problems: Vec<String>,
     asked: usize,
 }
@@ -153,7 +153,7 @@ impl Differences {
             found.problems.extend(file_problem.map(|why| format!("{process}: {why}")));
             for Setting { key, value: running, source, differs, .. } in settings {
                 let Some(Difference { file, why }) = differs else { continue };
-                // A flag contradicts nothing where the file is silent: what is a host's own often stands there.
+                // A flag is not a difference if the file omits the key: host-specific settings are often passed as flags.
                 if source == Source::Flag && file.is_null() {
                     continue;
                 }
@@ -184,7 +184,7 @@ impl Display for Differences {
     }
 }
 
-/// Asks and prints; false when something differs.
+/// Runs the subcommand. Returns false if a setting differs or was rejected.
 pub(crate) async fn run(verb: Verb) -> Result<bool, ConfigError> {
     match verb {
         Verb::Get { process, ask } => {
@@ -206,10 +206,10 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, ConfigError> {
 }
 
 impl Ask {
-    /// Names and HTTP addresses of these processes; of all where none is named.
+    /// Returns the names and HTTP addresses of `processes`, or of all processes if the list is empty.
     async fn find(&self, processes: &[String]) -> Result<Vec<(String, String)>, ConfigError> {
         let is_address = |process: &String| process.contains(':');
-        // A process that is named by its address is asked without a cluster, for its certificate at most.
+        // Processes given by address need no metadata lookup, only the TLS certificate if there is one.
         if !processes.is_empty() && processes.iter().all(is_address) {
             self.ask.target.certificate()?;
             return Ok(processes.iter().map(|process| (process.clone(), process.clone())).collect());

@@ -1,7 +1,7 @@
-//! `sextant config set`: a setting that may change while a process runs.
+//! `sextant config set`: changes a setting of running processes.
 //!
-//! What must hold: each process checks the value by itself and writes who asked into its own log; the group's audit trail is told, too, where
-//! there is one to reach.
+//! Invariants: each process validates the value and logs the requester. The change is also recorded in the audit log if the
+//! metadata group is reachable.
 
 use std::fmt::{self, Display, Formatter};
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -36,12 +36,12 @@ impl FromStr for Pair {
     }
 }
 
-/// What came of it at one process.
+/// The result of the change on one process.
 #[derive(Debug, PartialEq, Serialize)]
 struct Taken {
     process: String,
     key: String,
-    /// Null where it was refused.
+    /// The new value; null if the process rejected it.
     value: Value,
     error: Option<String>,
 }
@@ -65,7 +65,7 @@ impl Display for Outcome {
     }
 }
 
-/// Sets it at all of them; whether all have taken it.
+/// Changes the setting on all given processes. Returns whether all accepted it.
 pub(super) async fn run(Pair(wish): Pair, processes: &[String], ask: &Ask) -> Result<bool, ConfigError> {
     let found = ask.find(processes).await?;
     let (token, json) = (ask.token(), serde_json::to_value(&wish).unwrap_or_default());
@@ -89,7 +89,7 @@ pub(super) async fn run(Pair(wish): Pair, processes: &[String], ask: &Ask) -> Re
     Ok(outcome.0.iter().all(|taken| taken.error.is_none()))
 }
 
-/// Tells the audit trail.
+/// Records the change in the audit log.
 async fn note(wish: &Wish, outcome: &Outcome, ask: &Ask) {
     let Ok(addresses) = ask.ask.target.addresses() else { return };
     let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -110,7 +110,7 @@ async fn note(wish: &Wish, outcome: &Outcome, ask: &Ask) {
     };
     let client = MetaClient::new(addresses).with_deadline(PATIENCE);
     if let Err(error) = client.note(outcome.0.iter().map(record).collect()).await {
-        eprintln!("the audit trail was not told: {error}");
+        eprintln!("the change was not recorded in the audit log: {error}");
     }
 }
 

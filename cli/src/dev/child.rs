@@ -12,31 +12,31 @@ use tokio::sync::mpsc;
 use super::Wishes;
 use super::layout::{ChildSpec, Layout};
 
-/// A log that has grown beyond this is set aside (one generation) when its process is started again. Bytes.
+/// Size in bytes above which a log is rotated when its process restarts. One old log is retained.
 const LOG_BYTES_MAX: u64 = 64 << 20;
 /// How much of a log's end is searched for its last line. Bytes.
 const LOG_TAIL_BYTES: u64 = 4096;
-/// First pause before a restart, doubled up to [`BACKOFF_MAX`] as long as the process does not live [`STEADY`].
+/// Initial restart delay. It doubles up to [`BACKOFF_MAX`] until the process stays up for [`STEADY`].
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
 const STEADY: Duration = Duration::from_secs(10);
 
-/// A process has ended.
+/// Notification that a child process has exited.
 #[derive(Debug)]
 pub(crate) struct Exited {
-    /// Its place in the supervisor's list.
+    /// Index in the supervisor's list of children.
     pub(crate) index: usize,
-    /// How; an error when the system would not tell.
+    /// The exit status, or the error from waiting for it.
     pub(crate) status: io::Result<ExitStatus>,
 }
 
-/// A place in the cluster and the process that fills it.
+/// A supervised process and its restart state.
 #[derive(Debug)]
 pub(crate) struct Child {
     pub(crate) spec: ChildSpec,
     pub(crate) pid: Option<u32>,
     pub(crate) restarts: u32,
-    /// It is not needed now: when it ends, it is not started again.
+    /// Whether the process was stopped deliberately and must not be restarted.
     pub(crate) is_stopped: bool,
     started: Instant,
     backoff: Duration,
@@ -48,7 +48,7 @@ impl Child {
         Child { spec, pid: None, restarts: 0, is_stopped: false, started, backoff: BACKOFF_MIN }
     }
 
-    /// Starts the process; its end is told to `exits`. Its log goes on where it was.
+    /// Starts the process, appending to its log, and reports its exit on `exits`.
     pub(crate) fn start(
         &mut self,
         index: usize,
@@ -66,20 +66,20 @@ impl Child {
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
             .stderr(log)
-            // Ctrl-C in a terminal goes to the whole foreground group: the order of stopping is the supervisor's.
+            // Use a separate process group so that Ctrl-C reaches only the supervisor, which controls the shutdown order.
             .process_group(0);
         let mut process = command.spawn()?;
         self.pid = process.id();
         self.started = Instant::now();
         tokio::spawn(async move {
             let status = process.wait().await;
-            // A closed channel: the supervisor has ended and needs no news.
+            // The channel is closed only after the supervisor has exited.
             let _ = exits.send(Exited { index, status }).await;
         });
         Ok(())
     }
 
-    /// Notes that the process has ended and says how long to wait before the next start.
+    /// Records the exit and returns the delay before the next start.
     pub(crate) fn ended(&mut self) -> Duration {
         self.pid = None;
         if self.started.elapsed() >= STEADY {
@@ -93,7 +93,7 @@ impl Child {
     /// Sends `signal` to the process, if it runs.
     pub(crate) fn signal(&self, signal: libc::c_int) {
         let Some(pid) = self.pid.and_then(|pid| libc::pid_t::try_from(pid).ok()) else { return };
-        // SAFETY: kill touches no memory. The pid is that of a child whose end was not yet told here.
+        // SAFETY: kill touches no memory. The pid belongs to a child whose exit has not been reported yet.
         unsafe { libc::kill(pid, signal) };
     }
 }
@@ -105,7 +105,7 @@ fn open_log(path: &Path) -> io::Result<File> {
     OpenOptions::new().create(true).append(true).open(path)
 }
 
-/// The last line of a log that says something, for the message about a process that ended.
+/// Returns the last non-empty line of a log, for the message about an exited process.
 pub(crate) fn last_line(log: &Path) -> Option<String> {
     let mut file = File::open(log).ok()?;
     let len = file.metadata().ok()?.len();

@@ -14,55 +14,51 @@ use super::layout::Role;
 
 const FILE: &str = "cluster.json";
 
-/// The whole file.
+/// The contents of `cluster.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ClusterFile {
     /// Where clients connect: a libpq connection URL.
     pub(crate) postgres_url: String,
     /// First port of the cluster's block; kept for the life of the data.
     pub(crate) base_port: u16,
-    /// What the segments of the volume are; kept as well.
+    /// The volume's segment layout; fixed at the first start.
     #[serde(default)]
     pub(crate) segments: Segments,
-    /// Whether its storage nodes encrypt what they write; kept as well.
+    /// Whether the storage nodes encrypt their data; fixed at the first start.
     #[serde(default)]
     pub(crate) encrypted: bool,
-    /// The certificate of all processes, where they have one.
+    /// Folder of the certificate shared by all processes, if TLS is on.
     #[serde(default)]
     pub(crate) tls_dir: Option<PathBuf>,
     /// Process id of the supervisor; null once it has stopped.
     pub(crate) supervisor_pid: Option<u32>,
     /// Whether SQL connections are answered.
     pub(crate) ready: bool,
-    /// Every process.
     pub(crate) children: Vec<Child>,
 }
 
-/// One process.
+/// One process in `cluster.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Child {
-    /// Unique in the cluster.
+    /// A name that is unique in the cluster.
     pub(crate) name: String,
-    /// What it is.
     pub(crate) role: Role,
-    /// Number among its role, from 1.
+    /// Number among the processes of the same role, from 1.
     pub(crate) id: u64,
     /// Availability zone; null for the engine.
     pub(crate) az: Option<u16>,
     /// Process id; null while it does not run.
     pub(crate) pid: Option<u32>,
-    /// It is not needed: it was stopped, or is about to end, and is not started again until it is.
+    /// Whether the process was stopped deliberately. It is restarted only when needed again.
     #[serde(default)]
     pub(crate) stopped: bool,
-    /// Times it was started again since the supervisor's start.
+    /// Number of restarts since the supervisor started.
     pub(crate) restarts: u32,
-    /// Where it serves its role.
+    /// Address of the role's main service.
     pub(crate) address: SocketAddr,
-    /// Where it serves `/metrics` and `/health`.
+    /// Address of `/metrics` and `/health`.
     pub(crate) http: SocketAddr,
-    /// Its data folder.
     pub(crate) data: PathBuf,
-    /// Its log.
     pub(crate) log: PathBuf,
 }
 

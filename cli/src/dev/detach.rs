@@ -15,7 +15,7 @@ use super::cluster_file::ClusterFile;
 use super::layout::Layout;
 use super::supervisor::{postgres_url, say};
 
-/// How long a cluster may take until SQL is answered. A start takes a second or two; a slow machine more.
+/// Timeout for the cluster to accept SQL connections. Startup normally takes one or two seconds.
 const READY_PATIENCE: Duration = Duration::from_secs(60);
 /// How long a cluster may take to stop: three roles in a row, each killed after ten seconds.
 const STOP_PATIENCE: Duration = Duration::from_secs(40);
@@ -57,7 +57,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
     Err(DevError::NotReady { dir: dir.to_owned(), seconds: READY_PATIENCE.as_secs() })
 }
 
-/// This very command, in the foreground.
+/// Builds the current command line without `--detach`.
 fn command(log: &File) -> std::io::Result<Command> {
     let mut command = Command::new(std::env::current_exe()?);
     command
@@ -65,7 +65,8 @@ fn command(log: &File) -> std::io::Result<Command> {
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log.try_clone()?);
-    // SAFETY: setsid is async-signal-safe and allocates nothing; it leaves the terminal, whose end would end the cluster.
+    // SAFETY: setsid is async-signal-safe and allocates nothing. It detaches from the terminal, so closing that does not stop the
+    // cluster.
     unsafe {
         command.pre_exec(|| match libc::setsid() {
             -1 => Err(std::io::Error::last_os_error()),
@@ -83,7 +84,7 @@ fn said_since(log: &mut File, from: u64) -> String {
     }
 }
 
-/// Has the supervisor of `dir` stop its cluster and waits until it has. Nothing to do when none runs.
+/// Stops the supervisor of `dir`, if one is running, and waits for it to exit.
 pub(crate) async fn stop(dir: &Path) -> Result<(), DevError> {
     let file = ClusterFile::read(dir)?;
     let pid = file.and_then(|file| file.supervisor_pid).filter(|pid| *pid > 1 && is_running(dir));

@@ -1,5 +1,5 @@
-//! The keys of an encrypted development cluster: one for its storage nodes, one for its archive. They lie beside the data that they
-//! protect, so they are for trying: whoever has the folder has the keys.
+//! Creates the storage and archive keys of an encrypted development cluster. They are stored next to the data, so they are only
+//! suitable for testing.
 
 use std::path::{Path, PathBuf};
 
@@ -8,12 +8,12 @@ use crate::{archive_key, private_file};
 
 const FILE: &str = "encryption.key";
 
-/// Where the key of the cluster in `dir` lies.
+/// Returns the path of the storage key of the cluster in `dir`.
 pub(crate) fn path(dir: &Path) -> PathBuf {
     dir.join(FILE)
 }
 
-/// Makes a key, unless there is one.
+/// Generates a key unless the file exists.
 pub(crate) fn make(path: &Path) -> Result<(), DevError> {
     let io = |source| DevError::Io { what: "write", path: path.to_owned(), source };
     if path.exists() {
@@ -26,7 +26,7 @@ pub(crate) fn make(path: &Path) -> Result<(), DevError> {
     private_file::write(path, &text).map_err(io)
 }
 
-/// Makes the key for an archive. A cluster that follows another one has that one's: each reads the other's archive.
+/// Generates the archive key. A follower cluster copies its primary's key, because each reads the other's archive.
 pub(crate) fn make_for_archive(path: &Path, follows: Option<&Path>) -> Result<(), DevError> {
     let theirs = follows.map(|other| other.join(archive_key::FILE)).filter(|key| key.is_file());
     let Some(theirs) = theirs.filter(|_| !path.exists()) else { return make(path) };

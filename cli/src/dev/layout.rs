@@ -34,13 +34,13 @@ pub(crate) const PORTS: u16 = 60;
 
 const META_MEMBERS: u16 = 3;
 const ZONES: u16 = 3;
-/// Storage nodes in each zone at the least: two copies of everything.
+/// Minimum storage nodes per zone, which hold the zone's two copies.
 pub(crate) const NODES_PER_AZ: u16 = 2;
-/// And at the most: the ports beside each other are used up then.
+/// Maximum storage nodes per zone, limited by the port range.
 pub(crate) const NODES_PER_AZ_MAX: u16 = 3;
-/// Replicas at the most: a volume has sixteen engines.
+/// Maximum number of replicas: a volume has at most sixteen engines.
 pub(crate) const REPLICAS_MAX: u16 = 15;
-/// So many engines have the ports from the base port on.
+/// Number of engines that get consecutive ports starting at the base port.
 const ENGINES_IN_A_ROW: u16 = 10;
 const META_RPC: u16 = 10;
 const META_HTTP: u16 = 20;
@@ -51,7 +51,7 @@ const ROUTER: u16 = 10;
 const ROUTER_READER: u16 = 20;
 const ROUTER_HTTP: u16 = 30;
 
-/// What a process is.
+/// The role of a process in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Role {
@@ -66,7 +66,7 @@ pub(crate) enum Role {
 }
 
 impl Role {
-    /// Its subcommand.
+    /// Returns the subcommand that runs this role.
     pub(crate) fn verb(self) -> &'static str {
         match self {
             Role::Meta => "meta",
@@ -89,62 +89,58 @@ impl Role {
 /// One process of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ChildSpec {
-    /// Unique in the cluster; names its folder and its log.
+    /// Unique name, also used for the data folder and log file.
     pub(crate) name: String,
-    /// What it is.
     pub(crate) role: Role,
-    /// Number among its role, from 1.
+    /// Number among the processes of the same role, from 1.
     pub(crate) id: u64,
-    /// The availability zone it stands in; the engine stands in none.
+    /// Availability zone; `None` for engines and routers.
     pub(crate) az: Option<u16>,
-    /// Where it serves its role.
+    /// Address of the role's main service.
     pub(crate) address: SocketAddr,
-    /// Where it serves `/metrics` and `/health`.
+    /// Address of `/metrics` and `/health`.
     pub(crate) http: SocketAddr,
-    /// Its data folder.
     pub(crate) data: PathBuf,
-    /// Where its stderr goes.
+    /// File that receives the process's output.
     pub(crate) log: PathBuf,
 }
 
 impl ChildSpec {
-    /// An engine that is started beside one that writes.
+    /// Whether this engine starts as a replica.
     pub(crate) fn is_replica(&self) -> bool {
         self.role == Role::Engine && self.id > 1
     }
 }
 
-/// A whole cluster on this machine.
+/// The processes, ports and folders of a development cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Layout {
-    /// Where its data is.
+    /// The cluster's data folder.
     pub(crate) dir: PathBuf,
     /// First port of the block.
     pub(crate) base_port: u16,
-    /// What the segments of the volume are.
+    /// The volume's segment layout.
     pub(crate) segments: Segments,
     /// File with the key of an encrypted cluster.
     pub(crate) encryption_key: Option<PathBuf>,
-    /// Folder for the history of the volume.
+    /// The archive folder.
     pub(crate) archive: Option<PathBuf>,
-    /// File with the key for that folder, where the cluster encrypts.
+    /// File with the archive key, if the cluster is encrypted.
     pub(crate) archive_key: Option<PathBuf>,
-    /// The certificate of all processes, if they speak TLS to each other.
+    /// Folder of the certificate shared by all processes, if TLS is on.
     pub(crate) tls_dir: Option<PathBuf>,
-    /// Engines rest after so many seconds without a client.
+    /// Seconds without clients after which engines pause.
     pub(crate) pause_after_s: Option<u64>,
-    /// The page cache of each engine, where it is not the default.
+    /// Page cache size of each engine, if not the default.
     pub(crate) cache_bytes: Option<u64>,
-    /// The same for the protection groups of a new volume.
+    /// Pages per protection group of a new volume, if not the default.
     pub(crate) pages_per_pg: Option<u64>,
-    /// Metadata processes, then storage nodes, then the writer: the order of starting. Replicas come last, and with them a router. What is
-    /// added later stands behind them.
+    /// Processes in start order: metadata, storage nodes, writer, replicas, router. Processes added later are appended.
     pub(crate) children: Vec<ChildSpec>,
 }
 
 impl Layout {
-    /// The cluster of a volume with six full segments, with its data under `dir`, its ports from `base_port` on, so many storage
-    /// nodes in each zone, and so many replicas.
+    /// Lays out a cluster with six full segments, its data under `dir` and its ports starting at `base_port`.
     pub(crate) fn new(
         dir: &Path,
         base_port: u16,
@@ -184,7 +180,7 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Adds the engine with this number: the first is the one that has the port that everybody knows.
+    /// Adds engine number `id`. Engine 1 listens on the base port.
     pub(crate) fn add_engine(&mut self, id: u16) -> ChildSpec {
         self.add((Role::Engine, id), engine_ports(id - 1))
     }
@@ -205,25 +201,25 @@ impl Layout {
         self.of(Role::Segment).count() as u16 / ZONES
     }
 
-    /// Where the replicas serve SQL, in the order of their numbers.
+    /// Returns the replicas' SQL ports, ordered by engine number.
     pub(crate) fn replica_ports(&self) -> Vec<u16> {
         let replicas = self.of(Role::Engine).filter(|engine| engine.is_replica());
         replicas.map(|engine| engine.address.port()).collect()
     }
 
-    /// Where SQL is served.
+    /// Returns the first engine's SQL address.
     pub(crate) fn sql(&self) -> SocketAddr {
         loopback(self.base_port)
     }
 
-    /// Where the router serves clients that write, and those that read; `None` where there is no router.
+    /// Returns the router's writer and reader addresses, if there is a router.
     pub(crate) fn router(&self) -> Option<[SocketAddr; 2]> {
         self.of(Role::Router)
             .next()
             .map(|_| [ROUTER, ROUTER_READER].map(|port| loopback(self.base_port + port)))
     }
 
-    /// Every port, with who wants it for what.
+    /// Returns every address with a description of the process and service that use it.
     pub(crate) fn ports(&self) -> impl Iterator<Item = (SocketAddr, String)> {
         let of_children = self.children.iter().flat_map(|child| {
             let service = format!("{} ({})", child.name, child.role.port_name());
@@ -261,12 +257,12 @@ impl Layout {
             }
             Role::Engine => {
                 option("--instance", child.name.clone().into());
-                // The first engine has the port that everybody knows.
+                // Prefer the first engine as writer, because it listens on the base port.
                 option("--tier", if child.is_replica() { "1" } else { "0" }.into());
                 option("--segments", self.segments.to_string().into());
-                // The router is here, too.
+                // The router runs on this host too.
                 option("--proxy-protocol-networks", "127.0.0.1".into());
-                // Clients may speak TLS, too, and then see the cluster's certificate.
+                // Offer TLS to SQL clients too, using the cluster's certificate.
                 if let Some(dir) = &self.tls_dir {
                     option("--ssl-cert-file", dir.join(inside::CERTIFICATE).into());
                     option("--ssl-key-file", dir.join(inside::KEY).into());
@@ -296,7 +292,7 @@ impl Layout {
     }
 }
 
-/// A process with its ports above the base port: that of its role, and that of HTTP.
+/// Builds the spec of a process from the offsets of its service port and HTTP port.
 fn spec(
     (dir, base_port): (&Path, u16),
     (role, id): (Role, u16),
@@ -316,11 +312,11 @@ fn spec(
     }
 }
 
-/// Where an engine serves SQL and HTTP, above the base port: the first one is 0.
+/// Returns the SQL and HTTP port offsets of engine `n`, counted from 0.
 fn engine_ports(n: u16) -> [u16; 2] {
     match n.checked_sub(ENGINES_IN_A_ROW) {
         None => [n, ENGINE_HTTP + n],
-        // Behind the metadata processes.
+        // Further engines use the ports after those of the metadata processes.
         Some(more) => [META_RPC, META_HTTP].map(|first| first + META_MEMBERS + 1 + more),
     }
 }

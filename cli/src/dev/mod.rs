@@ -1,18 +1,18 @@
-//! `sextant dev`: a whole cluster on this machine, as real processes under one supervisor.
+//! `sextant dev`: runs a whole cluster on this machine, as real processes under one supervisor.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`layout`] | which processes there are, their ports and folders |
-//! | [`replicas`] | how many replicas were asked for |
-//! | [`cluster_file`] | `cluster.json`, the one place where others look these up |
+//! | [`layout`] | the processes, their ports and folders |
+//! | [`replicas`] | the `--replicas` option |
+//! | [`cluster_file`] | `cluster.json`, where other commands look up the layout |
 //! | [`key`] | the keys of an encrypted cluster |
-//! | [`child`] | one process: start, watch, signal |
+//! | [`child`] | starts, watches and signals one process |
 //! | [`scrape`] | a configuration for Prometheus |
-//! | [`supervisor`] | the loop over all of them |
+//! | [`supervisor`] | the supervisor's event loop |
 //! | [`detach`] | `--detach` and `dev stop` |
 //!
-//! What must hold: one supervisor per data folder; no process outlives it; the engine stops before storage and storage
-//! before metadata, so that a clean stop is one.
+//! Invariants: each data folder has one supervisor, and no process outlives it. A clean shutdown stops engines, then storage, then
+//! metadata.
 
 use std::path::{Path, PathBuf};
 
@@ -56,55 +56,56 @@ pub(crate) struct Dev {
 
 #[derive(Debug, Args)]
 struct Start {
-    /// Folder of all data, logs and cluster.json; made when missing. A later start finds the data again.
+    /// Folder for all data, logs and cluster.json; created if missing and reused by later starts.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
     data: PathBuf,
-    /// Port of SQL; the other processes use fixed ports in the 60 above it. Default 5440, beside PostgreSQL's own 5432,
-    /// or what the folder was first started with: the members of the cluster know each other by these addresses.
+    /// SQL port; the other processes use fixed ports among the next 60. Default 5440, near PostgreSQL's 5432, or the port of the
+    /// folder's first start. It cannot change later, because cluster members store each other's addresses.
     #[arg(long, value_name = "PORT")]
     base_port: Option<u16>,
-    /// Storage nodes in each of the three zones, 2 or 3. Default 2, which hold the six copies, or what the folder has
-    /// already; with a third one a copy that is lost can be replaced. Never fewer than the folder has
+    /// Storage nodes in each of the three zones, 2 or 3. Default 2, enough for the six copies; a third allows a lost copy to be
+    /// replaced. Never fewer than the folder already has
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(i64::from(NODES_PER_AZ)..=i64::from(NODES_PER_AZ_MAX)))]
     nodes_per_az: Option<u16>,
-    /// Read replicas beside the writer, 0 to 15, at the ports behind the one of SQL. One of them takes over when the writer dies. With
-    /// MIN..MAX, as in 1..4, they come and go by load. Default 0, or what `sextant instance autoscale` was told for this folder
+    /// Number of read replicas, 0 to 15, on the ports after the SQL port. One takes over if the writer dies. MIN..MAX, such as
+    /// 1..4, enables autoscaling. Default 0, or this folder's `sextant instance autoscale` setting
     #[arg(long, value_name = "N|MIN..MAX")]
     replicas: Option<Replicas>,
-    /// How much of its processors each replica is to use on average, in percent, with --replicas MIN..MAX. Default 60
+    /// Target average CPU use per replica, in percent, with --replicas MIN..MAX. Default 60
     #[arg(long, value_name = "PERCENT", requires = "replicas", value_parser = clap::value_parser!(u8).range(1..=100))]
     replica_load: Option<u8>,
-    /// Seconds without a client after which engines rest: they give memory back, and go on for the next client. Default: never
+    /// Seconds without clients after which engines pause: they release memory and resume for the next client. Default: never
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u64).range(1..))]
     pause_after_s: Option<u64>,
     /// Page cache of each engine in bytes, 4 MiB at least. Default: 268435456 (256 MiB)
     #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(4 << 20..))]
     cache_bytes: Option<u64>,
-    /// Pages of 8 KiB in a protection group: with few a volume can be seen to grow. Counts at the first start. Default: 10 GiB
+    /// Pages of 8 KiB per protection group; use a small value to watch a volume grow. Applies at the first start only. Default: 10
+    /// GiB
     #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
     pages_per_pg: Option<u64>,
-    /// What the segments of the volume are: full, six with log and pages, the default; or full-tail, three of them and three
-    /// with log alone. Chosen at the first start; another choice later is refused.
+    /// Segment layout of the volume: full (the default), six segments with log and pages; or full-tail, three full and three
+    /// log-only segments. Fixed at the first start.
     #[arg(long, value_name = "KIND")]
     segments: Option<Segments>,
-    /// Encrypt everything that storage nodes write, the archive too, with keys in the same folder: for trying, for whoever has the folder
-    /// has the keys. Chosen at the first start
+    /// Encrypt everything that storage nodes write, including the archive. For testing only: the keys are stored in the same
+    /// folder. Fixed at the first start
     #[arg(long)]
     encrypt: bool,
-    /// Encrypt what the processes say to each other, with certificates that are made in the data folder, and let no others in.
+    /// Use mutual TLS between the cluster's processes, with certificates generated in the data folder.
     #[arg(long)]
     tls: bool,
-    /// Keep no history of the volume in the data folder: for measurements beside systems that keep none
+    /// Disable archiving, for benchmarks against systems that do not archive
     #[arg(long)]
     no_archive: bool,
-    /// Begin as another region of the cluster that `sextant dev` runs in this folder: the volume is a copy of that one's, follows it, and
-    /// can be read. See `sextant region`
+    /// Start as a second region of the `sextant dev` cluster in DIR: the volume is a read-only copy that follows that cluster's
+    /// volume. See `sextant region`
     #[arg(long, value_name = "DIR")]
     follow: Option<PathBuf>,
-    /// Leave a process that ended as it is, for tests and post-mortems. Otherwise it is started again.
+    /// Do not restart processes that exit; for tests and post-mortems.
     #[arg(long)]
     no_restart: bool,
-    /// Return once SQL is answered, and leave the cluster running until `sextant dev stop`.
+    /// Return once SQL connections are accepted, and leave the cluster running until `sextant dev stop`.
     #[arg(long)]
     detach: bool,
 }
@@ -113,29 +114,29 @@ struct Start {
 enum Verb {
     /// Stop a cluster: the engine first, then storage, then metadata
     Stop {
-        /// The folder it was started with.
+        /// Data folder of the cluster.
         #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
         data: PathBuf,
     },
 }
 
-/// How to run the processes.
+/// Options of the supervisor.
 #[derive(Debug)]
 struct Wishes {
-    /// Start again what ended.
+    /// Whether to restart processes that exit.
     restart: bool,
-    /// Replicas come and go by load.
+    /// Whether replicas are autoscaled.
     by_load: bool,
-    /// Where the cluster is that a new volume follows.
+    /// Folder of the cluster that a new volume follows.
     follow: Option<PathBuf>,
     /// Log filter for every process.
     log: Option<String>,
-    /// How their logs look.
+    /// Log format for every process.
     log_format: Option<Format>,
 }
 
 impl Wishes {
-    /// The command line that gives the wishes about logs to another process.
+    /// Returns the logging flags to pass to a child process.
     fn log_arguments(&self) -> impl Iterator<Item = &str> {
         let format = self.log_format.map(Format::name);
         let format = format.into_iter().flat_map(|format| ["--log-format", format]);
@@ -143,7 +144,7 @@ impl Wishes {
     }
 }
 
-/// Why a development cluster did not start, or ended. Its data is as the roles left it.
+/// A failure to start or stop a development cluster. The supervisor does not modify the processes' data.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum DevError {
@@ -169,7 +170,7 @@ pub(crate) enum DevError {
     )]
     FollowsItself { dir: PathBuf },
     #[error(
-        "--pause-after-s is for a fixed number of replicas: those that come and go by load would be taken for lost while they rest"
+        "--pause-after-s requires a fixed number of replicas: autoscaling would treat paused replicas as lost"
     )]
     RestsByLoad,
     #[error("--replica-load is for replicas that come and go: give --replicas MIN..MAX, such as 1..4")]
@@ -197,7 +198,7 @@ pub(crate) enum DevError {
 }
 
 impl DevError {
-    /// Whether the options were wrong: the same command cannot work later.
+    /// Whether this is a usage error, which retrying cannot fix.
     pub(crate) fn is_wrong_use(&self) -> bool {
         matches!(
             self,
@@ -211,7 +212,7 @@ impl DevError {
     }
 }
 
-/// Runs the verb. Must be called on the main thread: children watch the thread that started them.
+/// Runs `sextant dev`. Must be called on the main thread, because children exit when the thread that started them does.
 pub(crate) async fn run(dev: Dev, logs: Logs) -> Result<(), DevError> {
     match dev.verb {
         Some(Verb::Stop { data }) => detach::stop(&data).await,
@@ -231,7 +232,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     let mut layout = layout(&dir, kept, &start, by_load.as_ref())?;
     (layout.pause_after_s, layout.cache_bytes) = (start.pause_after_s, start.cache_bytes);
     layout.pages_per_pg = start.pages_per_pg;
-    // A key that is lost is not made anew: it would protect nothing that is there.
+    // Never regenerate a lost key: a new one could not decrypt the existing data.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {
         key::make(path)?;
     }
@@ -244,12 +245,12 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         None => None,
     };
     if let Some((archive, key)) = layout.archive.as_ref().zip(layout.archive_key.as_ref())
-        // As above: there is none for what is there already.
+        // Likewise, never generate a key for an existing archive.
         && !archive.exists()
     {
         key::make_for_archive(key, follow.as_deref())?;
     }
-    // The supervisor looks at the file from now on.
+    // The supervisor polls the autoscaling file from now on.
     match &by_load {
         Some(wish) => wish.write(&dir)?,
         None => _ = Wish::remove(&dir)?,
@@ -262,14 +263,14 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         log_format: logs.log_format,
     };
     if start.detach {
-        // The supervisor to be takes the lock itself.
+        // The detached supervisor takes the lock itself.
         drop(lock);
         return detach::start(&dir, &layout).await;
     }
     supervisor::run(&dir, layout, wishes, lock).await
 }
 
-/// The cluster that is wished for, as far as it agrees with what the folder `kept`.
+/// Builds the requested layout, checking it against the folder's existing `cluster.json` (`kept`).
 fn layout(
     dir: &Path,
     kept: Option<ClusterFile>,
@@ -285,7 +286,7 @@ fn layout(
     if start.encrypt && !is_encrypted {
         return Err(DevError::Plain { dir: dir.to_owned() });
     }
-    // Storage nodes that hold data must be there again.
+    // Existing storage nodes hold data, so their number never shrinks.
     let nodes_per_az = kept.map_or(0, in_first_zone).max(start.nodes_per_az.unwrap_or(NODES_PER_AZ));
     let replicas = match (by_load, start.replicas) {
         (Some(wish), _) => wish.min,
@@ -302,7 +303,7 @@ fn layout(
     Ok(Layout { segments: segments.unwrap_or_default(), encryption_key, archive, archive_key, ..layout })
 }
 
-/// What the folder keeps wins over a default and must agree with a wish; else both are handed back.
+/// Returns the stored value, or else the requested one. If they conflict, returns both as the error.
 fn agreed<T: Copy + PartialEq>(kept: Option<T>, wanted: Option<T>) -> Result<Option<T>, (T, T)> {
     match (kept, wanted) {
         (Some(kept), Some(wanted)) if kept != wanted => Err((kept, wanted)),

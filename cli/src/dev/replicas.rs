@@ -1,4 +1,4 @@
-//! How many replicas a development cluster is to have: always as many, or as their load asks for.
+//! Parses `--replicas`: a fixed number, or a range for autoscaling.
 
 use std::str::FromStr;
 
@@ -6,7 +6,7 @@ use super::DevError;
 use super::layout::REPLICAS_MAX;
 use crate::instance::autoscale::wish::{Wish, WishError};
 
-/// What `--replicas` says.
+/// The value of `--replicas`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Replicas {
     Always(u16),
@@ -31,7 +31,7 @@ impl FromStr for Replicas {
     }
 }
 
-/// What load is to decide from now on, where the folder has `before`; `None`: nothing.
+/// Returns the autoscaling policy from the options and the stored policy (`before`), or `None` if autoscaling is off.
 pub(super) fn by_load(
     replicas: Option<Replicas>,
     load: Option<u8>,
@@ -42,7 +42,7 @@ pub(super) fn by_load(
         Some(Replicas::Always(_)) if load.is_some() => Err(DevError::LoadOfFixed),
         Some(Replicas::Always(_)) => Ok(None),
         Some(Replicas::Between { min, max }) => {
-            // One that cannot be read is replaced.
+            // An unreadable policy file is replaced.
             let before = before().ok().flatten().unwrap_or_default();
             Ok(Some(Wish { min, max, load_percent: load.unwrap_or(Wish::default().load_percent), ..before }))
         }

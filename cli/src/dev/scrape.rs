@@ -10,7 +10,7 @@ use std::path::Path;
 use super::DevError;
 use super::layout::{ChildSpec, Layout, Role};
 
-/// Replicas that come and go by load. Prometheus sees by itself when the file changes.
+/// File that lists the autoscaled replicas. Prometheus reloads it when it changes.
 const REPLICAS: &str = "replicas.yml";
 
 const RULES: [(&str, &str); 2] = [
@@ -18,7 +18,7 @@ const RULES: [(&str, &str); 2] = [
     ("alerts.yml", include_str!("../../../dashboards/prometheus/alerts.yml")),
 ];
 
-/// Writes all files anew: they belong to the processes that are started now. `by_load`: replicas come and go.
+/// Rewrites all Prometheus files for the processes being started. `by_load` means that replicas are autoscaled.
 pub(crate) fn write(dir: &Path, layout: &Layout, by_load: bool) -> Result<(), DevError> {
     let folder = dir.join("prometheus");
     let io = |what: &'static str| {
@@ -35,7 +35,7 @@ pub(crate) fn write(dir: &Path, layout: &Layout, by_load: bool) -> Result<(), De
     write_replicas(dir, come_and_go)
 }
 
-/// The replicas that run now, where they come and go.
+/// Writes the list of currently running autoscaled replicas.
 pub(crate) fn write_replicas<'a>(
     dir: &Path,
     replicas: impl IntoIterator<Item = &'a ChildSpec>,

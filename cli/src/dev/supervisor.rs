@@ -23,26 +23,26 @@ use scaling::{Looked, Scaling};
 
 mod scaling;
 
-/// How long a port may still be held by what ran here before: a killed cluster's processes take a moment to go.
+/// How long to wait for a port to become free: the processes of a killed cluster take a moment to exit.
 const PORT_PATIENCE: Duration = Duration::from_secs(3);
 /// How long a process may take to stop by itself before it is killed. The engine flushes its log in that time; a killed
 /// process loses nothing that was acknowledged.
 const STOP_PATIENCE: Duration = Duration::from_secs(10);
-/// Pause between two looks at the SQL port.
+/// Interval between probes of the SQL port.
 const PROBE_EVERY: Duration = Duration::from_millis(50);
-/// Between two attempts to have the volume follow another region's.
+/// Interval between attempts to start following another region.
 const FOLLOW_EVERY: Duration = Duration::from_secs(1);
 
-/// What the loop waits for besides a signal.
+/// An event for the supervisor's loop, other than a signal.
 enum Event {
     Exited(Exited),
     Restart(usize),
-    /// The volume is a copy of another region's: its engine can open it.
+    /// The follower volume has been created, so its engine can start.
     Follows,
     Ready,
-    /// How many replicas are wished for, and what they do.
+    /// The result of an autoscaling poll.
     Looked(Looked),
-    /// This process, which was asked to end, had time enough.
+    /// The grace period of a stopping process (index, pid) has expired.
     Kill(usize, u32),
 }
 
@@ -70,7 +70,7 @@ pub(crate) async fn run(dir: &Path, layout: Layout, wishes: Wishes, lock: DataDi
     check_ports(&layout).await?;
     scrape::write(dir, &layout, wishes.by_load)?;
     if let Some(tls_dir) = &layout.tls_dir {
-        // What the supervisor asks the cluster itself needs a certificate, too.
+        // The supervisor's own requests to the cluster need a certificate too.
         inside::start(tls_dir, Mode::Require)?;
     }
     let (exits, mut exited) = mpsc::channel(64);
@@ -117,7 +117,7 @@ impl Supervisor<'_> {
     fn start_all(&mut self) -> Result<(), DevError> {
         for index in 0..self.children.len() {
             let spec = &self.children[index].spec;
-            // Once the first engine has the volume, it is the others that follow.
+            // Replicas start later, once the first engine has opened the volume.
             if !spec.is_replica() && (spec.role != Role::Engine || self.wishes.follow.is_none()) {
                 self.start(index)?;
             }
@@ -128,7 +128,8 @@ impl Supervisor<'_> {
         self.changed()
     }
 
-    /// Makes the volume a copy of the one in `other`, unless it is there. An engine would make one of its own.
+    /// Creates the volume as a follower of the cluster in `other`, unless it exists. This must precede the engine, which would
+    /// create an empty volume.
     fn follow(&self, other: PathBuf) {
         let events = self.events.clone();
         let meta = self.children.iter().filter(|child| child.spec.role == Role::Meta);
@@ -173,7 +174,7 @@ impl Supervisor<'_> {
             Event::Exited(exit) => self.on_exit(exit),
             Event::Restart(index) => {
                 let child = &mut self.children[index];
-                // It may have been stopped, and needed again, meanwhile.
+                // The child may have been stopped or restarted during the delay.
                 if !child.is_stopped && child.pid.is_none() {
                     child.restarts += 1;
                     self.start_or_later(index);
@@ -200,7 +201,7 @@ impl Supervisor<'_> {
                 }
             }
         }
-        // The processes are worth more than the list of them: a full disk must not stop what runs.
+        // A failure to write `cluster.json`, such as a full disk, must not stop the cluster.
         if let Err(error) = self.changed() {
             say(&error.to_string());
         }
@@ -247,7 +248,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Once, when there is a writer for them to follow.
+    /// Starts the replicas the first time that the writer is ready.
     fn start_replicas(&mut self) {
         if !std::mem::replace(&mut self.has_replicas, true) {
             let replicas = |index: &usize| self.children[*index].spec.is_replica();
@@ -266,7 +267,7 @@ impl Supervisor<'_> {
         });
     }
 
-    /// Tells when SQL is answered after a start of the engine.
+    /// Sends `Event::Ready` when the started engine accepts SQL connections.
     fn watch_sql(&mut self) {
         let (events, sql) = (self.events.clone(), self.layout.sql());
         let watch = tokio::spawn(async move {
@@ -405,12 +406,12 @@ pub(crate) fn postgres_url(layout: &Layout) -> String {
     format!("postgresql://postgres@{}/postgres", layout.sql())
 }
 
-/// A line for the user; a closed stdout must not end the cluster.
+/// Prints a line, ignoring errors so that a closed stdout does not stop the cluster.
 pub(crate) fn say(line: &str) {
     let _ = writeln!(std::io::stdout(), "{line}");
 }
 
-/// Finds a taken port before anything is started, and says who wanted it.
+/// Checks that all ports are free before starting anything. The error names the process that needs the port.
 async fn check_ports(layout: &Layout) -> Result<(), DevError> {
     let deadline = Instant::now() + PORT_PATIENCE;
     for (addr, what) in layout.ports() {

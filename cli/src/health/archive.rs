@@ -1,4 +1,4 @@
-//! What storage nodes say is wrong with the archive: one problem of each kind, however many nodes see it.
+//! Collects the archive problems reported by storage nodes, merged into one problem per kind.
 
 use super::rules::warning;
 use crate::status::problems::Problem;

@@ -1,4 +1,4 @@
-//! Certificates with which the processes know each other: who shows one that ends soon.
+//! Finds processes whose cluster certificate expires soon.
 
 use std::time::{Duration, SystemTime};
 
@@ -11,12 +11,12 @@ use crate::certs;
 use crate::status::problems::Problem;
 use crate::status::report::Report;
 
-/// How long a process may take to show it.
+/// Timeout for the TLS handshake with a process.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Named so long before it ends.
+/// A certificate is reported if it expires within this time.
 const SOON: Duration = Duration::from_secs(14 * 86_400);
 
-/// Asks every process, if this command has a certificate itself. Who is silent is named elsewhere.
+/// Checks every process's certificate, if this command uses TLS itself. Unreachable processes are reported elsewhere.
 pub(super) async fn find(report: &Report) -> Vec<Problem> {
     if !inside::is_on() {
         return Vec::new();

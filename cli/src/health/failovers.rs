@@ -1,4 +1,4 @@
-//! Volumes whose writer changes again and again.
+//! Finds volumes with repeated failovers.
 
 use sextant_meta::{Event, FAILOVER_WINDOW, FAILOVERS_REPEAT, recent_failovers};
 

@@ -1,4 +1,4 @@
-//! What can be said when the metadata group does not answer: which of its members are there.
+//! Diagnoses an unavailable metadata group by probing its members.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::status::problems::{Problem, Severity};
 /// How long a member may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Asks each member by itself; what was looked at, and the one problem.
+/// Probes each member directly. Returns a summary of what was checked and a single problem.
 pub(crate) async fn explain(members: &[SocketAddr], error: &MetaError) -> (String, Vec<Problem>) {
     let client = MetaClient::new(members.to_vec());
     let mut asking = JoinSet::new();

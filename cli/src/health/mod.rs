@@ -1,14 +1,15 @@
-//! `sextant health`: what is wrong, what it means for data, and what to do about it.
+//! `sextant health`: lists problems, their effect on data, and what to do about them.
 //!
-//! | module | idea |
+//! | module | checks |
 //! | --- | --- |
-//! | [`rules`] | what is wrong beyond what `sextant status` names: full disks, damage, old transactions, no standby |
-//! | [`archive`] | an archive that is away, damaged or behind |
-//! | [`failovers`] | failovers that repeat |
-//! | [`certificates`] | which processes show a certificate that ends soon |
-//! | [`group`] | what can be said when the metadata group does not answer |
+//! | [`rules`] | problems beyond those of `sextant status`: full disks, damage, old transactions |
+//! | [`archive`] | an unreachable, damaged or lagging archive |
+//! | [`failovers`] | repeated failovers |
+//! | [`certificates`] | certificates that expire soon |
+//! | [`group`] | an unavailable metadata group |
 //!
-//! What must hold: it only asks; it ends within seconds whatever is silent; nothing is called healthy that was not heard.
+//! Invariants: the command is read-only, finishes within seconds even if processes hang, and never reports an unresponsive process
+//! as healthy.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -27,37 +28,37 @@ mod failovers;
 mod group;
 mod rules;
 
-/// Say what is wrong in a cluster, what it means for data, and what to do. Exit code 0: nothing is wrong; 1: something is
+/// List a cluster's problems, their effect on data, and what to do. Exit code 0: healthy; 1: problems found
 #[derive(Debug, Args)]
 pub(crate) struct Health {
     #[command(flatten)]
     ask: Ask,
-    /// Name a transaction that has been open for so many seconds: it keeps locks, or old versions of rows, from others
+    /// Report a transaction open for this many seconds: it holds locks or prevents cleanup of old row versions
     #[arg(long, value_name = "S", default_value_t = 300)]
     transaction_s: u64,
-    /// Name a disk of which less than so many percent are free
+    /// Report a disk with less than this percentage free
     #[arg(long, value_name = "PERCENT", default_value_t = 10, value_parser = clap::value_parser!(u8).range(0..=100))]
     disk_free: u8,
 }
 
-/// When a value is a problem.
+/// Thresholds for reporting a problem.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     pub(crate) transaction_s: u64,
     pub(crate) disk_free_percent: u8,
 }
 
-/// What is wrong; the JSON output.
+/// The JSON output of `sextant health`.
 #[derive(Debug, Serialize)]
 pub(crate) struct Verdict {
     healthy: bool,
-    /// What was looked at.
+    /// Summary of what was checked.
     looked_at: String,
-    /// The worst first.
+    /// Problems, most severe first.
     problems: Vec<Problem>,
 }
 
-/// Asks and prints; whether all is well.
+/// Runs `sextant health`. Returns whether the cluster is healthy.
 pub(crate) async fn run(health: Health) -> Result<bool, StatusError> {
     let limits = Limits { transaction_s: health.transaction_s, disk_free_percent: health.disk_free };
     let meta = health.ask.target.meta()?;

@@ -1,11 +1,11 @@
-//! What is wrong although every process answers.
+//! Finds problems that can exist while every process responds.
 
 use super::Limits;
 use crate::status::problems::{Problem, Severity};
 use crate::status::report::{Disk, Node, Report, Volume};
 use crate::table::{bytes, printable};
 
-/// All of it.
+/// Finds nearly full disks, damaged log files, old transactions and broken definitions.
 pub(crate) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
     let disks = report.nodes.iter().filter_map(|node| full_disk(node, limits));
     let damage = report.nodes.iter().filter_map(damage);
@@ -24,7 +24,7 @@ fn name(node: &Node) -> String {
     format!("storage node {} at {}, az {}", node.id, node.address, node.az)
 }
 
-/// A node that says itself that its disk is full is named already.
+/// Reports low disk space, unless the node already reports a problem itself.
 fn full_disk(node: &Node, limits: Limits) -> Option<Problem> {
     let Disk { total_bytes, free_bytes } = node.disk.filter(|_| node.problem.is_none())?;
     let is_low = free_bytes < total_bytes / 100 * u64::from(limits.disk_free_percent);
@@ -71,7 +71,7 @@ fn broken_definitions(volume: &Volume) -> impl Iterator<Item = Problem> {
     })
 }
 
-/// The oldest transaction of a volume's engine, if it is older than it should be.
+/// Reports the writer's oldest transaction if it exceeds the age limit.
 fn old_transaction(volume: &Volume, limits: Limits) -> Option<Problem> {
     let oldest = volume.writer.as_ref()?.oldest_transaction.as_ref()?;
     let is_old = oldest.transaction_s >= limits.transaction_s as f64;

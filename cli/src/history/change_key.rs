@@ -1,5 +1,5 @@
-//! `sextant history change-key`: another key protects encrypted volumes in an archive from now on. Their objects stay as they are: the
-//! keys that these are encrypted with are wrapped anew.
+//! `sextant history change-key`: rotates the archive key. Only the volumes' data keys are rewrapped; archived data is not
+//! rewritten.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -13,16 +13,16 @@ use crate::archive_key::read;
 use crate::change_key::Keys;
 use crate::target::Output;
 
-/// Protect encrypted volumes in an archive with another key. A small object for each is written anew, and nothing else
+/// Change the key of the encrypted volumes in an archive. Only one small object per volume is rewritten
 #[derive(Debug, Args)]
 pub(crate) struct ChangeKey {
-    /// The archive: a folder, or s3://, gs:// or az:// with bucket and path, and credentials in the environment. Default: that of
-    /// `sextant dev`
+    /// The archive: a folder, or an s3://, gs:// or az:// URL with bucket and path; credentials come from the environment.
+    /// Default: the archive of `sextant dev`
     #[arg(long, value_name = "URL", default_value = super::DEFAULT_ARCHIVE)]
     archive: String,
     #[command(flatten)]
     keys: Keys,
-    /// How to print
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
 }
@@ -30,7 +30,7 @@ pub(crate) struct ChangeKey {
 #[derive(Debug, Serialize)]
 struct Changed {
     archive: String,
-    /// So many volumes have the new key.
+    /// Number of volumes that now use the new key.
     volumes: usize,
 }
 
@@ -41,7 +41,7 @@ impl Display for Changed {
     }
 }
 
-/// Runs the verb.
+/// Runs `sextant history change-key`.
 pub(super) async fn run(change: &ChangeKey) -> Result<(), HistoryError> {
     let [old, new] = change.keys.sources();
     let (old, new) = (read(&old).await?, read(&new).await?);

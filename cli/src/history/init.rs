@@ -1,4 +1,4 @@
-//! `sextant history init`: declares a place to be the cluster's archive, after the one that was there is lost.
+//! `sextant history init`: initializes a new archive after the cluster's archive was lost.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 
@@ -9,10 +9,11 @@ use super::HistoryError;
 use crate::branch::source::now;
 use crate::branch::{BranchError, How};
 
-/// Begin a new archive where the cluster's is lost for good. Storage nodes write only where they find its marker
+/// Initialize a new archive after the cluster's archive was permanently lost. Storage nodes write only to an archive that has the
+/// cluster's marker
 #[derive(Debug, Args)]
 pub(crate) struct Init {
-    /// Yes, the archive is lost, and not just unmounted
+    /// Confirm that the archive is lost, not just unmounted
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
     #[command(flatten)]

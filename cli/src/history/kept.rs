@@ -1,4 +1,4 @@
-//! Points that are kept for ever: `sextant history keep`, `kept` and `release`.
+//! Named restore points, which never expire: `sextant history keep`, `kept` and `release`.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -19,10 +19,10 @@ pub(crate) struct Keep {
     /// The volume: its name or ID
     #[arg(value_name = "VOLUME")]
     volume: String,
-    /// What the point is called
+    /// Name of the restore point
     #[arg(long, value_name = "TEXT")]
     name: String,
-    /// The time: 2026-12-20 22:15:00 (UTC) or 10m, ten minutes ago. Default: now
+    /// Point in time: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: now
     #[arg(long, value_name = "TIME", value_parser = moment::parse)]
     at: Option<moment::Moment>,
     #[command(flatten)]
@@ -31,10 +31,10 @@ pub(crate) struct Keep {
 
 #[derive(Debug, Args)]
 pub(crate) struct Release {
-    /// What the point is called
+    /// Name of the restore point
     #[arg(value_name = "TEXT")]
     name: String,
-    /// Yes, also if a volume begins there
+    /// Release the point even if a volume was created from it
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -56,7 +56,7 @@ struct Point {
 #[serde(transparent)]
 struct Points(Vec<Point>);
 
-/// Keeps a point.
+/// Creates a named restore point.
 pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), HistoryError> {
     let place = how.place().await?;
     if points(&place.archive).await?.iter().any(|point| point.name == *name) {
@@ -69,13 +69,13 @@ pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), Hi
     Ok(how.change.ask.output.print(&Points(vec![point]))?)
 }
 
-/// Lists what is kept.
+/// Prints the restore points.
 pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
     let archive = options.open().await?;
     Ok(options.output.print(&Points(points(&archive).await?))?)
 }
 
-/// Keeps a point no longer.
+/// Releases a restore point.
 pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<(), HistoryError> {
     if name.starts_with(PIN_TEXT) && !yes {
         return Err(HistoryError::Needed { name: name.clone() });
@@ -92,7 +92,7 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
     Ok(options.output.print(&Points(released))?)
 }
 
-/// All points that are kept.
+/// Returns the restore points of all volumes in the archive.
 async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> {
     let mut points = Vec::new();
     for (cluster, id) in volumes(archive).await? {

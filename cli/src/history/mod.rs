@@ -1,5 +1,5 @@
-//! `sextant history`: what the archive has of each volume, and which points stay for ever. Only the archive is asked: the cluster may be
-//! gone.
+//! `sextant history`: inspects the archive and manages restore points. Inspection needs only the archive, so it works without the
+//! cluster.
 
 mod change_key;
 mod init;
@@ -26,20 +26,20 @@ use crate::table::{Table, bytes, or_dash};
 use crate::target::Output;
 use volumes::Summary;
 
-/// That of `sextant dev` in its default folder.
+/// The archive of `sextant dev` in its default data folder.
 const DEFAULT_ARCHIVE: &str = "./sextant-data/archive";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     /// Show how far each protection group is archived, the names of the volumes, and which times can be restored
     Status(Options),
-    /// Read all of it, and make every page as of the newest point. Exit code 1 when something is damaged
+    /// Read the whole archive and rebuild every page as of the newest point. Exit code 1: something is damaged
     Verify(Options),
-    /// Keep a point for ever, however far back every second can be had
+    /// Create a named restore point that is retained beyond the point-in-time recovery window, until released
     Keep(kept::Keep),
-    /// List the points that are kept
+    /// List the restore points
     Kept(Options),
-    /// Keep a point no longer
+    /// Release a restore point
     Release(kept::Release),
     ChangeKey(change_key::ChangeKey),
     Init(init::Init),
@@ -47,16 +47,16 @@ pub(crate) enum Verb {
 
 #[derive(Debug, Args)]
 pub(crate) struct Options {
-    /// The archive of the storage nodes: a folder, or s3://, gs:// or az:// with bucket and path, and credentials in the
-    /// environment. Default: that of `sextant dev`
+    /// The storage nodes' archive: a folder, or an s3://, gs:// or az:// URL with bucket and path; credentials come from the
+    /// environment. Default: the archive of `sextant dev`
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
-    /// Folder of a cluster started by `sextant dev`, whose archive is meant
+    /// Use the archive of the `sextant dev` cluster in this folder
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
     data: PathBuf,
     #[command(flatten)]
     keys: ArchiveKeys,
-    /// How to print
+    /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
 }
@@ -72,7 +72,7 @@ impl Options {
     }
 }
 
-/// Why nothing could be told. Nothing was changed.
+/// A failure of `sextant history`. Nothing was changed unless the message states otherwise.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HistoryError {
     #[error(transparent)]
@@ -115,7 +115,7 @@ struct Status {
     is_locked: bool,
 }
 
-/// A list of the groups, each with what is known of its volume.
+/// Serializes as a list of protection groups, each with its volume's summary.
 impl Serialize for Status {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         #[derive(Serialize)]
@@ -139,7 +139,7 @@ struct Checked {
     groups: Vec<Verified>,
 }
 
-/// Reads and prints. False when something is damaged.
+/// Runs the subcommand. Returns false if the archive is damaged.
 pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
     let options = match &verb {
         Verb::Status(options) | Verb::Verify(options) => options,
@@ -151,7 +151,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
     };
     let archive = options.open().await?;
     let volumes = volumes(&archive).await?;
-    // What can be read is told before what cannot.
+    // Print the readable volumes before reporting those whose key is missing.
     let (mut locked, is_status) = (None, matches!(verb, Verb::Status(_)));
     let (mut status, mut checked) = (Status::default(), Checked { ok: true, groups: Vec::new() });
     for volume in volumes {
@@ -208,7 +208,7 @@ impl Checked {
     }
 }
 
-/// A second of Unix time in words; `-` where it is not known.
+/// Formats Unix time in seconds, or `-` if unknown.
 fn at(unix: Option<u32>) -> String {
     or_dash(unix.map(|unix| second(&time(u64::from(unix) * 1000))))
 }

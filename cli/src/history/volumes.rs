@@ -10,7 +10,7 @@ use sextant_redo::{ClusterId, VolumeId};
 use crate::branch::moment::text;
 use crate::table::{Table, or_dash};
 
-/// What the archive says of a volume. In JSON each of its groups has these fields.
+/// Summary of an archived volume. The JSON output repeats these fields for each protection group.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct Summary {
     #[serde(skip)]
@@ -18,7 +18,7 @@ pub(super) struct Summary {
     name: Option<String>,
     /// Earlier names, each with the time until which the volume had it.
     earlier_names: Vec<[String; 2]>,
-    /// The volume that it began from, which has the earlier times.
+    /// The volume that this one was created from, which holds the earlier history.
     origin: Option<VolumeId>,
     /// The first and the last time of its own log that can be restored, UTC.
     restorable_from: Option<String>,

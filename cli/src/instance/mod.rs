@@ -1,8 +1,8 @@
-//! `sextant instance`: `list`, which is [`crate::inventory`]'s, [`autoscale`], and `switchover` and `promote`: another engine writes a
-//! volume.
+//! `sextant instance`: `switchover` and `promote`, which change a volume's writer. `list` is in [`crate::inventory`], and scaling
+//! in [`autoscale`].
 //!
-//! What must hold: the metadata service decides, and the engine that writes gives its lease back by itself. Ending this program early
-//! changes nothing about that. Nothing that was acknowledged is lost either way.
+//! Invariants: the metadata group decides, and the writer releases its lease itself, so interrupting this command has no effect on
+//! the switchover. No acknowledged commit is lost.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::{Duration, Instant};
@@ -20,27 +20,28 @@ use autoscale::{Autoscale, AutoscaleError};
 
 pub(crate) mod autoscale;
 
-/// How long the other engine may take to have the volume. A writer that is forced is given four seconds, and its lease has to lapse.
+/// Timeout for the new writer to take over. In a forced promotion the old writer gets four seconds, and then its lease must
+/// expire.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Between two looks.
+/// Polling interval while waiting for the new writer.
 const LOOK: Duration = Duration::from_millis(20);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// List engines: those that write a volume, and those that wait for one
+    /// List engines: writers, replicas and standbys
     List(Ask),
-    /// Have the engine that writes a volume hand it over to one that waits. Open transactions have a second to end, then clients
-    /// connect to the other engine; nothing that was acknowledged is lost
+    /// Hand a volume over from its writer to a standby. Open transactions get one second to finish, then clients reconnect to the
+    /// new writer; no acknowledged commit is lost
     Switchover {
-        /// The engine that is to write. Default: the one that a failover would choose
+        /// The engine that becomes the writer. Default: the one that a failover would choose
         #[arg(long, value_name = "NAME")]
         to: Option<String>,
         #[command(flatten)]
         wish: Wish,
     },
-    /// Have the engine NAME write a volume, even if the one that writes it does not answer
+    /// Make the engine NAME the volume's writer, even if the current writer does not respond
     Promote {
-        /// The engine that is to write
+        /// The engine that becomes the writer
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
@@ -49,7 +50,7 @@ pub(crate) enum Verb {
     Autoscale(Autoscale),
 }
 
-/// What switchover and promotion have in common.
+/// Options shared by `switchover` and `promote`.
 #[derive(Debug, Args)]
 pub(crate) struct Wish {
     /// The volume
@@ -59,7 +60,7 @@ pub(crate) struct Wish {
     change: Change,
 }
 
-/// Why no other engine writes, or no replica comes or goes.
+/// A failure of `sextant instance`.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum InstanceError {
@@ -81,33 +82,33 @@ pub(crate) enum InstanceError {
 }
 
 impl InstanceError {
-    /// Whether the options were wrong: the same command cannot work later.
+    /// Whether this is a usage error, which retrying cannot fix.
     pub(crate) fn is_wrong_use(&self) -> bool {
         matches!(self, InstanceError::Autoscale(error) if error.is_wrong_use())
     }
 }
 
-/// How far it is.
+/// The progress of a switchover.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
     /// Nothing was changed.
     Planned,
-    /// The other engine writes.
+    /// The new writer has taken over.
     Done,
 }
 
-/// What was done. The JSON output.
+/// The JSON output of `switchover` and `promote`.
 #[derive(Debug, Serialize)]
 struct Done {
     volume: String,
-    /// Who wrote; null when nobody did.
+    /// The previous writer; null if there was none.
     from: Option<String>,
     to: String,
-    /// Of the engine that writes.
+    /// The writer's volume epoch.
     epoch: VolumeEpoch,
     state: State,
-    /// From the wish until the other engine answered SQL, in milliseconds.
+    /// Milliseconds from the request until the new writer served SQL.
     took_ms: u64,
 }
 
@@ -130,7 +131,7 @@ impl Display for Done {
     }
 }
 
-/// Runs the verb.
+/// Runs `sextant instance`.
 pub(crate) async fn run(verb: Verb) -> Result<(), InstanceError> {
     let (to, force, wish) = match verb {
         Verb::List(ask) => return Ok(inventory::instances(ask).await?),
@@ -158,7 +159,7 @@ pub(crate) async fn run(verb: Verb) -> Result<(), InstanceError> {
     Ok(wish.change.ask.output.print(&done)?)
 }
 
-/// Until the other engine has the volume and serves it; its epoch.
+/// Waits until the new writer serves the volume, and returns its epoch.
 async fn wait(client: &MetaClient, wished: &Done, began: Instant) -> Result<VolumeEpoch, InstanceError> {
     loop {
         let writer = client.volume(&wished.volume).await?.writer;
@@ -180,7 +181,7 @@ async fn wait(client: &MetaClient, wished: &Done, began: Instant) -> Result<Volu
     }
 }
 
-/// Whether the engine says so. One that cannot be reached from here may all the same.
+/// Whether the engine reports that it is the writer. An engine unreachable from this host is assumed to be.
 async fn serves(http: &str) -> bool {
     match http_get::health(http, Duration::from_secs(1)).await {
         Ok(health) => health["detail"]["role"] == "writer",

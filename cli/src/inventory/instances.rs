@@ -9,33 +9,33 @@ use crate::status::problems::Since;
 use crate::status::report::{Paused, Report};
 use crate::table::{Table, or_dash};
 
-/// An engine.
+/// One row of `sextant instance list`.
 #[derive(Debug, PartialEq, Serialize)]
 pub(super) struct Instance {
     instance: String,
-    /// `writer`, `replica`, which answers reads, `standby`, or `paused`: it wrote last, and rests until a client comes.
+    /// `writer`, `replica` (serves reads), `standby`, or `paused` (the last writer, which resumes when a client connects).
     role: &'static str,
-    /// The volume that it writes or waits for.
+    /// The volume that the engine writes or waits for.
     volume: String,
-    /// Of its SQL.
+    /// The SQL address.
     address: String,
-    /// Of its `/metrics` and `/health`; null when it is not known.
+    /// Address of `/metrics` and `/health`; null if unknown.
     http: Option<String>,
-    /// It renews its lease, or asks for one.
+    /// Whether the engine is renewing or requesting a lease.
     alive: bool,
-    /// How long ago it did, in seconds.
+    /// Seconds since the last lease renewal.
     silent_s: Option<u64>,
     epoch: Option<u64>,
     /// SQL sessions.
     connections: Option<u64>,
     /// Promotion tier: the lowest comes first.
     tier: Option<u64>,
-    /// How far it is behind the writer, in milliseconds.
+    /// Replication lag in milliseconds.
     lag_ms: Option<f64>,
 }
 
 impl Instance {
-    /// Writers, then those that wait, with what these say of themselves by their HTTP address.
+    /// Lists writers, paused engines and standbys. `waiting` holds the standbys' health details by HTTP address.
     pub(super) fn all(report: &Report, waiting: &BTreeMap<String, Value>) -> Vec<Instance> {
         let writers = report.volumes.iter().filter_map(|volume| {
             let writer = volume.writer.as_ref()?;

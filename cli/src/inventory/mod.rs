@@ -1,5 +1,5 @@
-//! `sextant node list`, `volume list`, `volume show` and `instance list`: what there is, as tables for people and as the
-//! structures of `sextant status --output json` for programs.
+//! `sextant node list`, `volume list`, `volume show` and `instance list`. Their JSON output uses the structures of `sextant
+//! status`.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -17,7 +17,7 @@ mod volumes;
 
 use instances::Instance;
 
-/// A list: a table for people, the items for programs.
+/// A list that prints as a table or serializes as a JSON array.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
 struct List<T> {

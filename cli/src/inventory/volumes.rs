@@ -33,7 +33,7 @@ pub(super) fn table(volumes: &[Volume]) -> Table {
     table
 }
 
-/// The worst of its groups, unless its engine is silent.
+/// Returns the state of the volume's worst protection group, unless its writer is unresponsive.
 fn state(volume: &Volume) -> String {
     if volume.writer.as_ref().is_some_and(|writer| !writer.alive) {
         return "NO SQL: its engine is silent".to_owned();

@@ -11,12 +11,12 @@ use crate::status::collect::LAPSED_MS;
 use crate::table::{Table, or_dash};
 use crate::target::Ask;
 
-/// The group; the JSON output.
+/// The JSON output of `sextant meta list`.
 #[derive(Debug, Serialize)]
 struct Group {
     leader: Option<u64>,
     term: u64,
-    /// How many more members may fail before it stands still; null when too many have.
+    /// How many more members can fail without losing the majority; null if it is already lost.
     may_fail: Option<usize>,
     members: Vec<Listed>,
 }
@@ -27,9 +27,9 @@ struct Listed {
     address: SocketAddr,
     role: Role,
     alive: bool,
-    /// How long ago the leader heard it, in seconds.
+    /// Seconds since the leader last heard from the member.
     silent_s: Option<u64>,
-    /// Entries of the log that it lacks.
+    /// Number of Raft log entries that the member is missing.
     lacks: Option<u64>,
 }
 
@@ -38,9 +38,9 @@ struct Listed {
 enum Role {
     Leader,
     Voter,
-    /// It takes log and does not vote yet.
+    /// Receives the Raft log but does not vote yet.
     Joining,
-    /// It votes until its successor does, or the others have agreed.
+    /// Being removed; votes until its successor does or the removal is committed.
     Leaving,
 }
 
@@ -58,7 +58,7 @@ impl Display for Role {
 impl Group {
     fn of(view: &ClusterView) -> Group {
         let listed = |member: &MetaMember| {
-            // An older leader does not tell.
+            // An older leader does not report `silent_ms`.
             let alive = member.silent_ms.is_none_or(|ms| ms < LAPSED_MS);
             let role = match member {
                 MetaMember { joining: true, .. } => Role::Joining,

@@ -1,7 +1,7 @@
-//! `sextant meta list`, `add`, `remove` and `replace`: the members of the metadata group.
+//! `sextant meta list`, `add`, `remove` and `replace`: manage the members of the metadata group.
 //!
-//! What must hold: the plan is shown before anything is changed; the metadata leader decides and does the work. Ending this program early
-//! changes nothing about that, and `sextant meta remove` takes back a member that is still joining.
+//! Invariants: the plan is printed before anything changes. The metadata leader carries out the change, so interrupting this
+//! command does not cancel it; `sextant meta remove` cancels a join in progress.
 
 use std::fmt::{self, Display, Formatter};
 use std::io::Write;
@@ -18,35 +18,36 @@ use crate::target::{Ask, Change, Output, TargetError};
 
 mod list;
 
-/// Between two looks at the group.
+/// Polling interval while waiting for a membership change.
 const LOOK: Duration = Duration::from_millis(300);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// List the members of the metadata group: who leads, who is silent, and how many more may fail
+    /// List the members of the metadata group: the leader, unresponsive members, and how many more can fail
     List(Ask),
-    /// Have a process join the group. It runs already, with an empty data folder, a number that no member ever had, and members in `peer`
+    /// Add a member. Its process must already be running with an empty data folder, an ID never used before, and the members in
+    /// `peer`
     Add {
-        /// Its number and address
+        /// ID and address of the new member
         #[arg(value_name = "ID=HOST:PORT")]
         new: Peer,
         #[command(flatten)]
         how: How,
     },
-    /// Have a member leave the group, lost or not; also one that is still joining
+    /// Remove a member, whether it is running, lost or still joining
     Remove {
-        /// Its number
+        /// ID of the member
         #[arg(value_name = "ID")]
         id: u64,
         #[command(flatten)]
         how: How,
     },
-    /// Have a process join the group and, once it has everything, take the place of a member, lost or not
+    /// Add a member and, once it has caught up, remove an old one, whether running or lost
     Replace {
-        /// The number of the member that leaves
+        /// ID of the member to remove
         #[arg(value_name = "OLD")]
         old: u64,
-        /// Number and address of the new one, as for `add`
+        /// ID and address of the new member, as for `add`
         #[arg(value_name = "ID=HOST:PORT")]
         new: Peer,
         #[command(flatten)]
@@ -54,10 +55,10 @@ pub(crate) enum Verb {
     },
 }
 
-/// How a change is made.
+/// Options shared by membership changes.
 #[derive(Debug, Args)]
 pub(crate) struct How {
-    /// Yes, also if fewer members may fail afterwards
+    /// Proceed even if the group will tolerate fewer failures afterwards
     #[arg(long)]
     yes: bool,
     /// Return once the change has begun
@@ -67,7 +68,7 @@ pub(crate) struct How {
     change: Change,
 }
 
-/// Why the members are as they were.
+/// A failed membership change.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum MembersError {
@@ -94,9 +95,9 @@ pub(crate) enum MembersError {
 enum State {
     /// Nothing was changed.
     Planned,
-    /// The leader goes on with it.
+    /// The leader is carrying out the change.
     Begun,
-    /// The group is as it was wanted.
+    /// The change is complete.
     Done,
 }
 
@@ -129,7 +130,7 @@ fn ids(ids: &[u64]) -> String {
     ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }
 
-/// Runs the verb.
+/// Runs the `sextant meta` subcommand.
 pub(crate) async fn run(verb: Verb) -> Result<(), MembersError> {
     let add = |new: Peer, replaces| {
         let (id, addr) = (new.id, new.address.look_up()?);
@@ -149,7 +150,7 @@ async fn change(wanted: MemberChange, how: How) -> Result<(), MembersError> {
     let plan = client.change_members(wanted.clone(), true).await?;
     let (before, after) = (plan.may_fail_before, plan.may_fail_after);
     let mut report = Report { plan, state: State::Planned };
-    // For people only: programs get one JSON value, at the end.
+    // Text mode only: JSON mode prints a single value at the end.
     if output == Output::Text {
         writeln!(std::io::stdout(), "{report}")?;
     }
@@ -175,7 +176,7 @@ fn end(report: &Report, output: Output) -> Result<(), MembersError> {
     }
 }
 
-/// Waits until the group is as it was wanted. Progress goes to stderr.
+/// Waits until the membership change is complete. Progress goes to stderr.
 async fn follow(client: &MetaClient, wanted: &[u64]) -> Result<(), MembersError> {
     let mut told = String::new();
     loop {

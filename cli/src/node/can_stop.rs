@@ -1,7 +1,7 @@
-//! `sextant node can-stop`: what stopping storage nodes, or a zone, would mean now.
+//! `sextant node can-stop`: checks whether storage nodes, or a zone, can be stopped now.
 //!
-//! What must hold: "yes" only if every protection group can be written without them, by copies that take log and have all that was
-//! durable when this command began. So it is also what to ask between two steps of a rolling restart.
+//! Invariants: the answer is yes only if every protection group keeps a write quorum of copies that accept log and have everything
+//! that was durable when the command began. That makes it a safe check between the steps of a rolling restart.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
@@ -19,7 +19,7 @@ use crate::status::report::{Pg, Report, Segment, Volume};
 use crate::table::Table;
 use crate::target::Ask;
 
-/// Between two looks: a copy that is brought up to date gets that far.
+/// Delay between the two samples, in which a healthy copy catches up with the first.
 const APART: Duration = Duration::from_millis(300);
 
 #[derive(Debug, Args)]
@@ -27,36 +27,36 @@ pub(crate) struct CanStop {
     /// Storage nodes that would be stopped together: their numbers in `sextant node list`
     #[arg(value_name = "ID", required_unless_present = "az", conflicts_with = "az")]
     nodes: Vec<u64>,
-    /// A whole zone instead, with the metadata processes and engines on its hosts
+    /// Check a whole zone instead, including the metadata processes and engines on its hosts
     #[arg(long)]
     az: Option<u16>,
     #[command(flatten)]
     ask: Ask,
 }
 
-/// The answer; the JSON output.
+/// The JSON output of `can-stop`.
 #[derive(Debug, Serialize)]
 pub(super) struct Answer {
     pub(super) can_stop: bool,
     pub(super) nodes: Vec<NodeId>,
     groups: Vec<Group>,
-    /// What else is on hosts that go as a whole.
+    /// Other services on hosts that would be stopped entirely.
     others: Vec<Other>,
 }
 
-/// What it means for a protection group.
+/// The effect of the stop on one protection group.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct Group {
     volume: String,
     pg: PgId,
     can_stop: bool,
-    /// Copies that would go on, up to date.
+    /// Number of up-to-date copies that would remain.
     stay: usize,
     copies: usize,
     reason: String,
 }
 
-/// The metadata group, or a volume's engine.
+/// The effect of the stop on the metadata group or a volume's engine.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct Other {
     who: String,
@@ -89,19 +89,19 @@ impl Display for Answer {
     }
 }
 
-/// Asks and prints; whether they can be stopped.
+/// Runs `sextant node can-stop`. Returns whether the nodes can be stopped.
 pub(super) async fn run(ask: CanStop) -> Result<bool, NodeError> {
     answer(&ask.ask, &ask.nodes, ask.az.map(AzId)).await
 }
 
-/// The same for these nodes, or a zone.
+/// Prints and returns whether the given nodes, or the zone, can be stopped.
 pub(crate) async fn answer(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result<bool, NodeError> {
     let answer = self::ask(ask, nodes, az).await?;
     ask.output.print(&answer)?;
     Ok(answer.can_stop)
 }
 
-/// Looks twice and judges.
+/// Samples the cluster twice and evaluates the effect of the stop.
 pub(super) async fn ask(ask: &Ask, nodes: &[u64], az: Option<AzId>) -> Result<Answer, NodeError> {
     let meta = ask.target.addresses()?;
     let before = collect::collect(meta.clone()).await?;
@@ -140,7 +140,7 @@ fn judge(before: &Report, now: &Report, gone: BTreeSet<NodeId>, whole_hosts: boo
     Answer { can_stop, nodes: gone.into_iter().collect(), groups, others }
 }
 
-/// What a write quorum of the group had at that time.
+/// Returns the LSN that a write quorum of the protection group had reached in `report`.
 fn durable(report: &Report, volume: VolumeId, pg: PgId) -> Lsn {
     let volume = report.volumes.iter().find(|known| known.id == volume);
     let group = volume.and_then(|volume| volume.pgs.iter().find(|known| known.pg == pg));
@@ -188,7 +188,7 @@ fn why_not(copy: &Segment, durable: Lsn) -> String {
     }
 }
 
-/// Hosts whose storage nodes all go.
+/// Returns the hosts on which all storage nodes would stop.
 fn hosts(report: &Report, gone: &BTreeSet<NodeId>) -> BTreeSet<IpAddr> {
     let those = |goes: bool| {
         let nodes = report.nodes.iter().filter(move |node| gone.contains(&node.id) == goes);

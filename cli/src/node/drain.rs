@@ -1,7 +1,7 @@
-//! `sextant node drain`: copies leave a storage node one after the other, as `sextant segment replace` moves a single one.
+//! `sextant node drain`: moves all copies off a storage node, one at a time, as `sextant segment replace` does for a single copy.
 //!
-//! What must hold: the node gets no new copies meanwhile; a copy that cannot go now keeps none of the others. Ending this program early
-//! leaves a whole cluster, and calling it again goes on.
+//! Invariants: the node receives no new copies meanwhile. A copy that cannot move does not block the others. Interrupting the
+//! command is safe, and running it again resumes the drain.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
@@ -15,7 +15,7 @@ use crate::replace::{self, ReplaceError, pending};
 use crate::table::{Table, or_dash};
 use crate::target::Output;
 
-/// What is to be given away and what became of it; the JSON output.
+/// The JSON output: the copies to move and the result for each.
 #[derive(Debug, Serialize)]
 struct Plan {
     node: NodeId,
@@ -31,7 +31,7 @@ enum State {
     Planned,
     /// The node holds no copy any more.
     Drained,
-    /// It holds some that cannot go now.
+    /// The node still holds copies that cannot move now.
     Incomplete,
 }
 
@@ -42,9 +42,9 @@ struct Held {
     #[serde(skip)]
     id: VolumeId,
     pg: PgId,
-    /// Who has it now, or would get it if it went first.
+    /// The node that received the copy, or that would if this copy moved first.
     to: Option<NodeId>,
-    /// Why it stays.
+    /// Why the copy cannot move.
     problem: Option<String>,
 }
 
@@ -80,7 +80,7 @@ impl Display for Plan {
     }
 }
 
-/// Gives all away; whether none is left.
+/// Drains the node. Returns whether no copy is left.
 pub(super) async fn run(which: Which) -> Result<bool, NodeError> {
     let Which { node, change } = which;
     let (client, node) = (change.client()?, NodeId(node));
@@ -100,7 +100,7 @@ pub(super) async fn run(which: Which) -> Result<bool, NodeError> {
     let is_empty = copies.iter().all(|copy| copy.problem.is_none());
     let state = if is_empty { State::Drained } else { State::Incomplete };
     let shown = match output {
-        // The others were told as they went.
+        // Moved copies were already reported as progress.
         Output::Text => copies.into_iter().filter(|copy| copy.problem.is_some()).collect(),
         Output::Json => copies,
     };
@@ -108,7 +108,7 @@ pub(super) async fn run(which: Which) -> Result<bool, NodeError> {
     Ok(is_empty)
 }
 
-/// Has the node get no new copies.
+/// Marks the node as draining, so that it receives no new copies.
 async fn close(client: &MetaClient, node: NodeId) -> Result<(), NodeError> {
     match client.drain_node(node, true).await {
         Err(MetaError::NotKnownYet { who, .. }) => {
@@ -161,7 +161,7 @@ async fn plan(
     Ok(())
 }
 
-/// What keeps a copy; other errors end the command.
+/// Returns the reason that a copy cannot move, or passes on an error that should abort the command.
 fn stays(error: MetaError) -> Result<String, NodeError> {
     match error {
         MetaError::NotEnoughNodes { needed, have } => Ok(format!("it needs {needed}; {have}")),
@@ -170,7 +170,7 @@ fn stays(error: MetaError) -> Result<String, NodeError> {
     }
 }
 
-/// Moves one after the other, also those that came meanwhile, until none is left that can go.
+/// Moves copies one at a time, including any that arrive meanwhile, until none can move.
 async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<Held>, NodeError> {
     let mut done: BTreeMap<(VolumeId, PgId), Held> = BTreeMap::new();
     let mut stuck = BTreeSet::new();
@@ -198,7 +198,8 @@ async fn give_away(client: &MetaClient, node: NodeId) -> Result<Vec<Held>, NodeE
     }
 }
 
-/// Moves a copy, and waits until it has gone: to whom, unless somebody else has moved it. The inner error says why it stays.
+/// Moves a copy and waits for completion. Returns the destination, or `None` if the copy had already moved. The inner error is the
+/// reason that it cannot move.
 async fn give_one(
     client: &MetaClient,
     copy: &Held,
@@ -211,7 +212,7 @@ async fn give_one(
             return Ok(Ok(None));
         }
         if let Some(coming) = group.replacements.iter().find(|replacement| replacement.new == node) {
-            // It is a copy like any other once that has ended.
+            // The copy is still being moved onto this node. Wait for that, then move it like any other.
             replace::follow(client, &copy.volume, copy.pg, (coming.old, node))
                 .await
                 .map(drop)

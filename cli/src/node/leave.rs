@@ -8,12 +8,12 @@ use sextant_redo::{AzId, NodeId};
 
 use super::{NodeError, Which, find};
 
-/// What became of a node; the JSON output.
+/// The JSON output of `resume` and `remove`.
 #[derive(Debug, Serialize)]
 struct Outcome {
     node: NodeId,
     az: Option<AzId>,
-    /// Copies of protection groups that it holds.
+    /// Number of protection group copies on the node.
     copies: usize,
     state: State,
 }
@@ -23,9 +23,9 @@ struct Outcome {
 enum State {
     /// Nothing was changed: `--dry-run`.
     Planned,
-    /// It gets copies again.
+    /// The node can receive copies again.
     Resumed,
-    /// It is no node of the cluster any more.
+    /// The node was removed from the cluster.
     Removed,
 }
 
@@ -62,7 +62,7 @@ async fn change(which: Which, to: State) -> Result<(), NodeError> {
     let view = client.cluster().await?;
     let az = match find(&view, id) {
         Ok(node) => Some(node.az),
-        // The group knows whether it was removed before.
+        // The metadata group knows whether an unlisted node was already removed.
         Err(_) if to == State::Removed && !dry_run => None,
         Err(error) => return Err(error),
     };
@@ -78,7 +78,7 @@ async fn change(which: Which, to: State) -> Result<(), NodeError> {
     Ok(change.ask.output.print(&Outcome { node: id, az, copies, state })?)
 }
 
-/// Ends whichever was begun: an older metadata group knows nothing of the other one.
+/// Ends maintenance or draining. Sends only the requests that apply, because an older metadata group may not support both.
 async fn resume_node(client: &MetaClient, view: &ClusterView, id: NodeId) -> Result<(), NodeError> {
     let node = find(view, id)?;
     if node.maintenance_s.is_some() {

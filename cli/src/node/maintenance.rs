@@ -1,6 +1,7 @@
-//! `sextant node maintenance`, and the same for a zone: storage nodes are stopped for a while, and their copies stay where they are.
+//! `sextant node maintenance` and `sextant az maintenance`: suspend the replacement of copies while storage nodes are temporarily
+//! stopped.
 //!
-//! What must hold: it begins only where they can be stopped, unless told otherwise; it ends by itself.
+//! Invariants: without `--yes`, maintenance begins only if the nodes can be stopped safely. It expires automatically.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
@@ -14,13 +15,13 @@ use crate::branch::moment::span;
 use crate::status::problems::Since;
 use crate::target::Change;
 
-/// How long, and whatever it means.
+/// Options of the maintenance commands.
 #[derive(Debug, Args)]
 pub(crate) struct Pause {
-    /// For how long at most: 90s, 30m, 2h, 1d. A node that is silent for longer is replaced as usual
+    /// Maximum duration: 90s, 30m, 2h or 1d. A node that stays down longer is replaced as usual
     #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = time)]
     time: u32,
-    /// Yes, also if commits would wait while they are stopped
+    /// Proceed even if commits would block while the nodes are stopped
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -47,7 +48,7 @@ struct Outcome {
 enum State {
     /// Nothing was changed.
     Planned,
-    /// Their copies stay.
+    /// Maintenance has begun.
     Begun,
 }
 
@@ -72,7 +73,7 @@ impl Display for Outcome {
     }
 }
 
-/// Begins maintenance of these nodes, or of a zone; whether it has begun, or could.
+/// Begins maintenance of the nodes or the zone. Returns whether it began or, in a dry run, could begin.
 pub(crate) async fn begin(nodes: &[u64], az: Option<AzId>, pause: Pause) -> Result<bool, NodeError> {
     let Pause { time, yes, change } = pause;
     let answer = can_stop::ask(&change.ask, nodes, az).await?;
@@ -95,7 +96,7 @@ pub(crate) async fn begin(nodes: &[u64], az: Option<AzId>, pause: Pause) -> Resu
     Ok(outcome.can_stop || outcome.state == State::Begun)
 }
 
-/// Ends it for all nodes of a zone, which also get copies again.
+/// Ends maintenance and draining for all nodes of a zone.
 pub(crate) async fn end(az: AzId, change: Change) -> Result<(), NodeError> {
     let client = change.client()?;
     let view = client.cluster().await?;

@@ -1,12 +1,12 @@
-//! `sextant node`: `list`, which is [`crate::inventory`]'s, and what an operator does with storage nodes.
+//! `sextant node`: administration of storage nodes. `list` is in [`crate::inventory`].
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`drain`] | gives all copies on a node away, one after the other |
-//! | [`leave`] | lets a node get copies again, or forgets it |
-//! | [`can_stop`] | what stopping nodes, or a zone, would mean now |
-//! | [`placement`] | where new copies go, and why |
-//! | [`maintenance`] | nodes are away for a while, and keep their copies |
+//! | [`drain`] | moves all copies off a node |
+//! | [`leave`] | resumes or removes a node |
+//! | [`can_stop`] | checks whether nodes, or a zone, can be stopped |
+//! | [`placement`] | shows where new copies go, and why |
+//! | [`maintenance`] | suspends replacement while nodes are stopped |
 
 use clap::{Args, Subcommand};
 use sextant_meta::{ClusterView, MetaError, NodeInfo};
@@ -25,15 +25,15 @@ mod placement;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// List storage nodes: zone, copies, space, and what is wrong with them
+    /// List storage nodes with their zone, copies, space and problems
     List(Ask),
     /// Show which storage nodes get new copies first, and why
     Placement(Ask),
-    /// Say whether storage nodes, or a whole zone, can be stopped now. Exit code 0: yes; 1: no
+    /// Check whether storage nodes, or a whole zone, can be stopped now. Exit code 0: yes; 1: no
     CanStop(can_stop::CanStop),
-    /// Give all copies on a storage node away to others of its zone, one after the other, while clients go on
+    /// Move all copies from a storage node to other nodes in its zone, one at a time, without interrupting clients
     Drain(Which),
-    /// Keep the copies on storage nodes where they are while the nodes are stopped for a while
+    /// Suspend the replacement of copies while their storage nodes are temporarily stopped
     Maintenance {
         /// Storage nodes that are stopped together: their numbers in `sextant node list`
         #[arg(value_name = "ID", required = true)]
@@ -43,11 +43,11 @@ pub(crate) enum Verb {
     },
     /// Let a storage node get copies again after `sextant node drain`, or end its maintenance
     Resume(Which),
-    /// Forget a storage node that holds no copy any more. Its process ends, and its data folder never joins again
+    /// Remove an empty storage node from the cluster. Its process exits, and its data folder can never rejoin
     Remove(Which),
 }
 
-/// Which node, and how.
+/// Options of the commands that act on one storage node.
 #[derive(Debug, Args)]
 pub(crate) struct Which {
     /// The storage node: its number in `sextant node list`
@@ -57,7 +57,7 @@ pub(crate) struct Which {
     change: Change,
 }
 
-/// Why it was not done.
+/// A failure of `sextant node` or `sextant az`.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum NodeError {
@@ -85,7 +85,7 @@ pub(crate) enum NodeError {
     Print(#[from] std::io::Error),
 }
 
-/// Runs the verb; whether all that was asked for is done, or the answer is yes.
+/// Runs the subcommand. Returns false if the work is incomplete or `can-stop` answers no.
 pub(crate) async fn run(verb: Verb) -> Result<bool, NodeError> {
     match verb {
         Verb::List(ask) => inventory::nodes(ask).await?,

@@ -1,4 +1,4 @@
-//! How much could be lost with a region.
+//! `sextant region bound`: sets the recovery point objective (RPO), the most data that losing a region may cost.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -12,20 +12,21 @@ use crate::target::Change;
 /// Longest bound, in milliseconds.
 const LONGEST: u64 = 24 * 3600 * 1000;
 
-/// Set how much may be lost with this region: commits wait while every follower lacks something older
+/// Limit the data lost if this region fails (RPO): commits wait while every follower lags by more than TIME
 #[derive(Debug, Args)]
 pub(crate) struct Options {
-    /// The volume that clients write
+    /// The primary volume
     #[arg(value_name = "VOLUME")]
     volume: String,
-    /// 5s, 500ms or 1m; 0s: a commit is answered once a follower has it. none: no bound, the default
+    /// Maximum lag, such as 5s, 500ms or 1m. With 0s, a commit waits until a follower has it. none removes the limit, which is the
+    /// default
     #[arg(value_name = "TIME", value_parser = parse)]
     bound: Bound,
     #[command(flatten)]
     change: Change,
 }
 
-/// In milliseconds.
+/// The maximum lag in milliseconds; `None` for no limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Bound(Option<u64>);
 

@@ -1,4 +1,4 @@
-//! A volume begins to follow one of another cluster.
+//! `sextant region follow`: starts replicating a volume from another cluster.
 
 use std::fmt::{self, Display, Formatter};
 use std::net::SocketAddr;
@@ -19,31 +19,32 @@ use crate::dev::cluster_file::ClusterFile;
 use crate::events::time;
 use crate::target::{Change, TargetError};
 
-/// Between the name of a volume and the time at which a copy took its place.
+/// Separates the name from the timestamp in the name of a volume set aside by `--anew`.
 const LEFT: &str = ".before-follow-";
 
 /// The volume of a cluster of `sextant dev`.
 const VOLUME: &str = "main";
 
-/// Have a volume of this cluster follow one of another cluster: it gets every page, then the log as it is written, and can be read
+/// Replicate a volume from another cluster: the local follower copies every page, then streams the log, and serves reads
 #[derive(Debug, Args)]
 pub(crate) struct Options {
-    /// The volume's name, here and there
+    /// Name of the volume in both clusters
     #[arg(value_name = "VOLUME")]
     volume: String,
-    /// Its name there, if that is another one
+    /// Name of the volume in the other cluster, if different
     #[arg(long, value_name = "NAME")]
     of: Option<String>,
-    /// A metadata process of the other cluster; once per member, or separated by commas. The engines here need them, too
+    /// Address of a metadata process of the other cluster; repeat for each member, or separate by commas. This cluster's engines
+    /// must reach them too
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     from: Vec<Address>,
-    /// Folder of the other cluster, where `sextant dev` runs it
+    /// Data folder of the other cluster, if it is run by `sextant dev`
     #[arg(long, value_name = "DIR", conflicts_with = "from")]
     from_data: Option<PathBuf>,
-    /// The archive of the other cluster's storage nodes, which the engines here must reach. Default: that of --from-data
+    /// The other cluster's archive, which this cluster's engines must reach. Default: the archive in --from-data
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
-    /// Where there is a volume of that name with data of its own: keep it under another name, and begin with a new copy
+    /// If a local volume of this name has its own data, rename it and start with a new copy
     #[arg(long)]
     anew: bool,
     #[command(flatten)]
@@ -65,7 +66,7 @@ impl Source {
         Ok(Source { client: MetaClient::new(meta.clone()), meta, archive })
     }
 
-    /// That of a cluster of `sextant dev`.
+    /// Builds the source from the folder of a `sextant dev` cluster.
     fn of_folder(dir: &Path, archive: Option<String>) -> Result<Source, RegionError> {
         let file = ClusterFile::read(dir).map_err(TargetError::from)?;
         let file = file.ok_or_else(|| TargetError::NoCluster { dir: dir.to_owned() })?;
@@ -79,9 +80,9 @@ struct Follows {
     volume: String,
     of: String,
     of_cluster: String,
-    /// Where a new copy begins; none where the volume goes on with what it has.
+    /// Starting LSN of a new copy; `None` if the volume continues from its existing data.
     from_lsn: Option<Lsn>,
-    /// Where what this volume had is.
+    /// New name of the volume that was set aside.
     left: Option<String>,
     is_done: bool,
 }
@@ -161,7 +162,7 @@ async fn follow(
     if let Some(known) = known.filter(|_| !anew) {
         let follows = known.region.follows.as_ref();
         let follows_it = follows.is_some_and(|it| (it.cluster, it.volume) == (there.cluster, wanted.id));
-        // It was written here until the other one was promoted.
+        // The local volume may have been the primary until the other was promoted.
         let left = wanted.region.left.as_ref();
         let was_followed = left.is_some_and(|left| (left.cluster, left.volume) == (here.cluster, known.id));
         if !follows_it && !was_followed {
@@ -196,8 +197,8 @@ fn now() -> String {
     time(at.as_secs() * 1000).replace(".000", "")
 }
 
-/// Makes the volume of a new cluster, which may be an encrypted one, a copy of the one that `sextant dev` runs in `dir`. One that exists is
-/// left as it is.
+/// Creates a new cluster's volume, optionally encrypted, as a follower of the `sextant dev` cluster in `dir`. Does nothing if the
+/// volume exists.
 pub(crate) async fn begin(client: &MetaClient, dir: &Path, encrypted: bool) -> Result<(), RegionError> {
     match client.volume(VOLUME).await {
         Ok(_) => Ok(()),

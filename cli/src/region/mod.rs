@@ -1,14 +1,14 @@
-//! `sextant region`: a volume of this cluster follows one of another cluster, in another region.
+//! `sextant region`: cross-region replication, in which a volume follows a volume of another cluster.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | `follow` | a volume begins to follow, as a new copy or where it stands |
-//! | `promote` | a copy becomes a volume that clients write: by a switchover without loss, or at once |
-//! | `bound` | how much could be lost |
-//! | `status` | where both ends stand |
+//! | `follow` | starts following, as a new copy or from existing data |
+//! | `promote` | makes a follower the primary, by lossless switchover or by force |
+//! | `bound` | limits the possible data loss |
+//! | `status` | shows replication state and lag |
 //!
-//! What must hold: the engines decide and carry out; ending this program early leaves a state that goes on by itself or that the same
-//! command finishes. Nothing that exists is deleted.
+//! Invariants: the engines carry out the work. An interrupted command either completes by itself or can be run again. Nothing is
+//! deleted.
 
 mod bound;
 mod follow;
@@ -28,22 +28,22 @@ use crate::branch::BranchError;
 use crate::target::{Ask, TargetError};
 pub(crate) use follow::begin;
 
-/// How long an engine may take to say where it stands.
+/// Timeout for an engine's `/health` response.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Between two looks.
+/// Polling interval while waiting for a step to complete.
 const LOOK: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     Follow(follow::Options),
-    /// See which volumes follow others or are followed, and how far behind they are
+    /// Show follower and primary volumes with their replication lag
     Status(Ask),
     Switchover(promote::Switchover),
     Promote(promote::Promote),
     Bound(bound::Options),
 }
 
-/// Why it was not done. Volumes are as they were, unless it says otherwise.
+/// A failure of `sextant region`. Volumes are unchanged unless the message states otherwise.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum RegionError {
@@ -85,7 +85,7 @@ pub(crate) enum RegionError {
     Output(#[from] std::io::Error),
 }
 
-/// Runs the verb.
+/// Runs `sextant region`.
 pub(crate) async fn run(verb: Verb) -> Result<(), RegionError> {
     match verb {
         Verb::Follow(options) => follow::run(options).await,
@@ -96,13 +96,13 @@ pub(crate) async fn run(verb: Verb) -> Result<(), RegionError> {
     }
 }
 
-/// What the engine says of itself that has the volume; null when there is none, or it does not answer.
+/// Returns the `/health` details of the volume's writer; null if there is none or it does not respond.
 async fn engine_of(volume: &VolumeInfo) -> Value {
     let Some(writer) = &volume.writer else { return Value::Null };
     http_get::health(&writer.http, PATIENCE).await.map(|health| health["detail"].clone()).unwrap_or_default()
 }
 
-/// The volume of that name, and what it follows.
+/// Returns the named volume and the upstream volume that it follows.
 async fn follower(client: &MetaClient, name: &str) -> Result<(VolumeInfo, Upstream), RegionError> {
     let volume = client.volume(name).await?;
     match volume.region.follows.clone() {

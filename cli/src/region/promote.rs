@@ -1,7 +1,7 @@
-//! A copy becomes a volume that clients write.
+//! Turns a follower into the primary, by switchover or forced promotion.
 //!
-//! In a switchover both volumes follow each other for a moment, so that nobody writes; the copy takes what it lacks, and is promoted. Until
-//! then the other one can be promoted again, and everything is as it was.
+//! During a switchover both volumes briefly follow each other, so neither accepts writes; the follower catches up and is promoted.
+//! Until then, promoting the old primary again restores the previous state.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::{Duration, Instant};
@@ -20,29 +20,29 @@ use crate::target::Change;
 
 /// How long each step may take.
 const STEP: Duration = Duration::from_secs(30);
-/// A copy that is further behind takes no part in a switchover: clients would wait for so long, or longer.
+/// Maximum follower lag for a switchover, because clients would wait at least as long as the lag.
 const LAG_MAX_MS: i64 = 10_000;
 
-/// Have this region write the volume and the other one follow it. Clients wait for some seconds; nothing is lost
+/// Make this region the volume's primary and the other region its follower. Clients wait a few seconds; no data is lost
 #[derive(Debug, Args)]
 pub(crate) struct Switchover {
-    /// The volume of this cluster that follows
+    /// The follower volume in this cluster
     #[arg(value_name = "VOLUME")]
     volume: String,
-    /// The archive of this cluster's storage nodes, which the engines of the other region need from then on. Default: that of `sextant dev`
+    /// This cluster's archive, which the other region's engines need from then on. Default: the archive of `sextant dev`
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
     #[command(flatten)]
     change: Change,
 }
 
-/// Have this region write the volume although the other one may be gone. What only that one has is lost
+/// Make this region the volume's primary even if the other region is down. Commits not yet replicated are lost
 #[derive(Debug, Args)]
 pub(crate) struct Promote {
-    /// The volume of this cluster that follows
+    /// The follower volume in this cluster
     #[arg(value_name = "VOLUME")]
     volume: String,
-    /// Yes, do it: what the other region acknowledged and this one does not have is given up
+    /// Confirm the loss of commits that the other region acknowledged but has not replicated here
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
     #[command(flatten)]
@@ -52,9 +52,9 @@ pub(crate) struct Promote {
 #[derive(Debug, Serialize)]
 struct Promoted {
     volume: String,
-    /// How much log in bytes the other region had, by its last word, that is not here.
+    /// Bytes of log not yet replicated, according to the other region's last report.
     missing_bytes: u64,
-    /// How old what this region has was, in milliseconds.
+    /// Replication lag in milliseconds.
     lag_ms: Option<i64>,
     loss: String,
     is_done: bool,
@@ -76,7 +76,7 @@ impl Display for Promoted {
     }
 }
 
-/// What could be lost, as the engine tells where it stands.
+/// Describes the possible data loss, from the lag that the engine reports.
 fn loss(region: &Value) -> String {
     let behind = region["lag_bytes"].as_u64().unwrap_or(0);
     match region["lag_ms"].as_i64() {
@@ -152,7 +152,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
         };
         other.change_region(there.id, RegionChange::Follow(us)).await.map_err(RegionError::Other)?;
         if let Err(error) = until_equal(&client, &name, &other, &follows.name).await {
-            // Nothing was written here: the other region goes on as before.
+            // Nothing was written here, so restore the other region as the primary.
             other.change_region(there.id, RegionChange::Promote).await.map_err(RegionError::Other)?;
             return Err(error);
         }
@@ -169,7 +169,7 @@ pub(super) async fn switchover(options: Switchover) -> Result<(), RegionError> {
     })?)
 }
 
-/// Until nobody writes the other region's volume any more, and this one has all of it.
+/// Waits until the other region has stopped writing and this region has all its log.
 async fn until_equal(
     client: &MetaClient,
     name: &str,
@@ -201,7 +201,7 @@ async fn until_equal(
     }
 }
 
-/// Until an engine of this region serves the volume to clients that write.
+/// Waits until an engine in this region accepts writes to the volume.
 async fn until_written(client: &MetaClient, name: &str) -> Result<(), RegionError> {
     let began = Instant::now();
     loop {

@@ -10,7 +10,7 @@ use super::{RegionError, engine_of};
 use crate::table::{Table, bytes, or_dash};
 use crate::target::Ask;
 
-/// A volume that has to do with another region.
+/// The replication state of a follower or primary volume.
 #[derive(Debug, Serialize)]
 struct Line {
     volume: String,
@@ -21,7 +21,7 @@ struct Line {
     state: String,
     lag_ms: Option<f64>,
     lag_bytes: Option<u64>,
-    /// For a primary: commits wait while no follower has everything that is older.
+    /// For a primary, the follower lag in milliseconds above which commits wait.
     bound_ms: Option<u64>,
     problem: Option<String>,
 }

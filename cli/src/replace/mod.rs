@@ -1,8 +1,8 @@
-//! `sextant segment replace` and `sextant segment revert`: one copy of one protection group moves to another node of its
-//! zone, while reads and writes go on.
+//! `sextant segment replace` and `revert`: move one copy of a protection group to another node in its zone, while reads and writes
+//! continue.
 //!
-//! What must hold: the plan is shown before anything is changed; the metadata service chooses the new node; the writer
-//! does the work. Ending this program early changes nothing about the replacement.
+//! Invariants: the plan is printed before anything changes. The metadata group chooses the new node and the writer does the work,
+//! so interrupting this command does not affect the replacement.
 
 use std::io::Write;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use plan::{Plan, State};
 
 mod plan;
 
-/// Between two looks at a replacement.
+/// Polling interval while waiting for a replacement.
 const LOOK: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Subcommand)]
@@ -31,12 +31,12 @@ pub(crate) enum Verb {
 pub(crate) struct Replace {
     #[command(flatten)]
     which: Which,
-    /// Return once the replacement has begun, instead of when the new copy has everything and the old node has left
+    /// Return once the replacement has begun, without waiting for it to finish
     #[arg(long)]
     no_wait: bool,
 }
 
-/// Which copy.
+/// Options that identify one copy of a protection group.
 #[derive(Debug, Args)]
 pub(crate) struct Which {
     /// The volume's name
@@ -77,7 +77,7 @@ pub(crate) enum ReplaceError {
     Print(#[from] std::io::Error),
 }
 
-/// Runs the verb.
+/// Runs `sextant segment replace` or `revert`.
 pub(crate) async fn run(verb: Verb) -> Result<(), ReplaceError> {
     match verb {
         Verb::Replace(Replace { which, no_wait }) => replace(which, no_wait).await,
@@ -125,7 +125,7 @@ pub(crate) fn pending(group: &PgInfo, old: NodeId) -> Option<Replacement> {
     group.replacements.iter().find(|replacement| replacement.old == old).copied()
 }
 
-/// What was asked for, and the cluster as it was then.
+/// The request, with the cluster's state at the time it was made.
 struct Asked {
     client: MetaClient,
     view: ClusterView,
@@ -164,7 +164,7 @@ impl Asked {
         }
     }
 
-    /// For people only: programs get one JSON value, at the end.
+    /// Prints the plan in text mode only: JSON mode prints a single value at the end.
     fn show_plan(&self, plan: &Plan) -> Result<(), ReplaceError> {
         if self.output == Output::Text {
             writeln!(std::io::stdout(), "{plan}")?;
@@ -187,7 +187,7 @@ impl Asked {
     }
 }
 
-/// Waits until `old` has left the group for `new`. Progress goes to stderr.
+/// Waits until node `new` has replaced node `old` in the protection group. Progress goes to stderr.
 pub(crate) async fn follow(
     client: &MetaClient,
     volume: &str,

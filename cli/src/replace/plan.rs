@@ -1,4 +1,4 @@
-//! What a replacement is to do and what came of it. The structure is the JSON output; `Display` is the plan for people.
+//! The plan and result of a replacement, as JSON or text.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -6,7 +6,7 @@ use serde::Serialize;
 use sextant_meta::{NodeInfo, VolumeInfo};
 use sextant_redo::{MembershipEpoch, NodeId, PgId};
 
-/// How far it is.
+/// The progress of a replacement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum State {
@@ -22,7 +22,7 @@ pub(super) enum State {
     Reverted,
 }
 
-/// See the module.
+/// The replacement of one copy, as reported to the operator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Plan {
     pub(super) volume: String,
@@ -37,7 +37,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// The volume as it is now.
+    /// Updates the state, and takes the membership epoch from `volume`.
     pub(super) fn follow(&mut self, volume: &VolumeInfo, state: State) {
         self.state = state;
         if let Some(group) = volume.pgs.iter().find(|group| group.pg == self.pg) {
@@ -45,7 +45,7 @@ impl Plan {
         }
     }
 
-    /// The last line.
+    /// Returns the last line of the text output.
     pub(super) fn end(&self) -> &'static str {
         match self.state {
             State::Planned | State::ToRevert => "nothing was changed: --dry-run",

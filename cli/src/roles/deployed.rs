@@ -1,4 +1,4 @@
-//! The files in `deploy/` are what the program takes.
+//! Tests that the program accepts the unit and configuration files in `deploy/`.
 
 use std::path::PathBuf;
 
@@ -19,7 +19,7 @@ fn started(role: &str) -> Verb {
     let host: Vec<(&str, &str)> =
         host.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once('=')).collect();
     let here = format!("{}/etc/", folder().display());
-    // A variable is one word, whatever is in it.
+    // systemd expands each variable to exactly one word.
     let word = |word: &str| {
         let word = word.replace("/etc/sextant/", &here).replace("%H", "db1");
         host.iter().fold(word, |word, (name, value)| word.replace(&format!("${{{name}}}"), value))
@@ -44,7 +44,7 @@ fn units_and_files_fit_together() {
 
     let Verb::Instance(instance::Verb::Autoscale(_)) = started("autoscale") else { panic!("another verb") };
 
-    // All but the password, which is not here.
+    // The engine's configuration is complete except for the password file, which is not in the repository.
     let Verb::Engine(engine) = started("engine") else { panic!("another role") };
     let missing = engine.resolve().expect_err("no password").to_string();
     assert!(missing.contains("/etc/sextant/superuser-password"), "{missing}");

@@ -24,143 +24,142 @@ use crate::tls::Tls;
 #[derive(Debug, Default, Args, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Options {
-    /// TOML file with any of the keys below, written with underscores; flags override it
+    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
     #[arg(long, value_name = "FILE")]
     #[serde(skip)]
     pub(crate) config: Option<PathBuf>,
-    /// Keys of the file that [`crate::logs`] reads. Their flags are every command's.
+    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
     #[arg(skip)]
     #[serde(rename = "log")]
     _log: Option<String>,
     #[arg(skip)]
     #[serde(rename = "log_format")]
     _log_format: Option<Format>,
-    /// Address for SQL clients. Required: two engines on a machine need two
+    /// Address for SQL clients. Required, because each engine on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address of /metrics and /health. Required, for the same reason
+    /// Address of /metrics and /health. Required, because each process on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<Address>,
-    /// What a client that is not on this host must know to see running statements at /activity. Default: none, and they are
-    /// shown on this host alone
+    /// Token that clients on other hosts must present to see running statements at /activity. Default: none, so only local clients
+    /// see them
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
-    /// Address that clients reach this engine at. Default: --listen; another one behind address translation
+    /// Address at which clients reach this engine; set it behind NAT. Default: --listen
     #[arg(long, value_name = "HOST:PORT")]
     advertise: Option<String>,
-    /// Address that others reach /metrics and /health at. Default: --http, on the host of --advertise where it listens on 0.0.0.0
+    /// Address at which others reach /metrics and /health. Default: --http, with the host of --advertise if --http is 0.0.0.0
     #[arg(long, value_name = "HOST:PORT")]
     advertise_http: Option<Address>,
-    /// Address of a metadata process; once per member (in the file: a list). Required
+    /// Address of a metadata process; repeat for each member (a list in the file). Required
     #[arg(long, value_name = "HOST:PORT")]
     meta: Vec<Address>,
-    /// This engine's name as holder of the writer lease. Required: two engines of one name would take the lease from each
-    /// other for ever
+    /// Unique name under which this engine holds the writer lease. Required: two engines with the same name would keep taking the
+    /// lease from each other
     #[arg(long, value_name = "NAME")]
     instance: Option<String>,
-    /// Promotion tier, 0 to 15: of the engines that wait for the volume, one of the lowest tier gets it next. Default 1, which
-    /// leaves room for one that is preferred
+    /// Promotion tier, 0 to 15: in a failover, a standby in the lowest tier takes over. Default 1, which leaves 0 for a preferred
+    /// engine
     #[arg(long, value_name = "TIER")]
     tier: Option<u8>,
-    /// The volume to open; made when there is none of that name. Default "main"
+    /// The volume to open; created if it does not exist. Default "main"
     #[arg(long, value_name = "NAME")]
     volume: Option<String>,
-    /// Refuse to start if the volume does not exist: for a clone or a restored volume. Default: an empty one is made
+    /// Refuse to start if the volume does not exist; use it for clones and restored volumes. Default: create an empty volume
     #[arg(long)]
     must_exist: bool,
-    /// Name that the volume's database gets; clients that ask for another one are refused. Default: the name it has, "postgres"
-    /// in a new volume. Volumes made by early builds have none and take any until one is given here or by ALTER DATABASE
+    /// Name to give the volume's database; clients that request another name are refused. Default: its current name, "postgres" in
+    /// a new volume. Volumes created by early builds accept any name until one is set here or by ALTER DATABASE
     #[arg(long, value_name = "NAME")]
     database: Option<String>,
-    /// Page cache in bytes. Default 268435456 (256 MiB), small enough for a laptop with six storage nodes beside it
+    /// Page cache size in bytes. Default 268435456 (256 MiB), small enough for a laptop that also runs six storage nodes
     #[arg(long, value_name = "BYTES")]
     cache_bytes: Option<usize>,
-    /// Smallest page cache in bytes: between this and --cache-bytes it is as large as the load wants it, and gives memory back. Default:
-    /// always --cache-bytes
+    /// Minimum page cache size in bytes. The cache grows and shrinks with the load between this and --cache-bytes, releasing
+    /// unused memory. Default: fixed at --cache-bytes
     #[arg(long, value_name = "BYTES")]
     cache_bytes_min: Option<usize>,
-    /// Processors that sessions may use, such as 1.5. Default: all of the machine
+    /// Maximum number of processors that sessions may use, such as 1.5. Default: all
     #[arg(long, value_name = "N")]
     processors_max: Option<f64>,
-    /// Fewest processors: between this and --processors-max sessions may use as many as the load wants. Default: always the most
+    /// Minimum number of processors. The limit scales with the load between this and --processors-max. Default: fixed at the
+    /// maximum
     #[arg(long, value_name = "N")]
     processors_min: Option<f64>,
-    /// Seconds without a client after which the engine rests: it gives the volume, memory and connections back, and the next client has
-    /// it go on. Default: it never rests
+    /// Seconds without clients after which the engine pauses: it releases the volume, memory and connections, and resumes for the
+    /// next client. Default: never
     #[arg(long, value_name = "S")]
     pause_after_s: Option<u64>,
-    /// Seconds that statements, and transactions on a replica, may go on when the engine is asked to stop. Default 5
+    /// Grace period in seconds at shutdown for running statements and, on a replica, open transactions. Default 5
     #[arg(long, value_name = "S")]
     drain_s: Option<u64>,
-    /// File with the numbers of the cached pages, written every few seconds: after a restart the engine reads these pages before
-    /// clients ask for them. Default: one in --temp-dir that is named after the instance; empty: none, and the
-    /// cache begins empty
+    /// File that lists the cached pages, written every few seconds and used to prewarm the cache after a restart. Default: a file
+    /// in --temp-dir named after the instance. An empty value disables prewarming
     #[arg(long, value_name = "FILE", value_parser = OsStringValueParser::new().map(PathBuf::from))]
     cache_list: Option<PathBuf>,
-    /// Pages of 8 KiB in a protection group, used only when the volume is made. Default 1310720 (10 GiB), the paper's;
-    /// tests take less to see a volume grow
+    /// Pages of 8 KiB per protection group, used only when the volume is created. Default 1310720 (10 GiB), as in the Aurora
+    /// paper; tests use less to exercise volume growth
     #[arg(long, value_name = "PAGES")]
     pages_per_pg: Option<u64>,
-    /// What the volume's segments are, chosen when it is made: "full", six with log and pages, the default; or "full-tail",
-    /// three of them and three with log alone. Another choice for one that exists is refused
+    /// Segment layout, fixed when the volume is created: "full" (the default), six segments with log and pages; or "full-tail",
+    /// three full and three log-only segments. A value that differs from an existing volume's is refused
     #[arg(long, value_name = "KIND")]
     segments: Option<Segments>,
-    /// Make the volume on storage nodes that encrypt their disks, where all its copies stay, and refuse one that is not so. Default:
-    /// any nodes
+    /// Create the volume on encrypted storage nodes and keep all its copies there; refuse to open an unencrypted volume. Default:
+    /// use any nodes
     #[arg(long)]
     encrypted: bool,
-    /// The archive of the storage nodes, for sessions that see the database as it was (sextant.as_of): a folder, or s3://, gs:// or
-    /// az:// with bucket and path, and credentials in the environment. Default: none, and they cannot
+    /// The storage nodes' archive, for time-travel queries (sextant.as_of): a folder, or an s3://, gs:// or az:// URL with bucket
+    /// and path; credentials come from the environment. Default: none, which disables time travel
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
-    /// Directory of the files in which sorts and hashes that exceed work_mem go on. Default: the system's for temporary files
-    /// (TMPDIR, else /tmp); a local disk, for its files end with their statement
+    /// Directory for the spill files of sorts and hashes that exceed work_mem. A local disk is suitable, because the files last
+    /// only for their statement. Default: TMPDIR, else /tmp
     #[arg(long, value_name = "DIR")]
     temp_dir: Option<PathBuf>,
-    /// Log statements that take so many milliseconds, with where their time went; 0 logs all. Default: none. A session changes
-    /// it for itself: SET log_min_duration_statement
+    /// Log statements that take at least this many milliseconds, with a breakdown of their time; 0 logs all. Default: off. A
+    /// session can override it with SET log_min_duration_statement
     #[arg(long, value_name = "MS")]
     log_min_duration_ms: Option<u64>,
-    /// SQL sessions at a time. Default 1000: for more, a pool in front is faster
+    /// Maximum number of concurrent SQL sessions. Default 1000; beyond that, a connection pooler is faster
     #[arg(long, value_name = "SESSIONS")]
     connections_max: Option<usize>,
-    /// Sessions among these that only superusers get, so that one can still look at a full server. Default 3
+    /// Sessions out of --connections-max that are reserved for superusers, so that a full server can still be inspected. Default 3
     #[arg(long, value_name = "SESSIONS")]
     superuser_reserved_connections: Option<usize>,
-    /// Who may come from where, and what it has to show: a file like PostgreSQL's pg_hba.conf, read again at SIGHUP. Default:
-    /// none; everybody is let in as a superuser until a superuser has a password, and then nobody without one
+    /// Client authentication rules in the format of PostgreSQL's pg_hba.conf; reloaded on SIGHUP. Default: none, so every client
+    /// connects as a superuser until a superuser has a password; after that, all clients need a password
     #[arg(long, value_name = "FILE")]
     hba_file: Option<PathBuf>,
-    /// File with the password that the superuser "postgres" gets at the first start, in its first line. Used only while no
-    /// superuser has one. Default: the environment's SEXTANT_SUPERUSER_PASSWORD, if it is set
+    /// File whose first line is the initial password of the superuser "postgres". Used only while no superuser has a password.
+    /// Default: the environment variable SEXTANT_SUPERUSER_PASSWORD, if set
     #[arg(long, value_name = "FILE")]
     superuser_password_file: Option<PathBuf>,
-    /// Seconds that a client has to log in. Default 60
+    /// Seconds allowed for a client to authenticate. Default 60
     #[arg(long, value_name = "S")]
     authentication_timeout_s: Option<u64>,
-    /// Network of proxies that are believed when they say by the PROXY protocol, version 2, who their clients are: that of the routers,
-    /// such as "10.0.3.0/24"; once per network (in the file: a list). Default: none
+    /// Network of routers or proxies trusted to report client addresses by the PROXY protocol, version 2, such as "10.0.3.0/24";
+    /// repeat for each network (a list in the file). Default: none
     #[arg(long, value_name = "NETWORK", value_delimiter = ',')]
     proxy_protocol_networks: Vec<Network>,
-    /// Statements that the audit trail is told of: "role" (roles, rights, ownership, policies, settings of roles), "ddl" (all others
-    /// that change the catalog), "role,ddl" or "none". Default "role". Failed logins are always told
+    /// Statements recorded in the audit log: "role" (roles, privileges, ownership, policies, role settings), "ddl" (all other
+    /// catalog changes), "role,ddl" or "none". Default "role". Failed logins are always recorded
     #[arg(long, value_name = "CLASSES")]
     audit: Option<Classes>,
-    /// Certificate for TLS with clients, in PEM, with those between it and its authority. Read again when it has changed, and at
-    /// SIGHUP. Default: none, and no TLS
+    /// Server certificate and intermediate certificates for client TLS, in PEM. Reloaded when the file changes and on SIGHUP.
+    /// Default: none, which disables TLS
     #[arg(long, value_name = "FILE")]
     ssl_cert_file: Option<PathBuf>,
-    /// Its private key, in PEM without a passphrase
+    /// Private key of the server certificate, in PEM without a passphrase
     #[arg(long, value_name = "FILE")]
     ssl_key_file: Option<PathBuf>,
-    /// Authorities whose certificates clients may show, in PEM: for the rules `cert` and `clientcert`. Default: none
+    /// Certificate authorities trusted for client certificates, in PEM; used by the `cert` and `clientcert` rules. Default: none
     #[arg(long, value_name = "FILE")]
     ssl_ca_file: Option<PathBuf>,
-    /// Lists of the certificates that these authorities have revoked, in PEM. Default: none
+    /// Certificate revocation lists for client certificates, in PEM. Default: none
     #[arg(long, value_name = "FILE")]
     ssl_crl_file: Option<PathBuf>,
-    /// Longest message of a client in bytes. Default 67108864 (64 MiB): bounds what one connection can make the engine
-    /// hold
+    /// Maximum size of a client message in bytes, which limits the memory that one connection can claim. Default 67108864 (64 MiB)
     #[arg(long, value_name = "BYTES")]
     message_bytes_max: Option<usize>,
     #[command(flatten)]
@@ -248,7 +247,7 @@ impl Options {
     }
 }
 
-/// Files and connections of an engine besides its sessions: storage nodes, metadata, clients that connect, temporary files.
+/// File descriptors reserved for storage nodes, metadata, connecting clients and temporary files.
 const FILES_BESIDE_SESSIONS: u64 = 192;
 
 /// Serves until SIGINT or SIGTERM, or until another writer has taken the volume.
@@ -273,7 +272,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("volume", config.volume.clone().into()),
     ];
     settings::publish("engine", file.as_deref(), used, config.http_token.clone());
-    // SIGHUP is for the door, which reads its files again.
+    // SIGHUP does not stop the engine: it reloads the authentication and TLS files.
     Ok(sextant_engine::run(config, shutdown::signal()).await?)
 }
 

@@ -21,43 +21,43 @@ use crate::tls::Tls;
 #[derive(Debug, Default, Args, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Options {
-    /// TOML file with any of the keys below, written with underscores; flags override it
+    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
     #[arg(long, value_name = "FILE")]
     #[serde(skip)]
     pub(crate) config: Option<PathBuf>,
-    /// Keys of the file that [`crate::logs`] reads. Their flags are every command's.
+    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
     #[arg(skip)]
     #[serde(rename = "log")]
     _log: Option<String>,
     #[arg(skip)]
     #[serde(rename = "log_format")]
     _log_format: Option<Format>,
-    /// This member's number, one of those in --peer; never given to another machine. Required
+    /// This member's ID, one of those in --peer; never reuse it for another machine. Required
     #[arg(long)]
     id: Option<u64>,
     /// Address for clients and members. Required: every other process must know it
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address of /metrics and /health. Required: two processes on a machine need two
+    /// Address of /metrics and /health. Required, because each process on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<Address>,
-    /// What a browser that is not on this host must know to see the console. Default: none, and the console is shown on this
-    /// host alone. Engines are asked for their statements with it: give all processes the same
+    /// Token that browsers on other hosts must present to see the console. Default: none, so the console is local only. The
+    /// console also uses it to query engines for their statements, so give all processes the same token
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
-    /// Data folder; made when missing, refused when another process, role or cluster owns it. Required
+    /// Data folder; created if missing, refused if another process, role or cluster owns it. Required
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// A member's number and address, this one's too; once per member (in the file: a list). Read at the first start of
-    /// the group; afterwards the group's own record counts. Required
+    /// ID and address of a member, including this one; repeat for each member (a list in the file). Used at the group's first
+    /// start; afterwards the stored membership applies. Required
     #[arg(long = "peer", value_name = "ID=HOST:PORT")]
     peer: Vec<Peer>,
-    /// Length of a writer lease in milliseconds, default 500: shorter finds a dead writer sooner, longer forgives
-    /// pauses. Safety does not depend on it
+    /// Length of a writer lease in milliseconds, default 500. A shorter lease detects a dead writer sooner; a longer one tolerates
+    /// stalls. Safety does not depend on it
     #[arg(long, value_name = "MS")]
     lease_ms: Option<u64>,
-    /// Silence after which the copies of a storage node are replaced without being asked, in seconds, default 300: longer
-    /// than a reboot, short beside the time to a second failure. 0 leaves it to `sextant segment replace`
+    /// Seconds after which the copies on an unresponsive storage node are replaced automatically. Default 300: longer than a
+    /// reboot, but short compared with the time to a second failure. 0 leaves replacement to `sextant segment replace`
     #[arg(long, value_name = "S")]
     replace_after_s: Option<u64>,
     #[command(flatten)]
@@ -119,8 +119,8 @@ impl Options {
     }
 }
 
-/// The members by their ids, each named once: of two that share an id one would be left out, and a group of fewer members
-/// than its operator counts loses what it confirmed with the first of them. The others may be away, and their names with them.
+/// Resolves the members' addresses by ID. Duplicate IDs are rejected: they would silently make the group smaller than intended, so
+/// that one failure could lose committed data. Other members' names need not resolve yet.
 fn members(peers: &[Peer], own: u64) -> Result<BTreeMap<u64, SocketAddr>, RoleError> {
     let mut members = BTreeMap::new();
     for Peer { id, address } in peers {

@@ -1,9 +1,9 @@
-//! One process of a cluster, configured by flags, by a TOML file, or both: a flag overrides the file's key of the same
-//! name, an unknown key is refused, and a required key that neither gives is named.
+//! The server roles, each configured by flags, a TOML file, or both. A flag overrides the key of the same name; unknown keys and
+//! missing required keys are errors.
 //!
-//! The structures here are the file format: `sextant ROLE --help` lists every key with unit, default and reason.
+//! The option structs define the file format: `sextant ROLE --help` lists every key with its unit, default and rationale.
 //!
-//! What must hold: a configuration that cannot work ends the process with [`exit::USAGE`] before anything is opened.
+//! Invariants: an invalid configuration exits with [`exit::USAGE`] before anything is opened.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -71,7 +71,7 @@ impl RoleError {
     }
 }
 
-/// Asks of the operating system what every role needs, before anything is opened, and shows on /metrics what this process is.
+/// Performs the setup common to all roles: registers build metrics, ignores SIGHUP and raises the open file limit.
 pub(crate) fn prepare(role: &str) {
     build_info::register(role);
     shutdown::ignore_hangups();
@@ -89,7 +89,7 @@ pub(crate) fn exit(outcome: Result<(), RoleError>) -> ExitCode {
     }
 }
 
-/// The options of the file, or none when there is no file.
+/// Loads the options from the configuration file, or returns defaults if there is no file.
 fn from_file<T: DeserializeOwned + Default>(path: Option<&Path>) -> Result<T, ConfigError> {
     path.map_or_else(|| Ok(T::default()), config::load)
 }
@@ -98,17 +98,17 @@ fn required<T>(value: Option<T>, key: &'static str) -> Result<T, RoleError> {
     value.ok_or(RoleError::Missing { key })
 }
 
-/// The address behind what the flag or the file says.
+/// Resolves the address given for `key`.
 fn look_up(address: &Address, key: &'static str) -> Result<SocketAddr, RoleError> {
     address.look_up().map_err(|source| RoleError::Lookup { key, source })
 }
 
-/// A required address.
+/// Resolves a required address from the flag, or else the file.
 fn address(flag: Option<Address>, file: Option<Address>, key: &'static str) -> Result<SocketAddr, RoleError> {
     look_up(&required(flag.or(file), key)?, key)
 }
 
-/// The token for what HTTP shows of users' data; it has to fit a header.
+/// Returns the token that protects user data over HTTP, checking that it is valid in a header.
 fn token(flag: Option<String>, file: Option<String>) -> Result<Option<String>, RoleError> {
     let token = flag.or(file);
     match &token {
@@ -121,7 +121,7 @@ fn token(flag: Option<String>, file: Option<String>) -> Result<Option<String>, R
     }
 }
 
-/// The metadata processes: at least one.
+/// Resolves the metadata addresses, of which at least one is required.
 fn metadata(flags: Vec<Address>, file: Vec<Address>) -> Result<Vec<SocketAddr>, RoleError> {
     let given = list(flags, file);
     required((!given.is_empty()).then_some(()), "meta")?;
@@ -133,8 +133,8 @@ fn list<T>(flags: Vec<T>, file: Vec<T>) -> Vec<T> {
     if flags.is_empty() { file } else { flags }
 }
 
-/// As many sessions as wanted, or as the process can have while `files` may be open, when it needs some `beside` them and so many for
-/// `each`: sessions that took them all would cut it off from everybody else.
+/// Limits `wanted` sessions to what fits in `files` descriptors, with `beside` reserved and `each` used per session. Otherwise
+/// sessions could use up the descriptors needed to reach the rest of the cluster.
 fn sessions_within(wanted: usize, files: u64, beside: u64, each: u64) -> usize {
     let most = usize::try_from(files.saturating_sub(beside) / each).unwrap_or(usize::MAX).max(1);
     if wanted > most {

@@ -1,4 +1,5 @@
-//! The superuser's first password: from a file or the environment, never from a flag, which everybody on the host can read.
+//! Reads the superuser's initial password from a file or the environment. There is no flag, because all users on the host could
+//! read it.
 
 use std::path::Path;
 
@@ -6,10 +7,10 @@ use sextant_engine::types::password::{SALT_BYTES, Verifier};
 
 use super::RoleError;
 
-/// The variable that it is taken from where no file is named.
+/// The environment variable used if no password file is given.
 const VARIABLE: &str = "SEXTANT_SUPERUSER_PASSWORD";
 
-/// What is kept of it, if one is given.
+/// Returns the verifier of the initial password, if one is configured.
 pub(crate) fn first(file: Option<&Path>) -> Result<Option<Verifier>, RoleError> {
     let (text, place) = match file {
         Some(path) => {
@@ -27,7 +28,7 @@ pub(crate) fn first(file: Option<&Path>) -> Result<Option<Verifier>, RoleError> 
     if password.is_empty() {
         return Err(RoleError::Wrong(format!("{place} is empty: it has to hold a password")));
     }
-    // A verifier serves as well, as in CREATE ROLE.
+    // As in CREATE ROLE, the text may already be a verifier.
     if let Some(verifier) = Verifier::parse(password) {
         return Ok(Some(verifier));
     }

@@ -1,4 +1,4 @@
-//! `sextant router`: clients to engines.
+//! `sextant router`: routes clients to engines.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,50 +14,50 @@ use super::{RoleError, address, from_file, metadata, sessions_within, settings};
 use crate::address::Address;
 use crate::tls::Tls;
 
-/// Run a router: one address for clients that write and one for those that read, whichever engines there are. It keeps no state
+/// Run a stateless router, which provides one stable address for writes and one for reads as engines change
 #[derive(Debug, Default, Args, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Options {
-    /// TOML file with any of the keys below, written with underscores; flags override it
+    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
     #[arg(long, value_name = "FILE")]
     #[serde(skip)]
     pub(crate) config: Option<PathBuf>,
-    /// Keys of the file that [`crate::logs`] reads. Their flags are every command's.
+    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
     #[arg(skip)]
     #[serde(rename = "log")]
     _log: Option<String>,
     #[arg(skip)]
     #[serde(rename = "log_format")]
     _log_format: Option<Format>,
-    /// Address for SQL clients that write: they get the engine that writes the volume. Required
+    /// Address for read-write SQL clients, which are routed to the volume's writer. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address for SQL clients that only read: they get the replica with the fewest of them, or the writer if there is none.
-    /// Required
+    /// Address for read-only SQL clients, which are routed to the replica with the fewest clients, or to the writer if there is no
+    /// replica. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen_reader: Option<Address>,
-    /// Address of /metrics and /health. Required: two processes on a machine need two
+    /// Address of /metrics and /health. Required, because each process on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<Address>,
-    /// Address of a metadata process; once per member (in the file: a list). Required
+    /// Address of a metadata process; repeat for each member (a list in the file). Required
     #[arg(long, value_name = "HOST:PORT")]
     meta: Vec<Address>,
-    /// The volume whose engines clients get. Default "main"
+    /// The volume to route clients to. Default "main"
     #[arg(long, value_name = "NAME")]
     volume: Option<String>,
-    /// How long a new connection or statement is held while no engine can take it, in milliseconds. Default 10000: a failover
-    /// takes about one second, and a client that gives up sooner says so itself
+    /// Milliseconds to hold a new connection or statement while no engine is available. Default 10000: a failover takes about one
+    /// second, and clients can set shorter timeouts themselves
     #[arg(long, value_name = "MS")]
     hold_ms: Option<u64>,
-    /// Replicas that are further behind the writer, in milliseconds, get no new clients. Default 100: a healthy one is behind by
-    /// a few
+    /// Maximum replication lag in milliseconds for a replica to receive new clients. Default 100: a healthy replica lags by a few
+    /// milliseconds
     #[arg(long, value_name = "MS")]
     lag_max_ms: Option<u64>,
-    /// Clients at a time, on both ports. Default 5000; each takes two of the files that the process may open
+    /// Maximum number of concurrent clients on both ports together. Default 5000; each uses two file descriptors
     #[arg(long, value_name = "CLIENTS")]
     connections_max: Option<usize>,
-    /// Tell engines by the PROXY protocol, version 2, where clients are. Engines must have this router's address in their
-    /// proxy_protocol_networks, else they refuse it. Default: off, and engines see the router's own address
+    /// Pass client addresses to engines by the PROXY protocol, version 2. Engines refuse the router unless its address is in their
+    /// proxy_protocol_networks. Default: off, so engines see the router's address
     #[arg(long)]
     proxy_protocol: bool,
     #[command(flatten)]
@@ -72,7 +72,7 @@ pub(crate) struct Options {
     _tls_mode: Option<Mode>,
 }
 
-/// Files and connections beside those of clients.
+/// File descriptors reserved for purposes other than client connections.
 const FILES_BESIDE_CLIENTS: u64 = 64;
 
 impl Options {

@@ -20,11 +20,11 @@ use crate::tls::Tls;
 #[derive(Debug, Default, Args, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Options {
-    /// TOML file with any of the keys below, written with underscores; flags override it
+    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
     #[arg(long, value_name = "FILE")]
     #[serde(skip)]
     pub(crate) config: Option<PathBuf>,
-    /// Keys of the file that [`crate::logs`] reads. Their flags are every command's.
+    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
     #[arg(skip)]
     #[serde(rename = "log")]
     _log: Option<String>,
@@ -34,67 +34,68 @@ pub(crate) struct Options {
     /// Address for engines and other storage nodes. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address of /metrics and /health. Required: two processes on a machine need two
+    /// Address of /metrics and /health. Required, because each process on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<Address>,
-    /// Address that others reach this node at. Default: --listen; another one behind address translation
+    /// Address at which others reach this node; set it behind NAT. Default: --listen
     #[arg(long, value_name = "HOST:PORT")]
     advertise: Option<Address>,
-    /// Address that others reach /metrics and /health at. Default: --http, on the host of --advertise where it listens on 0.0.0.0
+    /// Address at which others reach /metrics and /health. Default: --http, with the host of --advertise if --http is 0.0.0.0
     #[arg(long, value_name = "HOST:PORT")]
     advertise_http: Option<Address>,
-    /// Data folder; made when missing, refused when another process, role or cluster owns it. Required
+    /// Data folder; created if missing, refused if another process, role or cluster owns it. Required
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Availability zone, a number from 0: the two copies in a zone are the ones lost together. Required
+    /// Availability zone, a number from 0. Nodes that can fail together belong in the same zone, which holds two of the six
+    /// copies. Required
     #[arg(long)]
     az: Option<u16>,
-    /// Address of a metadata process; once per member (in the file: a list). Required
+    /// Address of a metadata process; repeat for each member (a list in the file). Required
     #[arg(long, value_name = "HOST:PORT")]
     meta: Vec<Address>,
-    /// Bytes of one file of the hot log, a multiple of 4096. Default 67108864 (64 MiB): space is given back in such steps
+    /// Size of each hot log file in bytes, a multiple of 4096. Space is freed one file at a time. Default 67108864 (64 MiB)
     #[arg(long, value_name = "BYTES")]
     log_file_bytes: Option<u64>,
-    /// Bytes of hot log above which pages are made from it and its oldest files reused. Default 1073741824 (1 GiB): a node
-    /// that was away for minutes finds the log it missed at its peers
+    /// Size of the hot log in bytes above which its records are applied to pages and its oldest files reused. Default 1073741824
+    /// (1 GiB), so that a node that was down for minutes can catch up from its peers' logs
     #[arg(long, value_name = "BYTES")]
     log_budget_bytes: Option<u64>,
-    /// Bytes of memory for what grows with the data: a quarter each for the newest log and for blocks of the page map, half
-    /// for records that are in no page image yet. Default 134217728 (128 MiB); queues and replies come on top
+    /// Memory budget in bytes: a quarter each for recent log and page map blocks, and half for records not yet applied to page
+    /// images. Default 134217728 (128 MiB); queues and replies use additional memory
     #[arg(long, value_name = "BYTES")]
     memory_bytes: Option<u64>,
-    /// Bytes of batches that may wait for the log before senders are told to slow down. Default 67108864 (64 MiB): far
-    /// above what a healthy device lets wait
+    /// Bytes of batches that may queue for the log before senders are throttled. Default 67108864 (64 MiB), far more than queues
+    /// on a healthy device
     #[arg(long, value_name = "BYTES")]
     queue_bytes: Option<u64>,
-    /// Bytes a second that a segment takes from its peers when it lacks log or pages. Default 67108864 (64 MiB): 10 GiB are
-    /// rebuilt in three minutes, and half of a gigabit link stays free. Log that the writer brings is not counted
+    /// Rate limit in bytes per second for copying missing log or pages from a segment's peers. Default 67108864 (64 MiB), which
+    /// rebuilds 10 GiB in three minutes and leaves half of a gigabit link free. Log sent by the writer is not counted
     #[arg(long, value_name = "BYTES")]
     copy_bytes_per_s: Option<u64>,
-    /// Most bytes a second that scrubbing reads. Default 16777216 (16 MiB): hardly felt by a device that serves
+    /// Rate limit for scrubbing in bytes per second. Default 16777216 (16 MiB), which barely affects other I/O
     #[arg(long, value_name = "BYTES")]
     scrub_bytes_per_s: Option<u64>,
-    /// Hours in which everything is read again once by scrubbing, if the rate above allows. Default 168 (a week): damage is
-    /// found while the other copies are still good
+    /// Hours in which scrubbing reads all data once, if --scrub-bytes-per-s allows. Default 168 (a week), so that damage is found
+    /// while the other copies are intact
     #[arg(long, value_name = "HOURS")]
     scrub_period_hours: Option<u64>,
-    /// File with the key that protects an encrypted data folder: 32 bytes, as `openssl rand -hex 32` prints them. A new folder is
-    /// encrypted when there is one; others stay as they are. Default: none
+    /// File with the key of an encrypted data folder: 32 bytes, as printed by `openssl rand -hex 32`. With a key, a new folder is
+    /// encrypted; existing folders are not converted. Default: none
     #[arg(long, value_name = "FILE")]
     encryption_key_file: Option<PathBuf>,
-    /// Command that prints this key instead, for a key management service. A shell runs it once at the start, for 30 seconds at
-    /// most; what it prints is not logged
+    /// Shell command that prints the encryption key, for use with a key management service. It runs once at startup, for at most
+    /// 30 seconds; its output is not logged
     #[arg(long, value_name = "COMMAND")]
     encryption_key_command: Option<String>,
-    /// Where the history of the volumes is kept: a folder that all storage nodes see, or s3://, gs:// or az:// with bucket and
-    /// path, and credentials in the environment. Default: none, and there is no history
+    /// Archive for backups and point-in-time recovery: a folder shared by all storage nodes, or an s3://, gs:// or az:// URL with
+    /// bucket and path; credentials come from the environment. Default: none, which disables archiving
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
-    /// Bytes of log that may be kept only because the archive lacks them. Default 8589934592 (8 GiB): an archive that was away
-    /// for an hour leaves no gap at 2 MiB a second. They go when the device is short of space
+    /// Maximum bytes of log retained only because it is not archived yet. Default 8589934592 (8 GiB), which covers a one-hour
+    /// archive outage at 2 MiB per second. This log is discarded if the device runs short of space
     #[arg(long, value_name = "BYTES")]
     archive_hold_bytes: Option<u64>,
-    /// Hours for which every second of the past is kept in the archive, 24 to 840 (35 days). Default 168 (a week)
+    /// Point-in-time recovery window in hours, 24 to 840 (35 days). Default 168 (a week)
     #[arg(long, value_name = "HOURS")]
     history_hours: Option<u32>,
     #[command(flatten)]
@@ -174,7 +175,7 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     drop(runtime);
     let file = options.config.clone();
     let config = options.resolve()?;
-    // Its structure has the keys of the file.
+    // The fields of `SegmentConfig` have the same names as the configuration keys.
     let used = serde_json::to_value(&config).and_then(serde_json::from_value).unwrap_or_default();
     settings::publish_all("segment", file.as_deref(), &used, None);
     live::offer_number("copy_bytes_per_s", 1, health::set_copy_rate);

@@ -1,4 +1,4 @@
-//! What a process tells of its settings at `/config`: each key of its role with the value in use, and where that comes from.
+//! Publishes a process's settings at `/config`: each key with its effective value and source.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,7 +17,7 @@ const OF_ALL: [&str; 2] = ["log", "log_format"];
 /// The keys of the role that this process runs, with the flags that it was given.
 static KEYS: OnceLock<Vec<(String, Option<String>)>> = OnceLock::new();
 
-/// Notes what the command line says, before it is taken apart.
+/// Records which options were given on the command line, before it is parsed into structs.
 pub(crate) fn note(program: &Command, given: &ArgMatches) {
     let Some((role, given)) = given.subcommand() else { return };
     let Some(role) = program.find_subcommand(role) else { return };
@@ -32,7 +32,7 @@ pub(crate) fn note(program: &Command, given: &ArgMatches) {
     let _ = KEYS.set(keys.collect());
 }
 
-/// Tells them. `used` has what this process makes of file, flags and defaults, as far as that is more than what they say.
+/// Publishes the settings. `used` holds the effective values that cannot be read directly from the flags or the file.
 pub(super) fn publish<const N: usize>(
     role: &'static str,
     file: Option<&Path>,
@@ -43,7 +43,7 @@ pub(super) fn publish<const N: usize>(
     publish_all(role, file, &used, token);
 }
 
-/// The same with values by their keys.
+/// Like `publish`, but takes the effective values as a map.
 pub(super) fn publish_all(
     role: &'static str,
     file: Option<&Path>,

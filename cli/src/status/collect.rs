@@ -1,4 +1,4 @@
-//! Asks every process of a cluster where it stands.
+//! Collects the status of every process in a cluster.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -21,12 +21,12 @@ use super::report::{
 
 /// How long any one process may take to answer.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// A process that the metadata leader has not heard for so long is silent.
+/// A process counts as unresponsive if the metadata leader has not heard from it for this long.
 pub(crate) const LAPSED_MS: u64 = 3000;
 
 pub(crate) type States = Result<Vec<SegmentState>, String>;
 
-/// Asks all at the same time.
+/// Queries the cluster's processes concurrently and builds the report.
 pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError> {
     let client = MetaClient::new(meta).with_deadline(PATIENCE * 2);
     let view = client.cluster().await?;
@@ -50,7 +50,7 @@ pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError
     Ok(report.with_problems())
 }
 
-/// Copies that no group counts: of volumes that were dropped, on nodes that were replaced.
+/// Finds copies that belong to no protection group, because their volume was dropped or their node replaced.
 fn leftovers(view: &ClusterView, states: &BTreeMap<NodeId, States>) -> Vec<Leftover> {
     let is_member = |node: NodeId, segment: SegmentId| {
         let volume = view.volumes.iter().find(|volume| volume.id == segment.volume);
@@ -154,7 +154,7 @@ fn protection_group(
     Pg::new(info, info.members.iter().map(segment).collect())
 }
 
-/// Where the writer stands, and why it cannot write protection groups, by their numbers.
+/// Returns the writer's status and, by protection group number, the reasons that it cannot write.
 async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTreeMap<u64, String>) {
     let (detail, error) = match http_get::health(&info.http, PATIENCE).await {
         Ok(health) => (health["detail"].clone(), None),
@@ -170,12 +170,12 @@ async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTree
         http: info.http.clone(),
         epoch: info.epoch,
         tier: detail["tier"].as_u64(),
-        // An older leader does not tell: then its own answer counts.
+        // An older leader does not report `silent_ms`; then only the writer's own response counts.
         alive: error.is_none() || silent_ms.is_some_and(|ms| ms < LAPSED_MS),
         silent_s: silent_ms.map(seconds),
         vdl,
         connections: detail["connections"].as_u64(),
-        // An older engine does not tell.
+        // Older engines omit these fields.
         open_to_all: detail["open_to_all"].as_str().map(str::to_owned),
         broken_definitions: serde_json::from_value(detail["broken_definitions"].clone()).unwrap_or_default(),
         oldest_transaction: serde_json::from_value(detail["oldest_transaction"].clone()).ok(),
@@ -185,7 +185,7 @@ async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTree
     (writer, blocked.collect())
 }
 
-/// What engines that wait for a volume say of themselves, by their HTTP address.
+/// Returns the standbys' `/health` details by HTTP address.
 pub(crate) async fn ask_standbys(standbys: &[Standby]) -> BTreeMap<String, serde_json::Value> {
     let mut asking = JoinSet::new();
     for Standby { http, .. } in standbys.iter().cloned() {
@@ -197,7 +197,7 @@ pub(crate) async fn ask_standbys(standbys: &[Standby]) -> BTreeMap<String, serde
     asking.join_all().await.into_iter().collect()
 }
 
-/// What each metadata member says of itself, and the leader of it.
+/// Returns each metadata member's status, combining its own response with the leader's view.
 async fn ask_members(client: &MetaClient, view: &ClusterView) -> Vec<Member> {
     let mut asking = JoinSet::new();
     for MetaMember { id, addr, silent_ms, joining, .. } in view.members.clone() {
@@ -210,7 +210,7 @@ async fn ask_members(client: &MetaClient, view: &ClusterView) -> Vec<Member> {
                 }),
                 Err(_) => Err(format!("no answer within {PATIENCE:?}")),
             };
-            // An older leader does not tell: then its own answer counts.
+            // An older leader does not report `silent_ms`; then only the member's own response counts.
             let alive = silent_ms.map_or(answer.is_ok(), |ms| ms < LAPSED_MS);
             let problem = answer.as_ref().ok().and_then(|hello| hello.problem.clone());
             Member {
@@ -233,7 +233,7 @@ fn seconds(ms: u64) -> u64 {
     ms / 1000
 }
 
-/// The segments of every node in order, or why it did not tell.
+/// Returns each node's sorted segment states, or the error from querying it.
 pub(crate) async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, States> {
     let mut asking = JoinSet::new();
     for NodeInfo { id, addr, .. } in &view.nodes {
@@ -249,7 +249,7 @@ pub(crate) async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, States> {
     asking.join_all().await.into_iter().collect()
 }
 
-/// What a storage node's `/health` and `/metrics` say.
+/// Values from a storage node's `/health` and `/metrics`.
 struct Health {
     space: Option<Space>,
     disk: Option<Disk>,
@@ -271,7 +271,7 @@ impl Health {
         let disk = disk.zip(metric("sextant_disk_free_bytes{holds=\"data\"} "));
         let is_full = detail["device_full"] == true;
         let told = detail["problem"].as_str().map(str::to_owned);
-        // Older nodes say no more than that.
+        // Older nodes report only `device_full`, without a problem text.
         let problem =
             told.or_else(|| is_full.then(|| "the device is full: log is refused, reads go on".to_owned()));
         let seconds = |name: &str| detail[name].as_u64();
@@ -281,7 +281,7 @@ impl Health {
             damaged_log_files: metric("sextant_segment_damaged_log_files "),
             archive_problems: serde_json::from_value(detail["archive"]["problems"].clone())
                 .unwrap_or_default(),
-            // A healthy node holds log back for moments.
+            // A healthy node also delays appends briefly, so only a reported problem counts.
             takes_log: problem.is_none() || detail["takes_log"].as_bool().unwrap_or(!is_full),
             problem,
             problem_s: seconds("device_full_s").or(seconds("append_held_s")),
@@ -289,7 +289,7 @@ impl Health {
     }
 }
 
-/// Of each node that tells.
+/// Returns the health of each storage node that responds.
 async fn ask_healths(view: &ClusterView) -> BTreeMap<NodeId, Health> {
     let mut asking = JoinSet::new();
     for NodeInfo { id, http, .. } in &view.nodes {

@@ -1,13 +1,12 @@
-//! `sextant status`: the cluster on one screen.
+//! `sextant status`: shows the cluster on one screen.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`collect`] | asks the metadata group, every storage node and the writers |
-//! | [`report`], [`screen`] | what was found, as JSON and as text |
-//! | [`problems`] | what of that is wrong, since when, and what it means |
+//! | [`collect`] | queries the metadata group, storage nodes and writers |
+//! | [`report`], [`screen`] | the results, as JSON and as text |
+//! | [`problems`] | derives problems and their effects from the results |
 //!
-//! What must hold: it only asks. A process that does not answer is shown as such and delays the rest by no more than
-//! the time-out.
+//! Invariants: the command is read-only. An unresponsive process is shown as such and delays the output by at most the timeout.
 
 use clap::Args;
 use sextant_meta::MetaError;
@@ -29,7 +28,7 @@ pub(crate) struct Status {
     ask: Ask,
 }
 
-/// Why there is nothing to show. Nothing was changed.
+/// A failure to collect or print the status.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum StatusError {
@@ -41,7 +40,7 @@ pub(crate) enum StatusError {
     Print(#[from] std::io::Error),
 }
 
-/// Asks and prints; whether every volume can be written.
+/// Runs `sextant status`. Returns whether every volume is writable.
 pub(crate) async fn run(status: Status) -> Result<bool, StatusError> {
     let report = collect::collect(status.ask.target.meta()?).await?;
     status.ask.output.print(&report)?;

@@ -1,5 +1,5 @@
-//! What is wrong in a cluster: who, since when, what it means for writes and for data, and what to do. `sextant status` shows one
-//! line of each below the rest of the screen, `sextant health` all of it.
+//! Derives a cluster's problems, with their duration, their effect on writes and data, and a remedy. `sextant status` prints one
+//! line per problem; `sextant health` prints the details.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -7,32 +7,31 @@ use serde::Serialize;
 
 use super::report::{Member, Node, Pg, Report, Volume};
 
-/// How soon somebody should look.
+/// The urgency of a problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Severity {
     /// Clients wait or are refused.
     Critical,
-    /// They do not yet.
+    /// Clients are not affected yet.
     Warning,
 }
 
 /// A process or a volume that does not work as it should.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Problem {
-    /// How soon somebody should look.
     pub(crate) severity: Severity,
-    /// Its kind, number and address.
+    /// The affected process or volume.
     pub(crate) who: String,
-    /// What is seen.
+    /// The symptom.
     pub(crate) what: String,
-    /// For how long, in seconds, where that is known.
+    /// Duration in seconds, if known.
     pub(crate) for_s: Option<u64>,
-    /// What it means for writes.
+    /// The effect on writes.
     pub(crate) writes: String,
-    /// What it means for data.
+    /// The effect on data.
     pub(crate) data: String,
-    /// What to do.
+    /// The recommended action.
     pub(crate) todo: String,
 }
 
@@ -45,7 +44,7 @@ impl Display for Problem {
     }
 }
 
-/// " for 42 s", or nothing.
+/// An optional duration in seconds that displays as " for 42 s", or as nothing.
 pub(crate) struct Since(pub(crate) Option<u64>);
 
 impl Display for Since {
@@ -60,7 +59,7 @@ impl Display for Since {
     }
 }
 
-/// Everything that is wrong, volumes that cannot be written first.
+/// Returns all problems, those of volumes first.
 pub(crate) fn find(report: &Report) -> Vec<Problem> {
     let volumes = report.volumes.iter().flat_map(of_volume);
     let nodes = report.nodes.iter().filter_map(|node| of_node(node, report));
@@ -120,7 +119,7 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
             what: open.clone(),
             for_s: None,
             writes: "Writes go on".to_owned(),
-            data: "Whoever gets there can read, change and delete everything".to_owned(),
+            data: "Anyone who can connect can read, change and delete everything".to_owned(),
             todo: "Give the superuser a password (ALTER ROLE postgres PASSWORD '...'), write rules (hba_file), or listen on \
                    127.0.0.1"
                 .to_owned(),
@@ -129,7 +128,7 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
     problems
 }
 
-/// A copy of another region's volume stands still.
+/// Reports a follower volume whose cross-region replication has stalled.
 fn region(volume: &Volume) -> Option<Problem> {
     let what = volume.writer.as_ref()?.region_problem.clone()?;
     Some(Problem {
@@ -143,7 +142,7 @@ fn region(volume: &Volume) -> Option<Problem> {
     })
 }
 
-/// An operator has allowed it, and should not forget it.
+/// Reminds the operator that a volume spans fewer than three zones.
 fn few_zones(volume: &Volume) -> Option<Problem> {
     let fewest = volume.pgs.iter().map(Pg::zones).min().filter(|zones| *zones < 3)?;
     Some(Problem {
@@ -191,7 +190,7 @@ fn of_node(node: &Node, report: &Report) -> Option<Problem> {
             "Start it again with its data folder. If that is lost, its copies move to a spare node in az {} by themselves",
             node.az
         ),
-        // Its own words say what to do.
+        // The node's own problem text contains the specific advice.
         (true, _) => "Look at this node's device and log".to_owned(),
     };
     let severity = if blocked > 0 { Severity::Critical } else { Severity::Warning };

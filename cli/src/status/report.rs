@@ -1,4 +1,4 @@
-//! What was found out about a cluster. The structures are the JSON output of `sextant status`; the screen is in [`super::screen`].
+//! The structures of the JSON output of `sextant status`. The text output is in [`super::screen`].
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -13,7 +13,7 @@ use sextant_volume::quorum::{MemberSet, QuorumSet};
 
 use super::problems::{self, Problem};
 
-/// The cluster.
+/// The status of a whole cluster.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub(crate) struct Report {
     pub(crate) cluster: ClusterId,
@@ -22,21 +22,20 @@ pub(crate) struct Report {
     pub(crate) members: Vec<Member>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) volumes: Vec<Volume>,
-    /// Engines that wait for a volume, as the metadata leader heard them lately.
+    /// Standby engines that the metadata leader has heard from recently.
     pub(crate) standbys: Vec<Standby>,
     /// Copies that belong to no group and are not freed yet.
     pub(crate) leftovers: Vec<Leftover>,
-    /// What is wrong, and what it means.
     pub(crate) problems: Vec<Problem>,
 }
 
 impl Report {
-    /// Names what is wrong in what was found.
+    /// Fills in `problems` from the rest of the report.
     pub(crate) fn with_problems(self) -> Report {
         Report { problems: problems::find(&self), ..self }
     }
 
-    /// How many there are of everything.
+    /// Returns a line with the numbers of members, nodes and volumes.
     pub(crate) fn summary(&self) -> String {
         let Report { members, nodes, volumes, .. } = self;
         format!(
@@ -47,8 +46,7 @@ impl Report {
         )
     }
 
-    /// Whether every volume can be written: a write quorum of each protection group takes log, and its engine, if it has one,
-    /// lives.
+    /// Whether every volume is writable: each protection group has a write quorum, and the writer, if any, is alive.
     pub(crate) fn is_writable(&self) -> bool {
         let works = |writer: &Option<Writer>| writer.as_ref().is_none_or(|writer| writer.alive);
         self.volumes.iter().all(|volume| works(&volume.writer) && volume.pgs.iter().all(|pg| pg.writable))
@@ -63,14 +61,14 @@ pub(crate) struct Leftover {
     pub(crate) pg: PgId,
 }
 
-/// What a storage node holds of its device, in bytes.
+/// A storage node's disk usage, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Space {
     /// The hot log.
     pub(crate) log_bytes: u64,
     /// The page store.
     pub(crate) page_bytes: u64,
-    /// Of that, what nothing is in.
+    /// The unused part of the page store.
     pub(crate) page_free_bytes: u64,
 }
 
@@ -86,15 +84,15 @@ pub(crate) struct Disk {
 pub(crate) struct Member {
     pub(crate) id: u64,
     pub(crate) address: SocketAddr,
-    /// It does not vote yet.
+    /// Whether the member is still joining and does not vote yet.
     pub(crate) joining: bool,
-    /// The leader hears it.
+    /// Whether the leader has heard from the member recently.
     pub(crate) alive: bool,
-    /// How long ago the leader heard it, in seconds; null when that is not known.
+    /// Seconds since the leader last heard from the member; null if unknown.
     pub(crate) silent_s: Option<u64>,
-    /// What it says is wrong with it.
+    /// A problem that the member reports about itself.
     pub(crate) problem: Option<String>,
-    /// Why it did not answer just now; null when it did.
+    /// The error from querying the member, if any.
     pub(crate) error: Option<String>,
 }
 
@@ -105,32 +103,32 @@ pub(crate) struct Node {
     pub(crate) az: AzId,
     pub(crate) address: SocketAddr,
     pub(crate) http: SocketAddr,
-    /// It encrypts its disk.
+    /// Whether the node encrypts its data.
     pub(crate) encrypted: bool,
-    /// It gets no new copies: an operator gives it up.
+    /// Whether the node is being drained and receives no new copies.
     pub(crate) draining: bool,
-    /// Its copies stay where they are for so many seconds, although it may be silent; null when nobody works on it.
+    /// Seconds of maintenance remaining, during which the node's copies are not replaced; null outside maintenance.
     pub(crate) maintenance_s: Option<u64>,
-    /// The metadata leader hears its heartbeat.
+    /// Whether the metadata leader receives the node's heartbeats.
     pub(crate) alive: bool,
-    /// How long ago that was, in seconds; null when it is not known.
+    /// Seconds since the last heartbeat; null if unknown.
     pub(crate) silent_s: Option<u64>,
-    /// Whether it accepts log; null when it did not tell.
+    /// Whether the node accepts log writes; null if not reported.
     pub(crate) takes_log: Option<bool>,
-    /// What it says is wrong with it.
+    /// A problem that the node reports about itself.
     pub(crate) problem: Option<String>,
-    /// For how long, in seconds; null when it did not tell.
+    /// Duration of `problem` in seconds; null if not reported.
     pub(crate) problem_s: Option<u64>,
-    /// Null when it did not tell.
+    /// Disk usage; null if not reported.
     pub(crate) space: Option<Space>,
-    /// The same.
+    /// File system capacity; null if not reported.
     pub(crate) disk: Option<Disk>,
-    /// Log files in which damage was found and that are still kept; null when it did not tell.
+    /// Number of damaged log files not yet freed; null if not reported.
     pub(crate) damaged_log_files: Option<u64>,
-    /// What it says is wrong with the archive; for `sextant health`.
+    /// Archive problems that the node reports, for `sextant health`.
     #[serde(skip)]
     pub(crate) archive_problems: Vec<ArchiveProblem>,
-    /// Why it did not answer just now; null when it did.
+    /// The error from querying the node, if any.
     pub(crate) error: Option<String>,
 }
 
@@ -150,24 +148,24 @@ pub(crate) struct Volume {
     pub(crate) name: String,
     pub(crate) epoch: VolumeEpoch,
     pub(crate) geometry_epoch: GeometryEpoch,
-    /// What the segments of its protection groups are.
+    /// The segment layout of the volume's protection groups.
     pub(crate) segments: Segments,
-    /// Its copies lie on storage nodes alone that encrypt their disks.
+    /// Whether all copies are on encrypted storage nodes.
     pub(crate) encrypted: bool,
     pub(crate) writer: Option<Writer>,
-    /// Who wrote it last and rests until a client comes.
+    /// The last writer, if it is paused until a client connects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) paused: Option<Paused>,
     pub(crate) pgs: Vec<Pg>,
 }
 
-/// An engine that rests.
+/// An engine that has paused for lack of clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Paused {
     pub(crate) instance: String,
-    /// Where a client wakes it.
+    /// The SQL address; connecting to it resumes the engine.
     pub(crate) address: String,
-    /// Where it serves `/metrics` and `/health`.
+    /// Address of `/metrics` and `/health`.
     pub(crate) http: String,
 }
 
@@ -176,30 +174,30 @@ pub(crate) struct Paused {
 pub(crate) struct Writer {
     pub(crate) instance: String,
     pub(crate) address: String,
-    /// Where it serves `/metrics` and `/health`.
+    /// Address of `/metrics` and `/health`.
     pub(crate) http: String,
     pub(crate) epoch: VolumeEpoch,
-    /// Promotion tier; null when it did not tell.
+    /// Promotion tier; null if not reported.
     pub(crate) tier: Option<u64>,
-    /// It renews its lease.
+    /// Whether the writer responds or is renewing its lease.
     pub(crate) alive: bool,
-    /// How long ago it did, in seconds; null when that is not known.
+    /// Seconds since the last lease renewal; null if unknown.
     pub(crate) silent_s: Option<u64>,
     /// Volume durable LSN as the writer knows it.
     pub(crate) vdl: Option<Lsn>,
-    /// SQL sessions; null when it did not tell.
+    /// Number of SQL sessions; null if not reported.
     pub(crate) connections: Option<u64>,
-    /// Why everybody who reaches its SQL port is let in, if that is so.
+    /// If the engine accepts clients without authentication, the reason.
     pub(crate) open_to_all: Option<String>,
-    /// The first of the stored definitions that it could not load.
+    /// The first few stored definitions that the engine could not load.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) broken_definitions: Vec<BrokenDefinition>,
     /// The transaction that has been open for longest, if any is.
     pub(crate) oldest_transaction: Option<OldestTransaction>,
-    /// Why it does not take the log of the region that the volume follows, if it should and does not.
+    /// Why cross-region replication has stalled, if it has.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) region_problem: Option<String>,
-    /// Why it did not answer just now; null when it did.
+    /// The error from querying the writer, if any.
     pub(crate) error: Option<String>,
 }
 
@@ -218,13 +216,13 @@ pub(crate) struct BrokenDefinition {
 pub(crate) struct OldestTransaction {
     pub(crate) pid: i64,
     pub(crate) user: String,
-    /// Where its client is.
+    /// The client's address.
     pub(crate) client: Option<String>,
     /// `active` or `idle in transaction`.
     pub(crate) state: String,
-    /// For how long it has been open.
+    /// Age of the transaction in seconds.
     pub(crate) transaction_s: f64,
-    /// Locks that it holds while it is idle.
+    /// Number of locks that the session holds while idle.
     pub(crate) locks: u64,
 }
 
@@ -235,16 +233,16 @@ pub(crate) struct Pg {
     pub(crate) membership: MembershipEpoch,
     /// Copies that answer.
     pub(crate) up: usize,
-    /// Whether enough of them take log, so that commits are answered.
+    /// Whether a write quorum accepts log, so that commits complete.
     pub(crate) writable: bool,
-    /// Whether enough do for nothing to be lost.
+    /// Whether a read quorum responds, so that all durable data is available.
     pub(crate) recoverable: bool,
-    /// Why its writer cannot write it although enough copies answer here, as the writer says; else null.
+    /// The writer's reason for being unable to write the group, although this command reached enough copies.
     pub(crate) problem: Option<String>,
-    /// Members that are being replaced; until that ends their successors are copies too.
+    /// Replacements in progress. Both the old and the new copy are members until one finishes.
     pub(crate) replacements: Vec<Replacement>,
     pub(crate) segments: Vec<Segment>,
-    /// What it takes to write it, and to know what is durable.
+    /// The group's write and read quorums.
     #[serde(skip)]
     pub(crate) quorums: QuorumSet,
 }
@@ -254,20 +252,20 @@ pub(crate) struct Pg {
 pub(crate) struct Segment {
     pub(crate) node: NodeId,
     pub(crate) az: AzId,
-    /// Whether it has pages, or log alone.
+    /// Whether the copy has pages or only log.
     pub(crate) kind: SegmentKind,
-    /// Volume epoch recorded there.
+    /// The volume epoch recorded by this copy.
     pub(crate) epoch: Option<VolumeEpoch>,
-    /// Complete to here; null when the copy does not answer.
+    /// Segment complete LSN; null if the copy does not respond.
     pub(crate) scl: Option<Lsn>,
-    /// Whether it answers and accepts log.
+    /// Whether the copy responds and accepts log writes.
     pub(crate) takes_log: bool,
-    /// Why it has no SCL; null when it has.
+    /// The reason that `scl` is missing, if it is.
     pub(crate) error: Option<String>,
 }
 
 impl Pg {
-    /// Judges a protection group by its copies.
+    /// Derives a protection group's status from its copies.
     pub(crate) fn new(info: &PgInfo, segments: Vec<Segment>) -> Pg {
         let of = |node| segments.iter().position(|segment| segment.node == node).unwrap_or(segments.len());
         let quorums = QuorumSet::of_group(info, of);
@@ -288,23 +286,23 @@ impl Pg {
         }
     }
 
-    /// Takes the writer's word that it cannot write: it may miss copies that answer here.
+    /// Marks the group unwritable if the writer reports a problem: it may be unable to reach copies that this command can.
     pub(crate) fn with_word_of_writer(self, problem: Option<String>) -> Pg {
         let problem = problem.filter(|_| self.writable);
         Pg { writable: self.writable && problem.is_none(), problem, ..self }
     }
 
-    /// Copies that take log.
+    /// Returns the number of copies that accept log writes.
     pub(crate) fn takes_log(&self) -> usize {
         self.segments.iter().filter(|segment| segment.takes_log).count()
     }
 
-    /// Zones that have a copy.
+    /// Returns the number of zones that hold a copy.
     pub(crate) fn zones(&self) -> usize {
         self.segments.iter().map(|segment| segment.az).collect::<BTreeSet<AzId>>().len()
     }
 
-    /// What that means, in words.
+    /// Returns the group's state as text.
     pub(crate) fn verdict(&self) -> &'static str {
         match (self.writable, self.recoverable) {
             (true, _) if self.takes_log() == self.segments.len() && self.zones() > 2 => "healthy",

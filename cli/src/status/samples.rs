@@ -1,4 +1,4 @@
-//! A cluster for tests of what is shown of one: three metadata members, a storage node, a volume.
+//! Sample status reports for tests of the output.
 
 use sextant_meta::{PgInfo, Replacement};
 use sextant_redo::{

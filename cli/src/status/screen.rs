@@ -1,4 +1,4 @@
-//! What `sextant status` found out, on one screen.
+//! The text output of `sextant status`.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
@@ -9,7 +9,8 @@ use sextant_redo::PgId;
 use super::problems::Since;
 use super::report::{Leftover, Paused, Pg, Report, Space, Volume, Writer};
 
-/// A volume with at most so many protection groups shows each. A larger one counts them by state, and shows so many that are not healthy.
+/// Maximum number of protection groups listed per volume. Larger volumes show counts by state and list only groups that need
+/// attention.
 const GROUPS_SHOWN: usize = 8;
 
 impl Display for Report {

@@ -1,11 +1,8 @@
-//! `sextant top`: what a cluster does now, on a screen that stays.
+//! `sextant top`: a live full-screen view of cluster activity.
 //!
-//! | module | idea |
-//! | --- | --- |
-//! | [`sample`] | asks the cluster once a second; rates come from two samples |
-//! | [`screen`] | draws one |
+//! [`sample`] polls the cluster once a second and computes rates from consecutive samples; [`screen`] draws them.
 //!
-//! What must hold: the terminal is given back as it was, however this ends; keys are heard while a process is silent.
+//! Invariants: the terminal is restored on every exit path. Keys are handled even while a process does not respond.
 
 use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
@@ -24,26 +21,26 @@ use sample::{Asked, Rates, Sample, Session};
 mod sample;
 mod screen;
 
-/// Between two samples.
+/// Interval between samples.
 const EVERY: Duration = Duration::from_secs(1);
-/// Between two looks at the keyboard.
+/// Keyboard polling interval.
 const KEYS: Duration = Duration::from_millis(50);
 
-/// Watch a cluster live: statements, commits, storage nodes, sessions. Ends with q
+/// Watch a cluster live: statements, commits, storage nodes and sessions. Press q to quit
 #[derive(Debug, Args)]
 pub(crate) struct Top {
     #[command(flatten)]
     target: Target,
-    /// The key http_token of the engines, without which they show statements on their own host only. The environment's
-    /// SEXTANT_HTTP_TOKEN is not seen by other users
+    /// The engines' http_token, required to see statements from another host. Prefer the environment variable SEXTANT_HTTP_TOKEN,
+    /// which other users cannot see
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
-    /// How to print; json prints one sample and ends
+    /// Output format; json prints one sample and exits
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
 }
 
-/// One sample for programs.
+/// The JSON output: one sample.
 #[derive(Serialize)]
 struct Now {
     rates: Rates,
@@ -54,7 +51,7 @@ struct Now {
     status: Report,
 }
 
-/// Shows the cluster until a key ends it. Without a terminal it prints one screen, and for programs one sample.
+/// Runs `sextant top` until the user quits. Without a terminal, or with JSON output, prints a single sample.
 pub(crate) async fn run(top: Top) -> Result<(), StatusError> {
     let token = top.http_token.or_else(|| std::env::var("SEXTANT_HTTP_TOKEN").ok());
     let asked = Asked { meta: top.target.addresses()?, token };
@@ -98,7 +95,7 @@ async fn watch(terminal: &mut DefaultTerminal, asked: &Asked) -> std::io::Result
     }
 }
 
-/// A question that is asked again and again; each answer is given once.
+/// A request that is repeated in the background. Each result is returned once.
 struct Question<T> {
     asking: Option<JoinHandle<T>>,
     last: Option<Instant>,
@@ -111,7 +108,7 @@ impl<T> Default for Question<T> {
 }
 
 impl<T: Send + 'static> Question<T> {
-    /// The answer, if one has come. Waits for nothing, and asks anew once the last question was so long ago.
+    /// Returns the latest result if one is ready, without blocking. Starts a new request once `every` has elapsed.
     async fn answer<F>(&mut self, every: Duration, ask: impl Fn() -> F) -> Option<T>
     where
         F: Future<Output = T> + Send + 'static,
@@ -128,7 +125,7 @@ impl<T: Send + 'static> Question<T> {
     }
 }
 
-/// Whether a key that ends it was pressed.
+/// Whether a quit key was pressed.
 fn is_over() -> std::io::Result<bool> {
     while event::poll(Duration::ZERO)? {
         if let Event::Key(key) = event::read()?

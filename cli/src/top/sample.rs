@@ -1,4 +1,4 @@
-//! What is asked of a cluster once a second.
+//! Samples a cluster's status, counters and sessions for `sextant top`.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -12,14 +12,14 @@ use crate::status::{StatusError, collect};
 /// How long an engine may take to answer.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Whom to ask, and with which token.
+/// The metadata addresses and HTTP token to sample with.
 #[derive(Debug, Clone)]
 pub(super) struct Asked {
     pub(super) meta: Vec<SocketAddr>,
     pub(super) token: Option<String>,
 }
 
-/// One look.
+/// The cluster's status, counters and sessions at one time.
 #[derive(Debug)]
 pub(super) struct Sample {
     pub(super) at: Instant,
@@ -30,7 +30,7 @@ pub(super) struct Sample {
     pub(super) refused: Option<String>,
 }
 
-/// What the engines have counted since they started, and what they measure now.
+/// The engines' cumulative counters and current gauges.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(super) struct Counts {
     pub(super) statements: f64,
@@ -42,13 +42,13 @@ pub(super) struct Counts {
     pub(super) oldest_wait_s: f64,
 }
 
-/// What happened between two looks.
+/// Rates between two samples.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(super) struct Rates {
     pub(super) statements_per_s: f64,
     pub(super) errors_per_s: f64,
     pub(super) commits_per_s: f64,
-    /// What a commit took.
+    /// Mean commit latency in milliseconds.
     pub(super) commit_ms: f64,
     pub(super) log_bytes_per_s: f64,
     pub(super) oldest_commit_wait_s: f64,
@@ -68,7 +68,7 @@ pub(super) struct Session {
 }
 
 impl Sample {
-    /// Asks everybody.
+    /// Collects the cluster status and each writer's metrics and sessions.
     pub(super) async fn take(asked: &Asked) -> Result<Sample, StatusError> {
         let report = collect::collect(asked.meta.clone()).await?;
         let (mut counts, mut sessions, mut refused) = (Counts::default(), Vec::new(), None);
@@ -86,7 +86,7 @@ impl Sample {
                 Err(error) => refused = Some(error),
             }
         }
-        // What runs first, the longest first.
+        // Sort active sessions first, longest running first.
         sessions.sort_by(|a, b| {
             let rank = |session: &Session| match session.state.as_str() {
                 "active" => 0,
@@ -113,7 +113,7 @@ impl Sample {
 }
 
 impl Counts {
-    /// Adds what one engine's `/metrics` say.
+    /// Adds the values from one engine's `/metrics`.
     fn add(&mut self, metrics: &str) {
         for line in metrics.lines().filter(|line| !line.starts_with('#')) {
             let Some((series, value)) = line.rsplit_once(' ') else { continue };
@@ -132,7 +132,7 @@ impl Counts {
         }
     }
 
-    /// What was counted since `before`; an engine that started again counts from zero.
+    /// Returns the increase since `before`, clamped to zero because counters reset when an engine restarts.
     pub(super) fn since(&self, before: &Counts) -> Counts {
         let grown = |of: fn(&Counts) -> f64| (of(self) - of(before)).max(0.0);
         Counts {

@@ -12,7 +12,7 @@ use crate::status::problems::Since;
 use crate::status::report::{Node, Report};
 use crate::table::bytes;
 
-/// Lines that problems may take.
+/// Maximum number of screen lines for problems.
 const PROBLEM_LINES_MAX: u16 = 6;
 
 /// Draws the newest sample, or why there is none. Rates are those since `before`.
@@ -20,7 +20,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, now: &Result<Sample, String>, before: 
     paint(frame.area(), frame.buffer_mut(), now, before);
 }
 
-/// The same for a pipe: 160 columns without colours.
+/// Renders the screen as plain text, 160 columns wide, for output to a pipe.
 pub(super) fn as_text(now: &Result<Sample, String>, before: Option<&Sample>) -> String {
     let area = Rect::new(0, 0, 160, 50);
     let mut buffer = Buffer::empty(area);

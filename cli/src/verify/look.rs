@@ -1,4 +1,4 @@
-//! The cluster at one moment: what the metadata service says, and then what every storage node says.
+//! Takes a snapshot of the cluster: first the metadata view, then every storage node's segment states.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -12,16 +12,16 @@ use tokio::task::JoinSet;
 
 use super::PATIENCE;
 
-/// What one node said.
+/// One node's segment states, or the error from querying it.
 pub(crate) type States = Result<Vec<SegmentState>, String>;
 
-/// A connection to every node that takes one.
+/// Admin connections to all reachable storage nodes.
 pub(crate) struct Nodes {
     clients: BTreeMap<NodeId, Result<AdminClient, String>>,
 }
 
 impl Nodes {
-    /// Connects to all at the same time.
+    /// Connects to all nodes concurrently.
     pub(crate) async fn connect(view: &ClusterView) -> Nodes {
         let mut connecting = JoinSet::new();
         for NodeInfo { id, addr, .. } in &view.nodes {
@@ -34,7 +34,7 @@ impl Nodes {
         Nodes { clients: connecting.join_all().await.into_iter().collect() }
     }
 
-    /// Asks all at the same time. A connection that breaks stays broken.
+    /// Queries all nodes' segment states concurrently. Broken connections are not reopened.
     pub(crate) async fn states(&mut self) -> BTreeMap<NodeId, States> {
         let mut asking = JoinSet::new();
         let mut states = BTreeMap::new();
@@ -66,10 +66,10 @@ impl Nodes {
     }
 }
 
-/// What is looked at.
+/// The cluster, or the single volume, to verify.
 pub(crate) struct Scope {
     pub(crate) meta: MetaClient,
-    /// The one volume that counts, if it is one.
+    /// If set, only this volume is verified.
     pub(crate) volume: Option<String>,
 }
 
@@ -94,19 +94,19 @@ pub(crate) struct Look {
     pub(crate) states: BTreeMap<NodeId, States>,
 }
 
-/// A protection group in a look.
+/// A protection group's state in a snapshot.
 pub(crate) struct Group<'a> {
     pub(crate) volume: &'a VolumeInfo,
     pub(crate) info: &'a PgInfo,
     pub(crate) segment: SegmentId,
     /// The copies that answered.
     pub(crate) copies: Vec<(NodeId, SegmentState)>,
-    /// Members that did not, and why.
+    /// Error messages for the members that did not answer.
     pub(crate) silent: Vec<String>,
 }
 
 impl Look {
-    /// Looks now.
+    /// Takes a snapshot of the cluster.
     pub(crate) async fn take(scope: &Scope) -> Result<Look, MetaError> {
         let asked = Instant::now();
         let view = scope.view().await?;
@@ -115,18 +115,18 @@ impl Look {
         Ok(Look { asked, answered, view, states })
     }
 
-    /// Its protection groups, of all volumes.
+    /// Returns the protection groups of all volumes.
     pub(crate) fn groups(&self) -> impl Iterator<Item = Group<'_>> {
         groups(&self.view, &self.states)
     }
 
-    /// What the copy of `segment` on `node` said.
+    /// Returns the reported state of the copy of `segment` on `node`.
     pub(crate) fn copy(&self, node: NodeId, segment: SegmentId) -> Option<&SegmentState> {
         self.states.get(&node)?.as_ref().ok()?.iter().find(|state| state.segment == segment)
     }
 }
 
-/// The protection groups of `view`, with what was said of each.
+/// Returns the protection groups of `view` with the reported states of their copies.
 pub(crate) fn groups<'a>(
     view: &'a ClusterView,
     states: &'a BTreeMap<NodeId, States>,
@@ -155,14 +155,13 @@ pub(crate) fn groups<'a>(
 }
 
 impl Group<'_> {
-    /// The copies that know of the newest opening that any knows. What an older one has beyond them may be void.
+    /// Returns the copies at the newest volume epoch. Copies at older epochs may hold records that have since been truncated.
     fn current(&self) -> impl Iterator<Item = &(NodeId, SegmentState)> {
         let newest = self.copies.iter().map(|(_, state)| state.epochs.volume).max();
         self.copies.iter().filter(move |(_, state)| Some(state.epochs.volume) == newest)
     }
 
-    /// Every record that is on a write quorum lies at or below, whatever the other copies have. None when too few
-    /// answer to say so.
+    /// Returns an upper bound on the LSNs that have reached a write quorum, or `None` if too few copies answered.
     pub(crate) fn quorum_scl(&self) -> Option<Lsn> {
         let place = |node: NodeId| self.info.members.iter().position(|member| member.node == node);
         let mut scls = vec![Lsn::MAX; self.info.members.len()];

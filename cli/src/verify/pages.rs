@@ -18,13 +18,13 @@ use super::report::Report;
 
 /// Pages compared at one read point.
 const BATCH: usize = 64;
-/// Read points tried for a batch, and the pause between two.
+/// Number of read points tried per batch; `PAUSE` is the delay between attempts.
 const ATTEMPTS: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(100);
-/// Newest log that is looked through for pages that changed. Bytes.
+/// Bytes of recent log scanned to find changed pages.
 const LOG_BYTES: u32 = 2 << 20;
 
-/// Where pages are read, and what a copy must have.
+/// A read point, with the SCL that a copy needs in order to serve it.
 struct ReadPoint {
     epochs: Epochs,
     at: Lsn,
@@ -43,7 +43,7 @@ pub(crate) async fn check(look: &Look, pages_max: usize, report: &mut Report) {
     }
 }
 
-/// The members of a group that can be asked for pages: tails have none.
+/// Returns the group's reachable full segments. Tail segments have no pages.
 fn answering(group: &Group<'_>, nodes: &mut Nodes, report: &mut Report) -> Vec<NodeId> {
     let mut asked = Vec::new();
     for member in group.info.members.iter().filter(|member| member.kind.is_full()) {
@@ -77,7 +77,7 @@ async fn candidates(group: &Group<'_>, nodes: &mut Nodes, pages_max: usize) -> B
     pages
 }
 
-/// Pages of the records of batches that lie one behind the other.
+/// Returns the pages changed by the consecutive batches in `log`.
 fn changed(log: &Bytes) -> BTreeSet<PageId> {
     let (mut pages, mut at) = (BTreeSet::new(), 0);
     while at < log.len() {
@@ -88,8 +88,8 @@ fn changed(log: &Bytes) -> BTreeSet<PageId> {
     pages
 }
 
-/// Compares a batch of pages of the copies on `asked`. A copy that refuses at every attempt what others serve is taken from
-/// there: one that is stranded would cost each further batch all its attempts.
+/// Compares a batch of pages across the nodes in `asked`. A copy that keeps refusing pages that others serve is removed from
+/// `asked`, so that it does not use up the attempts of every later batch.
 async fn compare(
     look: &Look,
     group: &Group<'_>,
@@ -130,7 +130,7 @@ async fn compare(
     }
 }
 
-/// Judges what the copies served of one page, when all did or this is the last attempt; true when that is done.
+/// Checks the images of one page once all copies have answered or the attempts are used up. Returns whether the page was checked.
 fn settle(
     page: PageId,
     point: &ReadPoint,
@@ -175,7 +175,7 @@ async fn read_all(
     Ok(())
 }
 
-/// A read point of now; none when too few copies answer.
+/// Chooses a current read point; `None` if too few copies answer.
 async fn read_point(look: &Look, segment: SegmentId, nodes: &mut Nodes) -> Option<ReadPoint> {
     let first = nodes.states().await;
     let vdl = |group: &Group<'_>| group.copies.iter().map(|(_, state)| state.vdl).max();

@@ -1,4 +1,4 @@
-//! What was checked, how often, and what does not hold. The structures are the JSON output; `Display` is the screen.
+//! The results of `sextant verify`, as JSON or text.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
@@ -7,10 +7,10 @@ use serde::Serialize;
 use sextant_invariants::Checked;
 use sextant_redo::ClusterId;
 
-/// Violations, and reasons why something could not be checked, that are kept of each invariant.
+/// Maximum number of violations, and of unchecked items, listed per invariant.
 const KEPT: usize = 20;
 
-/// The outcome.
+/// The results for all invariants.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Report {
     /// Nothing that was checked is violated.
@@ -21,20 +21,20 @@ pub(crate) struct Report {
     by_id: BTreeMap<&'static str, Check>,
 }
 
-/// One invariant.
+/// The results for one invariant.
 #[derive(Debug, Serialize)]
 pub(crate) struct Check {
     /// I1 to I10.
     pub(crate) invariant: &'static str,
-    /// What it says.
+    /// The invariant in words.
     pub(crate) statement: &'static str,
     /// How often it was checked.
     pub(crate) checked: u64,
-    /// What was counted.
+    /// The kind of item that `checked` counts.
     pub(crate) unit: &'static str,
-    /// What was seen where it does not hold.
+    /// Descriptions of the violations.
     pub(crate) violations: Vec<String>,
-    /// What could not be asked, and why.
+    /// The items that could not be checked, with reasons.
     pub(crate) unchecked: Vec<String>,
 }
 
@@ -70,7 +70,7 @@ impl Report {
         }
     }
 
-    /// The whole, every invariant being listed.
+    /// Completes the report, listing every invariant even if unchecked.
     pub(crate) fn finished(mut self, cluster: ClusterId) -> Report {
         self.checks = INVARIANTS.iter().map(|(id, ..)| self.take(id)).collect();
         self.ok = self.checks.iter().all(|check| check.violations.is_empty());

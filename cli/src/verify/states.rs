@@ -1,5 +1,4 @@
-//! What must hold of the states of a cluster's copies, by looking twice and then waiting until copies that lag have what
-//! the most complete one had.
+//! Checks the states of a cluster's copies by comparing two snapshots and then waiting for lagging copies to catch up.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -16,10 +15,10 @@ use super::PATIENCE;
 use super::look::{Group, Look, Nodes, Scope};
 use super::report::Report;
 
-/// Between two looks.
+/// Polling interval while waiting for convergence.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Checks, and returns the last look.
+/// Runs the checks and returns the last snapshot.
 pub(crate) async fn check(scope: &Scope, patience: Duration, report: &mut Report) -> Result<Look, MetaError> {
     let first = Look::take(scope).await?;
     let durable = what_writers_say(&first).await;
@@ -36,7 +35,7 @@ pub(crate) async fn check(scope: &Scope, patience: Duration, report: &mut Report
     convergence(scope, second, patience, report).await
 }
 
-/// By volume: the VDL that its writer tells, or why there is none.
+/// Returns each volume's VDL as reported by its writer, or the reason that it is unavailable.
 async fn what_writers_say(look: &Look) -> Vec<(VolumeId, Result<Lsn, String>)> {
     let mut out = Vec::new();
     for volume in &look.view.volumes {
@@ -99,7 +98,7 @@ fn micros(first: &Look, at: Instant) -> u64 {
     at.duration_since(first.asked).as_micros() as u64
 }
 
-/// The writer called everything up to `vdl` durable before the group's copies were asked.
+/// Checks that the log up to `vdl`, which the writer reported before the copies were queried, is on a write quorum.
 async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut Report) {
     let name = format!("group {} of volume {}", group.info.pg, group.volume.name);
     let (Some(quorum_scl), Some((best, state))) = (group.quorum_scl(), group.best()) else {
@@ -145,7 +144,7 @@ async fn convergence(
     Ok(look)
 }
 
-/// Copies that answered at the start and are not yet where the best one was then, and where they are.
+/// Returns the nodes and SCLs of copies that have not yet reached the most complete copy's initial SCL.
 fn lagging(group: &Group<'_>, now: &Look) -> Vec<(NodeId, Lsn)> {
     let Some((_, best)) = group.best() else { return Vec::new() };
     let scl = |node| match now.copy(node, group.segment) {

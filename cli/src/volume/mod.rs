@@ -1,8 +1,8 @@
-//! `sextant volume`: `list` and `show`, which are [`crate::inventory`]'s, `encrypt`, and `drop`: a volume goes for good, and its space comes back on every storage node.
+//! `sextant volume`: `verify`, `encrypt` and `drop`. `list` and `show` are in [`crate::inventory`].
 //!
-//! What must hold: the plan is shown before anything is changed, and nothing is without `--yes`; a volume with a live
-//! writer stays. The metadata service decides, the storage nodes free their copies by themselves: ending this program early
-//! changes nothing about that.
+//! Invariants of `drop`: the plan is printed first, nothing changes without `--yes`, and a volume with a live writer is never
+//! dropped. The metadata group decides and storage nodes free their copies on their own, so interrupting this command has no
+//! effect on that.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -23,7 +23,7 @@ use plan::{Plan, State};
 
 mod plan;
 
-/// Between two looks at the storage nodes.
+/// Polling interval while waiting for storage nodes to free their copies.
 const LOOK: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Subcommand)]
@@ -38,8 +38,8 @@ pub(crate) enum Verb {
         #[command(flatten)]
         ask: Ask,
     },
-    /// Check that all copies of one volume agree, and that nothing durable is missing: `sextant verify` for it alone. Exit code 1 when
-    /// something does not hold
+    /// Run `sextant verify` on one volume: check that its copies agree and no durable data is missing. Exit code 1: an invariant
+    /// is violated
     Verify {
         /// The volume's name
         #[arg(value_name = "NAME")]
@@ -47,7 +47,7 @@ pub(crate) enum Verb {
         #[command(flatten)]
         verify: Verify,
     },
-    /// Keep a volume on storage nodes that encrypt their disks from now on. Refused while a copy lies elsewhere
+    /// Restrict a volume to encrypted storage nodes from now on. Refused while any copy is on an unencrypted node
     Encrypt {
         /// The volume's name
         #[arg(value_name = "NAME")]
@@ -55,7 +55,7 @@ pub(crate) enum Verb {
         #[command(flatten)]
         target: Target,
     },
-    /// Drop a volume that no engine has open. Its data is gone for good, and its space comes back
+    /// Permanently delete a volume that no engine has open, and free its space
     Drop(Drop),
 }
 
@@ -64,10 +64,10 @@ pub(crate) struct Drop {
     /// The volume's name
     #[arg(value_name = "NAME")]
     name: String,
-    /// Yes, drop it
+    /// Confirm the deletion
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
-    /// Return once the volume is dropped, instead of when the storage nodes that answer have dropped their copies
+    /// Return once the volume is dropped, without waiting for storage nodes to free their copies
     #[arg(long)]
     no_wait: bool,
     #[command(flatten)]
@@ -76,7 +76,7 @@ pub(crate) struct Drop {
     change: Change,
 }
 
-/// Why a volume was not dropped, or encrypted.
+/// A failure of `sextant volume`.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum DropError {
@@ -97,7 +97,7 @@ pub(crate) enum DropError {
     Print(#[from] std::io::Error),
 }
 
-/// Runs the verb; whether all is well.
+/// Runs the subcommand. Returns false if `verify` finds a violation.
 pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
     match verb {
         Verb::List(ask) => inventory::volumes(ask).await?,
@@ -117,7 +117,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
         return Err(DropError::Meta(MetaError::UnknownVolume { name }));
     };
     let mut plan = Plan::of(volume);
-    // For people only: programs get one JSON value, at the end.
+    // Text mode only: JSON mode prints a single value at the end.
     if output == Output::Text {
         writeln!(std::io::stdout(), "{plan}")?;
     }
@@ -167,7 +167,7 @@ fn show_end(plan: &Plan, output: Output) -> Result<(), DropError> {
     Ok(writeln!(std::io::stdout(), "{text}")?)
 }
 
-/// Until no node that answers has a copy. Progress goes to stderr.
+/// Waits until no reachable node has a copy. Progress goes to stderr.
 async fn wait(view: &ClusterView, plan: &mut Plan) {
     let mut told = None;
     loop {
@@ -183,7 +183,7 @@ async fn wait(view: &ClusterView, plan: &mut Plan) {
     }
 }
 
-/// Nodes with copies of the volume, and members of its groups that do not answer.
+/// Returns the nodes that still hold copies of the volume, and its member nodes that do not respond.
 async fn look(view: &ClusterView, volume: VolumeId) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
     let members = view.volumes.iter().filter(|known| known.id == volume).flat_map(|known| &known.pgs);
     let members: BTreeSet<NodeId> = members.flat_map(|pg| &pg.members).map(|member| member.node).collect();

@@ -1,4 +1,4 @@
-//! What dropping a volume means and what came of it. The structure is the JSON output; `Display` is the plan for people.
+//! The plan and result of dropping a volume, as JSON or text.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
@@ -7,31 +7,31 @@ use serde::Serialize;
 use sextant_meta::VolumeInfo;
 use sextant_redo::{NodeId, VolumeEpoch, VolumeId};
 
-/// How far it is.
+/// The progress of a drop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum State {
     /// Nothing was changed.
     Planned,
-    /// No engine can open it any more.
+    /// The volume is dropped; no engine can open it.
     Dropped,
-    /// And no storage node that answers has a copy.
+    /// The volume is dropped, and no reachable storage node has a copy.
     Freed,
 }
 
-/// See the module.
+/// The drop of one volume, as reported to the operator.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Plan {
     pub(super) volume: String,
     pub(super) id: VolumeId,
     pub(super) epoch: VolumeEpoch,
-    /// Who was granted it last, unless that one gave it back.
+    /// The last writer, unless it released the volume.
     pub(super) writer: Option<String>,
     pub(super) pgs: usize,
     /// Nodes that hold copies.
     pub(super) nodes: Vec<NodeId>,
     pub(super) state: State,
-    /// Nodes of these that did not answer.
+    /// Nodes with copies that did not respond.
     pub(super) away: Vec<NodeId>,
 }
 
@@ -51,7 +51,7 @@ impl Plan {
         }
     }
 
-    /// The last line.
+    /// Returns the last line of the text output.
     pub(super) fn end(&self) -> String {
         match self.state {
             State::Planned => "nothing was changed: --dry-run".to_owned(),

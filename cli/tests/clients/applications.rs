@@ -8,10 +8,10 @@ use std::process::Command;
 use crate::Outcome;
 use crate::servers::{Servers, client, output};
 
-/// How long one may take, on a machine that does other things too.
+/// Timeout for one application on a busy machine.
 const SECONDS: u32 = 60;
 
-/// What runs a program.
+/// The language runtime of an application.
 #[derive(Debug, Clone, Copy)]
 enum Language {
     Python,
@@ -19,14 +19,14 @@ enum Language {
     Java,
 }
 
-/// See the module.
+/// A test application that uses one client library.
 #[derive(Debug)]
 pub(crate) struct Application {
     pub(crate) name: &'static str,
     language: Language,
-    /// Its package, as its language names it.
+    /// The client library's package name.
     package: &'static str,
-    /// Below this folder.
+    /// Path of the program, relative to this folder.
     program: &'static str,
 }
 
@@ -39,7 +39,7 @@ const fn application(
     Application { name, language, package, program }
 }
 
-/// All of them.
+/// The applications that run without TLS.
 pub(crate) static ALL: [Application; 10] = [
     application("psycopg", Language::Python, "psycopg", "psycopg/warehouse.py"),
     application("psycopg_cursor", Language::Python, "psycopg", "psycopg/cursor_parameters.py"),
@@ -53,7 +53,7 @@ pub(crate) static ALL: [Application; 10] = [
     application("typeorm", Language::Node, "typeorm", "node/typeorm.js"),
 ];
 
-/// Those that log in with TLS and a password.
+/// The applications that log in with TLS and a password.
 pub(crate) static SECURE: [Application; 3] = [
     application("psycopg_tls", Language::Python, "psycopg", "psycopg/door.py"),
     application("asyncpg_tls", Language::Python, "asyncpg", "asyncpg/door.py"),
@@ -66,7 +66,7 @@ fn packages() -> PathBuf {
 }
 
 impl Application {
-    /// What it needs and is not installed.
+    /// Returns the missing prerequisite, if any.
     pub(crate) fn missing(&self) -> Option<String> {
         let folder = packages();
         let found = match self.language {
@@ -82,7 +82,7 @@ impl Application {
         output(&mut self.command(servers.sextant()?)).map(|_| ())
     }
 
-    /// What runs it on the server at `port`.
+    /// Builds the command that runs the application against `port`.
     pub(crate) fn command(&self, port: u16) -> Command {
         let folder = packages();
         let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients").join(self.program);

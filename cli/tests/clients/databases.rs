@@ -12,7 +12,7 @@ const SECONDS: u32 = 60;
 fn psql(port: u16, script: &str) -> Result<String, String> {
     let mut psql = client("psql", port, SECONDS);
     psql.args(["-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1"]);
-    // One file, so that `\connect` counts for what follows.
+    // Use one script file, so that `\connect` applies to later statements.
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let file = folder.path().join("script.sql");
     std::fs::write(&file, script).map_err(|error| error.to_string())?;
@@ -31,11 +31,11 @@ fn refused(program: &mut Command, words: &str) -> Outcome {
     }
 }
 
-/// See the module.
+/// Creates, fills, dumps and drops several databases with PostgreSQL's client programs.
 pub(crate) fn several_are_served(servers: &Servers) -> Outcome {
     let port = servers.sextant()?;
     let done = several(port);
-    // The cluster is for others, too.
+    // Clean up, because other tests share the cluster.
     for name in ["shop", "stock", "moved"] {
         output(client("dropdb", port, SECONDS).args(["--if-exists", "--force", name]))?;
     }

@@ -1,5 +1,4 @@
-//! `business.sql` moves by pg_dump: into an emptied cluster, where it goes on, and into PostgreSQL, whose own dump of it is the
-//! same to the letter.
+//! Moves `business.sql` with pg_dump into an emptied cluster, and into PostgreSQL, whose own dump must be identical.
 
 use std::process::Command;
 
@@ -9,7 +8,7 @@ use crate::servers::{Servers, client, output, set_up_business};
 /// How long one program may take.
 const SECONDS: u32 = 60;
 
-/// What the next rows are numbered with.
+/// Statements that show the next values of the sequences.
 const NEXT: &str = "
     INSERT INTO ships (name, length_m, width_m) VALUES ('New', 9, 3) RETURNING id;
     INSERT INTO crew.members (name) VALUES ('Dan') RETURNING id;
@@ -23,7 +22,7 @@ const CLEANED: &str = r#"cannot drop inherited constraint "log_rest_pkey" of rel
 cannot drop inherited constraint "log_old_pkey" of relation "log_old"
 cannot drop inherited constraint "log_2025_pkey" of relation "log_2025""#;
 
-/// PostgreSQL writes the queries of views in its own words, and the rights of a schema `public` that was made anew.
+/// Excludes what PostgreSQL dumps differently: view definitions, and the privileges of a recreated `public` schema.
 const IN_COMMON: [&str; 4] = [
     "--exclude-table=next_crossings",
     "--exclude-table=active_customers",
@@ -37,7 +36,7 @@ fn psql(port: u16) -> Command {
     psql
 }
 
-/// Without what each dump has of its own: a key that keeps psql from running commands of the data, and versions.
+/// Runs pg_dump, omitting the lines that vary between dumps: the `\restrict` key and versions.
 fn dump(port: u16, arguments: &[&str]) -> Result<String, String> {
     let text = output(client("pg_dump", port, SECONDS).args(arguments))?;
     let lasts = |line: &&str| !line.contains("restrict ") && !line.starts_with("-- Dumped ");
@@ -54,7 +53,7 @@ fn same(what: &str, wanted: &str, got: &str) -> Outcome {
     }
 }
 
-/// See the module.
+/// Dumps `business.sql`, restores it into Sextant and PostgreSQL, and compares the results.
 pub(crate) fn a_business_moves(servers: &Servers) -> Outcome {
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let (script, archive) = (folder.path().join("business.sql"), folder.path().join("business.dump"));
@@ -65,7 +64,7 @@ pub(crate) fn a_business_moves(servers: &Servers) -> Outcome {
     let in_common = dump(port, &IN_COMMON)?;
     std::fs::write(&script, &first).map_err(|error| error.to_string())?;
     output(client("pg_dump", port, SECONDS).args(["-Fc", "-f"]).arg(&archive))?;
-    // Several sessions that see the same rows.
+    // A parallel dump uses several sessions that share a snapshot.
     let several = folder.path().join("business.several");
     output(client("pg_dump", port, SECONDS).args(["-Fd", "--jobs=3", "-f"]).arg(&several))?;
 

@@ -31,12 +31,12 @@ use libtest_mimic::{Arguments, Failed, Trial};
 
 use crate::servers::Servers;
 
-/// What went wrong, or nothing.
+/// The result of a client test, with a message on failure.
 type Outcome = Result<(), String>;
 
 fn main() -> ExitCode {
     let mut arguments = Arguments::from_args();
-    // They share a database.
+    // Run serially, because the tests share a database.
     arguments.test_threads = Some(1);
     let servers = Arc::new(Servers::default());
     let mut trials = vec![
@@ -55,7 +55,7 @@ fn main() -> ExitCode {
         }));
     }
     let conclusion = libtest_mimic::run(&arguments, trials);
-    // Before the exit, which would leave the cluster behind.
+    // Stop the servers before exiting, which would leave them running.
     drop(servers);
     conclusion.exit_code()
 }
@@ -80,7 +80,7 @@ fn trial(
     Trial::test(name, test).with_ignored_flag(is_skipped)
 }
 
-/// The program, if it does not run here. Debian's wrapper may be there without the program behind it.
+/// Returns the program's name if it cannot run. Debian's wrapper may exist without the actual program.
 fn missing(program: &str) -> Option<String> {
     let runs = Command::new(program).arg("--version").output().is_ok_and(|output| output.status.success());
     (!runs).then(|| program.to_owned())

@@ -1,4 +1,4 @@
-//! Drivers that check whom they talk to: an engine with rules and TLS, a replica of the cluster that all clients use.
+//! Tests drivers that verify the server, against a replica with TLS and authentication rules.
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -14,7 +14,7 @@ const READY: Duration = Duration::from_secs(30);
 const PASSWORD: &str = "Tür & Tor";
 const RULES: &str = "hostssl all guest all scram-sha-256\n";
 
-/// The engine; it ends with the value.
+/// An engine with TLS, killed on drop.
 pub(crate) struct Secure {
     engine: Child,
     folder: tempfile::TempDir,
@@ -35,7 +35,7 @@ fn certificates(folder: &Path) -> Result<(), Box<dyn std::error::Error>> {
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let authority = CertifiedIssuer::self_signed(params, KeyPair::generate()?)?;
     let key = KeyPair::generate()?;
-    // With the authority's name it would pass for its own signer.
+    // With the same name as the CA, the certificate would look self-signed.
     let mut own = CertificateParams::new(["localhost".to_owned()])?;
     own.distinguished_name.push(DnType::CommonName, "localhost");
     let own = own.signed_by(&key, &authority)?;
@@ -85,7 +85,7 @@ impl Secure {
         Ok(secure)
     }
 
-    /// Tells a program how to get in, in the variables that libpq reads.
+    /// Sets the libpq environment variables for logging in with TLS and a password.
     fn direct(&self, command: &mut Command) {
         command.env("PGHOST", "localhost").env("PGUSER", "guest").env("PGPASSWORD", PASSWORD);
         command.env("PGSSLMODE", "verify-full").env("PGSSLROOTCERT", self.folder.path().join("ca.crt"));

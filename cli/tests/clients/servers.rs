@@ -1,5 +1,4 @@
-//! The cluster that all clients use, and a PostgreSQL beside it where one is installed. Both start when first asked for and
-//! end with the value.
+//! The Sextant cluster shared by all client tests, and a PostgreSQL server if installed. Both start on first use and stop on drop.
 
 use std::process::Command;
 use std::sync::OnceLock;
@@ -13,12 +12,12 @@ use crate::Outcome;
 
 /// How long a server may take until it answers SQL.
 const READY: Duration = Duration::from_secs(60);
-/// What belongs to the system stays.
+/// Generates SQL that drops all schemas except the system's.
 const EMPTY: &str = "
     SELECT string_agg(format('DROP SCHEMA %I CASCADE;', nspname), '') || 'CREATE SCHEMA public'
     FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'";
 
-/// See the module.
+/// The lazily started Sextant and PostgreSQL servers.
 #[derive(Default)]
 pub(crate) struct Servers {
     sextant: OnceLock<Result<SextantCluster, String>>,
@@ -26,14 +25,14 @@ pub(crate) struct Servers {
 }
 
 impl Servers {
-    /// The port of a Sextant without anything in it.
+    /// Empties the Sextant database and returns its port.
     pub(crate) fn sextant(&self) -> Result<u16, String> {
         let start = || SextantCluster::start(env!("CARGO_BIN_EXE_sextant").as_ref(), Segments::Full);
         let server = self.sextant.get_or_init(|| start().map_err(|error| error.to_string()));
         emptied(server.as_ref()?.target().port)
     }
 
-    /// The port of a PostgreSQL without anything in it; `None`, with a line that says so, where it is not installed.
+    /// Empties the PostgreSQL database and returns its port. Prints a notice and returns `None` if PostgreSQL is not installed.
     pub(crate) fn postgres(&self) -> Result<Option<u16>, String> {
         let start = || Postgres::start(Replication::Alone).map_err(|error| error.to_string());
         match self.postgres.get_or_init(start) {
@@ -72,7 +71,7 @@ pub(crate) fn client(program: impl AsRef<std::ffi::OsStr>, port: u16, seconds: u
     command
 }
 
-/// Runs it to its end: what it printed, or all that it said when it failed.
+/// Runs a command and returns its stdout, or all its output on failure.
 pub(crate) fn output(command: &mut Command) -> Result<String, String> {
     let output = command.output().map_err(|error| format!("{command:?}: {error}"))?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();

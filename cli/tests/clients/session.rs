@@ -26,7 +26,7 @@ const NO_REASON: &str = "(no reason yet)";
 /// A paragraph of the file.
 #[derive(Debug, Default, Clone, PartialEq)]
 struct Case {
-    /// Comments in front.
+    /// Comment lines before the commands.
     head: String,
     commands: String,
     postgresql: String,
@@ -67,13 +67,13 @@ impl Case {
         text
     }
 
-    /// What Sextant is to answer.
+    /// Returns the output expected from Sextant.
     fn wanted(&self) -> &str {
         if self.reason.is_empty() { &self.postgresql } else { &self.sextant }
     }
 }
 
-/// What psql says to these commands.
+/// Runs the commands in psql and returns its output.
 fn play(port: u16, commands: &str) -> Result<String, String> {
     let mut psql = client("psql", port, SECONDS);
     psql.args(["-X", "-A"]).env("PSQL_EDITOR", "cat").stdin(Stdio::piped());
@@ -85,13 +85,13 @@ fn play(port: u16, commands: &str) -> Result<String, String> {
     if output.status.code() == Some(124) {
         return Err(format!("psql did not end in time:\n{commands}"));
     }
-    // Both apart, for psql holds one of them back.
+    // Capture stdout and stderr separately, because psql buffers one of them.
     let said = [output.stdout, output.stderr].map(|stream| String::from_utf8_lossy(&stream).into_owned());
     let said = said.concat().replace(&port.to_string(), "PORT");
     Ok(said.lines().filter_map(lasting).collect())
 }
 
-/// A line without what each server has of its own: sizes, and places in PostgreSQL's source.
+/// Removes the server-specific parts of a line: sizes and PostgreSQL source locations.
 fn lasting(line: &str) -> Option<String> {
     if line.starts_with("LOCATION:") {
         return None;
@@ -105,7 +105,7 @@ fn lasting(line: &str) -> Option<String> {
     Some(fields.collect::<Vec<_>>().join("|").trim_end().to_owned() + "\n")
 }
 
-/// See the module.
+/// Replays `psql.session` and compares the output with the recorded answers.
 pub(crate) fn psql_prints_what_postgresql_does(servers: &Servers) -> Outcome {
     let text = std::fs::read_to_string(FILE).map_err(|error| format!("{FILE}: {error}"))?;
     let mut cases: Vec<Case> =

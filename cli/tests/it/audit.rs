@@ -1,4 +1,4 @@
-//! The audit trail: who changed what, and who was not let in, is known after the engine has gone.
+//! Tests that the audit log records changes and failed logins, and survives the engine.
 
 use std::net::Ipv4Addr;
 use std::process::Command;
@@ -33,7 +33,7 @@ fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     said
 }
 
-/// The trail, once it has a record like this.
+/// Waits until the audit log has a matching record, and returns the log.
 pub(crate) async fn trail_with(cluster: &Cluster, what: &str, fits: impl Fn(&Value) -> bool) -> Vec<Value> {
     let began = Instant::now();
     loop {
@@ -60,7 +60,7 @@ async fn the_trail_outlives_the_engine_and_names_who_it_was() {
     run(&first, "do $$ begin execute 'alter role ann password ''crayon'''; end $$").await;
     assert_eq!(text(&first, "grant pg_monitor to nobody_here").await, "42704");
 
-    // Clients at the router are seen where they are. Who knows the password does not wait for those who guess.
+    // Clients of the router are recorded with their own addresses. Failed attempts do not delay a client with the right password.
     for _ in 0..7 {
         let error = log_in(router, [127, 0, 0, 2], "ann", "chalk").await.expect_err("a wrong password");
         assert_eq!(error.code().map(tokio_postgres::error::SqlState::code), Some("28P01"), "{error}");

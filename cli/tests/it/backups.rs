@@ -1,4 +1,4 @@
-//! Backups where they meet each other or a fault: exact times, names through rewinds, a lost zone, an archive that is away.
+//! Tests backups in combination and under faults: exact times, names across rewinds, a lost zone, an unavailable archive.
 
 use std::time::Duration;
 

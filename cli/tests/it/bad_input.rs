@@ -10,7 +10,7 @@ use sextant_redo::frame;
 
 use crate::cluster::{Cluster, Ports, SEXTANT, output, runs, wait_until};
 
-/// What no port expects.
+/// Returns byte strings that are invalid on every port.
 pub(crate) fn garbage() -> Vec<Vec<u8>> {
     let mut out = vec![
         vec![0; 4096],
@@ -186,7 +186,7 @@ async fn a_folder_of_another_cluster_is_refused_and_the_rest_goes_on() {
         cluster.file().children.into_iter().filter(|child| child.name != node.name).collect();
     assert!(others.iter().all(|child| child.pid.is_some_and(runs)));
     cluster.stop();
-    // Its own folder again, it is welcome.
+    // With its own folder restored, the node rejoins.
     std::fs::rename(&node.data, &foreign).expect("moved");
     std::fs::rename(kept.path().join("own"), &node.data).expect("moved");
     cluster.start(&["--no-restart"]);

@@ -1,6 +1,6 @@
-//! Every benchmark that starts clusters runs to its end in seconds, with little data. Figures of such runs say nothing;
-//! that they are there, and what the benchmark checks by itself, does. Skipped where its peers are not installed. Together they take
-//! minutes, so they are left to `.ci/long benchmarks`.
+//! Smoke tests that run every cluster benchmark with little data. They check that results are printed and the benchmark's own
+//! assertions pass, not the figures. Skipped if the compared systems are not installed. Together they take minutes, so only
+//! `.ci/long benchmarks` runs them.
 
 use std::process::{Command, Stdio};
 

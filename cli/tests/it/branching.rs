@@ -1,4 +1,4 @@
-//! Volumes that begin as another one was: clones, a rewind and back, and a restore once the cluster is gone.
+//! Tests cloning, rewinding and its undo, and restoring after the cluster is gone.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, SEXTANT, connect_to, output, wait_until};
 const PATIENCE: Duration = Duration::from_secs(60);
 const ROWS: &str = "SELECT count(*) || ' ' || coalesce(sum(a), 0) || ' ' || coalesce(min(b), '-') FROM t";
 
-/// `sextant` with these words and the cluster's folder; what it said.
+/// Runs `sextant` on the cluster and returns its output.
 pub(crate) fn sextant(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
     let mut command = Command::new(SEXTANT);
     command.args(words).arg("--data").arg(cluster.data());
@@ -45,7 +45,7 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     let planned = sextant(&cluster, &["clone", "main", "--to", "test", "--dry-run"]).expect("a plan");
     assert!(planned.contains("would begin"), "{planned}");
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
-    // It may have something to say of the machine.
+    // `health` may fail because of unrelated warnings about the host.
     let health = sextant(&cluster, &["health"]).unwrap_or_else(|said| said);
     assert!(!health.contains("volume \"test\""), "a volume that nobody has opened is no fault: {health}");
     let (test_engine, port) = cluster.engine_for("test", "test", 1, &[]);
@@ -87,7 +87,7 @@ async fn a_volume_is_rewound_and_comes_back() {
     let has_table = "SELECT to_regclass('t') IS NOT NULL";
     let mut found = true;
     for _ in 0..100 {
-        // The engine of the line that was left may still answer for a moment.
+        // The engine of the volume that was set aside may still answer briefly.
         if let Ok(row) = cluster.connect().await.query_one(has_table, &[]).await {
             found = row.get(0);
         }
@@ -136,7 +136,7 @@ async fn a_session_sees_the_database_as_it_was() {
             format!("{} {} main", n + 1, n * (n + 1) / 2),
         ));
     }
-    // In the second behind the last time.
+    // Wait until the second after the last recorded time.
     std::thread::sleep(Duration::from_millis(1000));
     run(&client, "DROP TABLE t").await;
     sextant(&cluster, &["history", "keep", "main", "--name", "all of it"]).expect("archived");

@@ -1,5 +1,4 @@
-//! The console in headless Chromium, driven by its own `chromedriver`: what the page's script makes of a cluster, on a desk and on a
-//! telephone.
+//! Tests the console in headless Chromium through `chromedriver`, at desktop and phone sizes.
 
 use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
@@ -19,14 +18,14 @@ const TELEPHONE: (u32, u32) = (390, 844);
 /// A window, gone when dropped.
 struct Browser {
     driver: Child,
-    /// Where chromedriver talks to: it would end if nobody listened.
+    /// chromedriver's stdout, held open because it would exit on a closed pipe.
     _said: BufReader<ChildStdout>,
     address: String,
     session: String,
 }
 
 impl Browser {
-    /// `None`, and a line that says so, where it is not installed.
+    /// Starts the browser. Prints a notice and returns `None` if it is not installed.
     async fn open() -> Option<Browser> {
         let mut driver = Command::new("chromedriver");
         driver.arg("--port=0").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
@@ -58,7 +57,7 @@ impl Browser {
         );
         let mut stream = TcpStream::connect(address).await.expect("chromedriver listens");
         stream.write_all(request.as_bytes()).await.expect("sent");
-        // It leaves the connection open: the answer is whole once its JSON is.
+        // chromedriver keeps the connection open, so read until the JSON is complete.
         let mut said = Vec::new();
         let mut answer: Value = loop {
             let more = tokio::time::timeout(PATIENCE, stream.read_buf(&mut said)).await;
@@ -110,7 +109,7 @@ impl Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // The browser is in its group, and would outlive it.
+        // Kill the whole process group, or the browser would outlive chromedriver.
         let group = format!("-{}", self.driver.id());
         let _ = Command::new("kill").args(["-KILL", "--", &group]).status();
         let _ = self.driver.wait();

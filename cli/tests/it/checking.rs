@@ -83,7 +83,7 @@ async fn broken_definitions_fail_alone_and_the_check_repairs_them() {
         client.batch_execute(&repair).await.expect(&repair);
     }
 
-    // With its bound back, January misses one row and has the key of another.
+    // With its bound restored, the January partition is missing one row and duplicates another's key.
     let rows = findings(&cluster);
     assert_eq!(texts(&rows, "kind"), ["wrong_partition", "wrong_partition"]);
     for repair in texts(&rows, "repair") {

@@ -22,7 +22,7 @@ fn client(cluster: &Cluster, program: &str, arguments: &[&str]) -> String {
 fn client_at(port: u16, program: &str, arguments: &[&str]) -> String {
     let mut command = Command::new(program);
     command.args(["-h", "127.0.0.1", "-p", &port.to_string(), "-U", "postgres"]);
-    // Nothing of the tester's own configuration.
+    // Ignore the developer's own psql configuration.
     command.env("PGCONNECT_TIMEOUT", "10").env("PSQLRC", "/dev/null").args(arguments).arg("postgres");
     let (status, said) = output(&mut command, Duration::from_secs(300));
     assert!(status.success(), "{program} {arguments:?}: {said}");
@@ -57,7 +57,7 @@ fn pg_dump_writes_what_psql_restores() {
     let psql = |args: &[&str]| {
         client(&cluster, "psql", &[&["-X", "-A", "-t", "-q", "-v", "ON_ERROR_STOP=1"], args].concat())
     };
-    // Each dump has a key of its own, which keeps psql from running commands of the data.
+    // Each dump has its own `\restrict` key, so ignore those lines.
     let dump = || {
         let text = client(&cluster, "pg_dump", &[]);
         let lines = text.lines().filter(|line| !line.contains("restrict "));
@@ -92,7 +92,7 @@ fn pg_dump_writes_what_psql_restores() {
     cluster.stop();
 }
 
-/// What psql asks the catalog for is SQL of its own: regular expressions, OPERATOR(), tables that nothing is in.
+/// psql's catalog queries use unusual SQL: regular expressions, OPERATOR() and empty catalog tables.
 #[test]
 fn psql_lists_what_there_is() {
     if !installed("psql") {

@@ -56,12 +56,12 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// A folder and ports; nothing runs yet.
+    /// Reserves a folder and ports without starting anything.
     pub(crate) fn new() -> Cluster {
         Cluster::of(Some(Turn::shared()), Ports::reserve)
     }
 
-    /// The same with no other test's cluster beside it.
+    /// Like `new`, but waits until no other test runs a cluster.
     pub(crate) fn alone() -> Cluster {
         Cluster::of(Some(Turn::alone()), Ports::reserve)
     }
@@ -71,12 +71,12 @@ impl Cluster {
         Cluster { folder, ports: ports(), supervisor: None, _turn: turn }
     }
 
-    /// Another one beside `self`, whose turn it shares.
+    /// Creates a second cluster that shares this one's concurrency slot.
     pub(crate) fn beside(&self) -> Cluster {
         Cluster::of(None, Ports::reserve)
     }
 
-    /// The cluster of a packed data folder, whose processes know each other by ports from `base_port` on.
+    /// Unpacks a saved data folder whose processes use the ports from `base_port`.
     pub(crate) fn kept(archive: File, base_port: u16) -> Cluster {
         let cluster = Cluster::of(Some(Turn::shared()), || Ports::at(base_port));
         tar::Archive::new(GzDecoder::new(archive)).unpack(cluster.folder.path()).expect("unpacks");
@@ -100,7 +100,7 @@ impl Cluster {
         self.ports.base
     }
 
-    /// The command that starts it.
+    /// Builds the `sextant dev` command for this cluster.
     pub(crate) fn command(&self, options: &[&str]) -> Command {
         let mut command = Command::new(SEXTANT);
         command.arg("dev").arg("--data").arg(self.data());
@@ -108,7 +108,7 @@ impl Cluster {
         command
     }
 
-    /// Starts it and waits until SQL is answered.
+    /// Starts the cluster and waits until it accepts SQL connections.
     pub(crate) fn start(&mut self, options: &[&str]) {
         self.launch(options);
         self.wait_ready();
@@ -170,12 +170,12 @@ impl Cluster {
         self.role("meta").iter().flat_map(|member| ["--meta".into(), member.address.to_string()]).collect()
     }
 
-    /// An engine beside the cluster's own, `nth` of its ports, and where it serves SQL.
+    /// Starts an extra engine on the cluster's `nth` engine port. Returns it and its SQL port.
     pub(crate) fn engine_for(&self, volume: &str, instance: &str, nth: u16, more: &[&str]) -> (Alone, u16) {
         self.engine_at(self.meta_flags(), (volume, instance), nth, more)
     }
 
-    /// The same at the first port, whose only way to the metadata leader is a proxy.
+    /// Starts an extra engine that reaches the metadata leader only through a proxy.
     pub(crate) async fn engine_behind_proxy(&self, volume: &str, instance: &str) -> (Alone, u16, Proxy) {
         let leader = self.status()["leader"].as_u64().expect("a leader");
         let leader = self.role("meta")[leader as usize - 1].address;
@@ -207,17 +207,17 @@ impl Cluster {
         let mut command = Command::new(SEXTANT);
         command.args(["status", "--output", "json", "--data"]).arg(self.data());
         let (status, said) = output(&mut command, Duration::from_secs(20));
-        // 1: a volume cannot be written. The report is there all the same.
+        // Exit code 1 means that a volume is not writable; the report is still printed.
         assert!(matches!(status.code(), Some(0 | 1)), "{status}: {said}");
         serde_json::from_str(&said).unwrap_or_else(|error| panic!("{error}: {said}"))
     }
 
-    /// The one engine.
+    /// Returns the first engine.
     pub(crate) fn engine(&self) -> Process {
         self.role("engine").remove(0)
     }
 
-    /// Stops it as a user does, and expects it to go well.
+    /// Stops the cluster with SIGTERM and asserts a clean exit.
     pub(crate) fn stop(&mut self) {
         let mut supervisor = self.supervisor.take().expect("running");
         signal(supervisor.id(), libc::SIGTERM);
@@ -274,7 +274,7 @@ impl Drop for Cluster {
 }
 
 impl Cluster {
-    /// Shows the ends of all logs: a failed test says more with them.
+    /// Prints the end of every log, to help diagnose a failed test.
     fn show_logs(&self) {
         eprintln!("--- supervisor ---\n{}", self.said());
         let logs = std::fs::read_dir(self.data().join("logs")).into_iter().flatten().flatten();
@@ -287,7 +287,7 @@ impl Cluster {
     }
 }
 
-/// A role that a test started by itself, beside the supervisor; killed when the test ends, if it still runs.
+/// A process started outside the supervisor; killed on drop.
 pub(crate) struct Alone(Child);
 
 impl Alone {
@@ -304,7 +304,7 @@ impl Alone {
         wait(&mut self.0, patience)
     }
 
-    /// Stops it as a user does, and expects it to go well.
+    /// Stops the process with SIGTERM and asserts a clean exit.
     pub(crate) fn stop(mut self) {
         signal(self.0.id(), libc::SIGTERM);
         let status = wait(&mut self.0, Duration::from_secs(15));

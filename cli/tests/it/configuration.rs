@@ -1,11 +1,11 @@
-//! What is wrong in flags and files ends a role with exit code 2 before anything is opened, and names work as addresses.
+//! Tests that invalid configuration exits with code 2 before anything is opened, and that host names work as addresses.
 
 use std::process::Command;
 use std::time::Duration;
 
 use crate::cluster::{Ports, SEXTANT, output};
 
-/// How a role ends that is started like this, and what it says.
+/// Runs `sextant` and returns its exit code and output.
 fn start(arguments: &[&str]) -> (Option<i32>, String) {
     let (status, said) = output(Command::new(SEXTANT).args(arguments), Duration::from_secs(20));
     (status.code(), said)

@@ -1,5 +1,5 @@
-//! A copy of a live process's data folder is started beside it, as happens with restored machines. The one that serves stays,
-//! the other ends, and both say why.
+//! Starts a process on a copy of a live process's data folder, as happens with restored machines. The original keeps running, the
+//! duplicate exits, and both log why.
 
 use std::path::Path;
 use std::time::Duration;
@@ -8,8 +8,8 @@ use crate::cluster::{Alone, Cluster, Ports, Process, signal, wait_gone, wait_unt
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Copies what makes a folder that node's: all but its lock, and the note that older builds do not leave. A live process
-/// renames files that have become whole, so one may be gone by the time that it is copied: the copy is then begun again.
+/// Copies a data folder except its lock and the note that older builds do not write. Starts over if the live process renames a
+/// file during the copy.
 fn copy(from: &Path, to: &Path) {
     for _ in 0..100 {
         std::fs::create_dir(to).expect("a folder");
@@ -74,7 +74,7 @@ async fn a_copy_of_a_storage_nodes_folder_does_not_take_its_place() {
     assert_eq!(id(&cluster).expect("where it was")["id"], before);
     client.batch_execute("INSERT INTO t VALUES (1)").await.expect("writes go on");
 
-    // Once it is gone its folder may be served elsewhere.
+    // Once the original has exited, the copy may take its place.
     let pid = node.pid.expect("runs");
     signal(pid, libc::SIGKILL);
     wait_gone(pid);

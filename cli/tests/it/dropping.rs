@@ -1,5 +1,5 @@
-//! A volume is dropped while its engine stands still and a storage node is away: nothing is left of it anywhere, and whoever
-//! comes back finds out.
+//! Drops a volume while its engine is suspended and a storage node is down. No data remains, and both learn of the drop when they
+//! return.
 
 use std::process::Command;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use crate::faults::start_node;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// `sextant volume drop` of the cluster's volume; whether it went well, and what it said.
+/// Runs `sextant volume drop`. Returns whether it succeeded, and its output.
 fn drop_volume(cluster: &Cluster, name: &str, options: &[&str]) -> (bool, String) {
     let mut command = Command::new(SEXTANT);
     command.args(["volume", "drop", name]).args(options).arg("--data").arg(cluster.data());
@@ -22,7 +22,7 @@ fn json(said: &str) -> serde_json::Value {
     serde_json::Deserializer::from_str(json).into_iter().next().expect("a value").expect("JSON")
 }
 
-/// Bytes of page images and log files on the nodes that tell.
+/// Returns the page and log bytes of each node that reports them.
 fn held(status: &serde_json::Value) -> Vec<(u64, u64)> {
     let nodes = status["nodes"].as_array().expect("nodes");
     let bytes = |space: &serde_json::Value, name: &str| space[name].as_u64().expect("bytes");

@@ -11,7 +11,7 @@ use tokio_postgres::Client;
 use crate::branching::{archive_of, sextant};
 use crate::cluster::{Cluster, SEXTANT, connect_to, output};
 
-/// In every row, and nowhere else.
+/// Marker text that is stored in every row.
 const SECRET: &str = "the marmot sleeps under the third stone";
 const ROWS: i64 = 3000;
 
@@ -33,7 +33,7 @@ async fn count_at(client: &Client) -> i64 {
     client.query_one(count, &[&SECRET]).await.expect("rows").get(0)
 }
 
-/// The files of the storage nodes that hold the text, of so many.
+/// Returns the storage node files that contain the marker text, and the total number of files.
 fn files_with_text(cluster: &Cluster) -> (Vec<PathBuf>, usize) {
     let (mut found, mut files) = (Vec::new(), 0);
     for node in cluster.role("segment") {
@@ -123,7 +123,7 @@ async fn a_plain_cluster_has_the_text_on_every_disk_and_stays_plain() {
     assert!(said.contains("without encryption"), "{said}");
 }
 
-/// The objects of an archive that are not encrypted, of so many; keys of volumes are wrapped, and probes and the marker have no data.
+/// Returns the unencrypted archive objects and the total number of objects. Wrapped volume keys, probes and the marker are exempt.
 fn plain_objects(folder: &Path) -> (Vec<PathBuf>, usize) {
     let (mut plain, mut objects) = (Vec::new(), 0);
     for entry in std::fs::read_dir(folder).expect("a folder") {
@@ -160,7 +160,7 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
         sextant(&cluster, &["history", "keep", "main", "--name", SECRET]).expect("kept");
         client.batch_execute(&format!("SET sextant.as_of = '{time}'")).await.expect("it looks back");
         assert_eq!(count_at(&client).await, ROWS);
-        // What begins as an encrypted volume is one.
+        // A clone of an encrypted volume is encrypted too.
         sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
         let key = cluster.data().join("archive.key");
         let more = ["--encrypted", "--archive-key-file", key.to_str().expect("UTF-8")];

@@ -11,7 +11,7 @@ use crate::branching::sextant;
 use crate::cluster::Cluster;
 use crate::replicas::{run, text};
 
-/// Seconds that are recorded when nothing else is said.
+/// Default duration of the recording, in seconds.
 const SECONDS: u64 = 35;
 /// Changes are begun in this part of each second, in milliseconds.
 const BUSY: (u64, u64) = (0, 700);
@@ -20,7 +20,7 @@ const LATE: u64 = 970;
 const KEPT: &str = "select count(*) || ' ' || coalesce(sum(id), 0) || ' ' || coalesce(sum(v), 0) from t";
 const BY_INDEX: &str = "select count(*) from t where v = 7";
 
-/// Numbers that a seed decides.
+/// A seeded pseudo-random number generator.
 struct Random(u64);
 
 impl Random {
@@ -30,7 +30,7 @@ impl Random {
     }
 }
 
-/// What was there when a second was over.
+/// The database's state at the end of a second.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Seen {
     rows: String,
@@ -56,7 +56,7 @@ impl Model {
         }
     }
 
-    /// The next change, which the model has already.
+    /// Applies a random change to the model and returns its SQL.
     fn change(&mut self, random: &mut Random) -> String {
         let (part, of) = (random.below(7), 7);
         match random.below(12) {
@@ -100,13 +100,13 @@ async fn until(at: u64) {
     tokio::time::sleep(Duration::from_millis(at.saturating_sub(now()))).await;
 }
 
-/// Changes the table for so long. Gives what there was at the end of each second, but of those that a change did not end in.
+/// Changes the table for `seconds`. Returns the state at the end of each second, omitting seconds that a change overran.
 async fn record(client: &Client, seconds: u64) -> BTreeMap<u64, Seen> {
     let (mut model, mut random, mut recorded) = (Model::default(), Random(11), BTreeMap::new());
     let begin = now() / 1000 + 1;
     for second in begin..begin + seconds {
         until(second * 1000 + BUSY.0).await;
-        // In some nothing happens.
+        // Some seconds have no changes.
         while random.below(6) > 0 && now() < second * 1000 + BUSY.1 {
             run(client, &model.change(&mut random)).await;
         }

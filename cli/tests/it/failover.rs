@@ -1,5 +1,5 @@
-//! Who writes next: two engines of different tiers wait, the writer is killed, and the one that follows it hands over on request,
-//! all under clients that connect again. A writer that replicas still hear stays, whatever the metadata leader hears.
+//! Tests the choice of the next writer by tier, in failovers and switchovers under load. A writer that replicas still reach keeps
+//! its volume even if the metadata leader cannot reach it.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -47,7 +47,7 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     let mut cluster = Cluster::alone();
     cluster.start(&["--no-restart"]);
     create_bank(&cluster).await;
-    // The better one comes last, and has the later name.
+    // The preferred engine starts last and sorts last, so only its tier can favour it.
     let reserve = start_engine(&cluster, "a-reserve", 1, "1");
     wait_until(PATIENCE, "one waits", || engines(&cluster, "replica") == ["a-reserve"]);
     let heir = start_engine(&cluster, "heir", 2, "0");
@@ -85,7 +85,7 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     let outcome = load.stop().await.and(killed);
     verify(&outcome, cluster.port() + 1).await;
 
-    // The one that handed over waits again, and is asked back although the writer does not answer.
+    // The old writer is a standby again, and is promoted while the current writer does not respond.
     wait_until(PATIENCE, "the old writer waits", || engines(&cluster, "replica") == ["heir"]);
     let history = || json(&cluster, &["events"]).to_string();
     wait_until(PATIENCE, "the history tells why", || {

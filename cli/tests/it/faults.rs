@@ -1,4 +1,4 @@
-//! The bank under fire: after each kill the sums agree and every acknowledged transaction is there.
+//! Runs the bank workload while killing processes: the sums must agree and every acknowledged transaction must survive.
 
 use std::time::Duration;
 
@@ -26,12 +26,12 @@ pub(crate) fn start_load(port: u16, first: i32) -> Load {
     Load::start(&[port], Crew { first, tellers: CLIENTS, readers: 1, patience: PATIENCE })
 }
 
-/// Commits go on.
+/// Asserts that commits continue.
 pub(crate) async fn some(load: &Load) {
     assert!(load.wait_for(SOME, PATIENCE).await, "fewer than {SOME} commits within {PATIENCE:?}");
 }
 
-/// The bank at `port` is what its clients know, and no reader saw anything else.
+/// Asserts that the bank at `port` matches what its clients recorded, and that no reader saw an inconsistency.
 pub(crate) async fn verify(outcome: &Outcome, port: u16) {
     let verdict = outcome.verdict(&connect_to(port).await).await.expect("the bank can be read");
     assert!(verdict.is_clean(), "{verdict}");
@@ -39,7 +39,7 @@ pub(crate) async fn verify(outcome: &Outcome, port: u16) {
     assert_eq!((reads.wrong_sums, reads.stale), (0, 0), "{:?}", reads.examples);
 }
 
-/// Every storage node of a zone, spare ones too.
+/// Kills every storage node of a zone, including spares.
 pub(crate) fn kill_zone(cluster: &Cluster, az: u16) -> Vec<Process> {
     let zone: Vec<_> = cluster.role("segment").into_iter().filter(|node| node.az == Some(az)).collect();
     assert!(zone.len() >= 2, "{zone:?}");
@@ -76,7 +76,7 @@ async fn commits_go_on_without_a_zone_and_after_its_return() {
     let lost = kill_zone(&cluster, 1);
     some(&load).await;
 
-    // They return by hand: the supervisor was told to leave them.
+    // Restart the nodes manually, because the supervisor's restarts are disabled.
     let vdl = cluster.status()["volumes"][0]["writer"]["vdl"].as_u64().expect("VDL");
     let returned: Vec<_> = lost.iter().map(|node| start_node(&cluster, node)).collect();
     some(&load).await;

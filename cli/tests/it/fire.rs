@@ -1,4 +1,4 @@
-//! Real processes under fire: the run that `sextant-fire` makes, short.
+//! A short run of `sextant-fire`, which injects faults into real processes.
 
 use std::time::Duration;
 

@@ -165,8 +165,8 @@ fn rot(path: &Path, first: u64, every: u64, times: u64) {
     file.sync_all().expect("flushed");
 }
 
-/// The log files that are full and kept, as the node itself said not long ago. The names in its folder do not tell: there may
-/// be files that were freed, and one that is made for later has its name only when it is whole.
+/// Returns the full log files that the node reports as retained. A directory listing would be wrong, because it includes freed
+/// files and may miss a preallocated one.
 async fn full_log_files(node: &Process) -> Vec<PathBuf> {
     let health = http_get::health(&node.http.to_string(), Duration::from_secs(5)).await.expect("an answer");
     let number = |name: &str| health["detail"][name].as_u64().expect("a log file's number");
@@ -192,7 +192,7 @@ async fn nodes_heal_without_an_engine() {
         Storage::connect(of.address, view.cluster, node.id).await
     };
 
-    // More log than the others keep, while one is away.
+    // While one node is down, write more log than its peers retain.
     let before = scls(&cluster).into_iter().flatten().max().expect("all answer");
     drop(running.pop());
     let body = "x".repeat(1500);
@@ -219,8 +219,8 @@ async fn nodes_heal_without_an_engine() {
         assert!(storage(node).await.pages().await == pages, "{} has other pages", node.name);
     }
 
-    // Bits flip in the page store and in full log files of nodes that serve. The figures before come first: scrubbing never
-    // pauses here and may have mended the first files before the last one is flushed.
+    // Flip bits in the page store and full log files of running nodes. Read the counters first, because scrubbing may repair the
+    // first files before the last is flushed.
     let (pages_of, log_of) = (&nodes[5], &nodes[1]);
     let found_before = damage_in_log(log_of).await;
     let repaired_before = metric(pages_of.http, REPAIRED).await;
@@ -228,7 +228,7 @@ async fn nodes_heal_without_an_engine() {
     let mut rotten = BTreeSet::new();
     let deadline = tokio::time::Instant::now() + PATIENCE;
     loop {
-        // One that was freed before scrubbing came by was damaged for nothing; there is always another, until damage is found.
+        // A damaged file may be freed before scrubbing reaches it, so keep damaging files until damage is found.
         let found = damage_in_log(log_of).await - found_before;
         let full = if found == 0.0 { full_log_files(log_of).await } else { Vec::new() };
         for file in full {
@@ -253,7 +253,7 @@ async fn nodes_heal_without_an_engine() {
     }
     assert!(all_equal(&scls(&cluster)));
 
-    // The bad log is not met again.
+    // A restart must not encounter the damaged log.
     drop(running.remove(1));
     running.push(start(&cluster, log_of));
     wait_until(PATIENCE, "equal SCLs after a restart", || all_equal(&scls(&cluster)));

@@ -1,5 +1,4 @@
-//! A cluster whose processes speak TLS to each other: clients notice nothing, strangers get nothing, and certificates are replaced while
-//! it runs.
+//! Tests TLS within the cluster: clients are unaffected, peers without a certificate are rejected, and certificates rotate online.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -17,7 +16,7 @@ use crate::replicas::{any_engine, until};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Runs `sextant`, whatever comes of it.
+/// Runs `sextant`. Returns whether it succeeded, and its output.
 fn sextant(arguments: &[&str]) -> (bool, String) {
     let (status, said) = output(Command::new(SEXTANT).args(arguments), PATIENCE);
     (status.success(), said)
@@ -116,7 +115,8 @@ fn held(process: &Process) -> (usize, u64) {
     (files, memory.and_then(|kib| kib.parse().ok()).expect("a number"))
 }
 
-/// Everything that strangers may do to every port, SQL's too, in waves: clients are served throughout, and what a wave took is given back.
+/// Sends waves of invalid, slow and half-open connections to every port. Clients must be served throughout, and each wave's
+/// resources must be released.
 #[tokio::test(flavor = "multi_thread")]
 async fn garbage_slow_and_half_open_connections_disturb_nobody() {
     let mut cluster = Cluster::new();
@@ -125,7 +125,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
     client.batch_execute("CREATE TABLE t (id int PRIMARY KEY)").await.expect("a commit");
     let children = cluster.file().children;
     let ports: Vec<_> = children.iter().flat_map(|child| [child.address, child.http]).collect();
-    // One says nothing, one stops in its first message, one begins to say something else, one goes on for ever, byte by byte.
+    // Four kinds of peer: silent, stalled in its first message, speaking another protocol, and trickling bytes forever.
     let beginnings: [&[u8]; 4] =
         [b"", b"\x16\x03\x01\x02\x00\x01\x00", b"SX", b"\x16\x03\x01\x40\x00\x01\x00\x3f\xfc\x03\x03"];
     let mut after_first: Option<Vec<(usize, u64)>> = None;
@@ -145,14 +145,14 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
             let insert = async { client.execute("INSERT INTO t VALUES ($1)", &[&id]).await };
             tokio::time::timeout(PATIENCE, insert).await.expect("in time").expect("clients are served");
             let slow = half_open.iter_mut().skip(3).step_by(beginnings.len());
-            // Who has been given up on already hears of it here.
+            // Writes fail on connections that the server has already closed.
             slow.for_each(|stream| _ = stream.write_all(&[0]));
         }
         let nodes = cluster.status()["nodes"].clone();
         assert!(nodes.as_array().expect("nodes").iter().all(|node| node["alive"] == true), "{nodes}");
         let busy: Vec<_> = children.iter().map(held).collect();
         if wave == 0 {
-            // All that comes to nothing is closed by the other side, except where HTTP waits for the end of a request and SQL for a login.
+            // The server closes all stalled connections, except that HTTP waits for the end of a request and SQL for a login.
             let inner = |addr| children.iter().any(|child| child.role != "engine" && child.address == addr);
             for mut stream in half_open {
                 if inner(stream.peer_addr().unwrap_or(ports[0])) {
@@ -203,7 +203,7 @@ async fn certificates_are_replaced_while_it_runs() {
             sextant(&["certs", "issue", "--dir", &certs, "--name", "all", "--renew", "--days", days]);
         assert!(made, "{said}");
     };
-    // What processes show to a new connection.
+    // Count the expiry warnings for the certificates presented to new connections.
     let warned = || sextant(&["health", "--data", &data]).1.matches("its certificate ends on").count();
     assert_eq!(warned(), 0);
     renew("10");

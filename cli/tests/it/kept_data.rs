@@ -46,7 +46,7 @@ const FORMAT_1: &[(&str, &str)] = &[
     ("select id from app.orders where lower(note) = 'note 2998'", "2998"),
 ];
 
-/// What format 2 has beyond: texts in the catalog that format 1 could not keep.
+/// Checks for what format 2 added: catalog texts that format 1 could not store.
 const FORMAT_2: &[(&str, &str)] = &[
     (
         "select * from app.spellings order by id",
@@ -55,7 +55,7 @@ const FORMAT_2: &[(&str, &str)] = &[
     ("select * from app.checked", "20|it's\n|2024-06-30 22:00:00+00"),
 ];
 
-/// What format 3 has beyond: values and definitions that format 2 had no rows for.
+/// Checks for what format 3 added: values and definitions that format 2 could not store.
 const FORMAT_3: &[(&str, &str)] = &[
     (
         "select words, grid, moods, home, homes, (home).number from app.many order by id",
@@ -88,7 +88,7 @@ const FORMAT_3: &[(&str, &str)] = &[
     ),
 ];
 
-/// What format 4 has beyond: functions, triggers, materialized views and other access methods.
+/// Checks for what format 4 added: functions, triggers, materialized views and other access methods.
 const FORMAT_4: &[(&str, &str)] = &[
     ("select * from app.stock order by id", "1||7|{a,b}|7\n2|number 2|8|{b}|7\n3|number 3|||7"),
     ("select app.twice(4), (app.tell()).total", "9|2990"),
@@ -105,7 +105,7 @@ const FORMAT_4: &[(&str, &str)] = &[
     ),
 ];
 
-/// What format 5 has beyond: roles, rights, policies, and entries of GIN indexes.
+/// Checks for what format 5 added: roles, privileges, policies and GIN index entries.
 const FORMAT_5: &[(&str, &str)] = &[
     (
         "select rolname, rolcanlogin, rolconnlimit, rolpassword like 'SCRAM-SHA-256$%' from pg_authid
@@ -130,14 +130,14 @@ const FORMAT_5: &[(&str, &str)] = &[
     ("set role clerk; select count(*), sum(id) from app.memo; reset role", "50|12750"),
 ];
 
-/// The same for what came with format 5.
+/// Statements that must fail because of format 5 features, with their SQLSTATEs.
 const REFUSALS_5: &[(&str, &str)] = &[
     ("set role clerk; select email from app.customer", "42501"),
     ("set role clerk; insert into app.memo (id) values (999)", "42501"),
     ("set role clerk; select app.twice(1)", "42501"),
 ];
 
-/// The same for what came with format 4.
+/// Statements that must fail because of format 4 features, with their SQLSTATEs.
 const REFUSALS_4: &[(&str, &str)] = &[
     ("insert into app.small_stock (id, code) values (60, 60)", "44000"),
     ("call app.refill(1)", "23505"),
@@ -189,14 +189,14 @@ async fn a_data_folder_of_format_6_has_its_audit_trail() {
     let is = |what: &'static str| move |record: &serde_json::Value| record["what"] == what;
     let kept = trail_with(&cluster, "role of then", is("CREATE ROLE")).await;
     assert!(kept.iter().any(|record| record["text"] == "CREATE ROLE auditor NOLOGIN"), "{kept:#?}");
-    // It goes on behind what was there.
+    // New audit records are appended after the existing ones.
     cluster.connect().await.batch_execute("drop role auditor").await.expect("dropped");
     let longer = trail_with(&cluster, "role that goes", is("DROP ROLE")).await;
     assert!(longer.len() > kept.len() && longer.iter().any(is("CREATE ROLE")), "{longer:#?}");
     cluster.stop();
 }
 
-/// What format 7 has beyond: words and trigrams in indexes, tables that inherit, extensions; and its storage nodes encrypt.
+/// Checks for what format 7 added: full-text and trigram indexes, table inheritance, extensions and encrypted storage.
 const FORMAT_7: &[(&str, &str)] = &[
     ("select count(*), sum(id) from page where words @@ to_tsquery('english', 'ship & sail')", "100|5050"),
     (
@@ -227,7 +227,7 @@ async fn a_data_folder_of_format_7_opens_whole_and_stays_encrypted() {
     cluster.stop();
 }
 
-/// What format 8 has beyond, in the database that a volume begins with.
+/// Checks for what format 8 added, in the volume's initial database.
 const FORMAT_8: &[(&str, &str)] = &[
     (
         "select string_agg(datname, ',' order by datname) from pg_database",
@@ -245,7 +245,7 @@ const FORMAT_8: &[(&str, &str)] = &[
     ("select * from here", "1"),
 ];
 
-/// The same in two others, of which one was copied from the other.
+/// Checks for format 8 in two more databases, one copied from the other.
 const SHOP_OF_8: &[(&str, &str)] = &[
     ("select count(*), current_setting('work_mem') from item", "200|7MB"),
     ("select name from item where more @> '{\"n\": 150}'", "item 150"),
@@ -270,7 +270,7 @@ async fn a_data_folder_of_format_8_has_all_of_its_databases() {
     cluster.stop();
 }
 
-/// What format 9 has beyond: a volume that was rewound, and its past.
+/// Checks for what format 9 added: a rewound volume and its history.
 const FORMAT_9: &[(&str, &str)] = &[
     ("select count(*), count(*) filter (where note = 'again') from ledger", "500|10"),
     ("select count(*) from ledger where note = 'changed'", "0"),
@@ -298,7 +298,7 @@ async fn a_data_folder_of_format_9_has_its_past() {
     cluster.stop();
 }
 
-/// What format 10 has beyond: what ANALYZE learned, by which queries are planned.
+/// Checks for what format 10 added: planner statistics from ANALYZE.
 const FORMAT_10: &[(&str, &str)] = &[
     ("select reltuples, (select count(*) from visit) from pg_class where relname = 'visit'", "2000|2000"),
     (
@@ -321,7 +321,7 @@ async fn a_data_folder_of_format_10_has_its_statistics() {
     cluster.stop();
 }
 
-/// What format 11 has beyond: text in the order of languages, found by indexes that have it, too.
+/// Checks for what format 11 added: language collations, also in indexes.
 const FORMAT_11: &[(&str, &str)] = &[
     ("select id, name from person order by name limit 2", "104|ähre104\n111|ähre111"),
     ("select id, name from person order by name collate \"sv-x-icu\" desc limit 2", "94|Öl94\n87|Öl87"),
@@ -343,7 +343,7 @@ async fn a_data_folder_of_format_11_has_its_text_in_order() {
     cluster.stop();
 }
 
-/// What format 12 has beyond: large objects, event triggers, and types that came with them.
+/// Checks for what format 12 added: large objects, event triggers and their types.
 const FORMAT_12: &[(&str, &str)] = &[
     (
         "select oid, lomowner::regrole, lomacl, obj_description(oid, 'pg_largeobject'), length(lo_get(oid))

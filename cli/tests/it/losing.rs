@@ -1,5 +1,5 @@
-//! One thing after another is lost under load, as in "Losing things" of docs/operations.md: `sextant health` names each within ten
-//! seconds, its alert fires, and a panel shows it.
+//! Injects one failure after another under load, as in "Recovering from failures" in docs/operations.md: `sextant health` reports
+//! each within ten seconds, its alert fires, and a panel shows it.
 
 use std::path::Path;
 use std::process::Command;
@@ -18,17 +18,17 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const NAMED_WITHIN: Duration = Duration::from_secs(10);
 /// How long until its alert fires and a panel shows it: scraped every second, on a busy machine.
 const SHOWN_WITHIN: Duration = Duration::from_secs(30);
-/// Of the disk that is filled: more than the node takes in this test.
+/// Size of the disk to fill: more than the node otherwise uses in this test.
 const DISK_BYTES: u64 = 2 << 30;
 
-/// A cluster, and who watches it.
+/// A cluster with its monitoring.
 struct Watched {
     cluster: Cluster,
     prometheus: Option<Prometheus>,
 }
 
 impl Watched {
-    /// Waits until `sextant health` says `part`, for the time that a fault may stay unnamed.
+    /// Waits up to `NAMED_WITHIN` for the output of `sextant health` to contain `part`.
     fn health_names(&self, arguments: &[&str], part: &str) {
         let began = Instant::now();
         loop {
@@ -69,10 +69,10 @@ impl Watched {
         println!("{alert} fires and is shown after {:.1} s", began.elapsed().as_secs_f64());
     }
 
-    /// Nobody hears anything any more: that is no reason to call those silent who live.
+    /// Asserts that `alert` does not fire for live processes merely because their heartbeats are no longer received.
     async fn is_not_accused(&self, alert: &str, whom: &str) {
         let Some(prometheus) = &self.prometheus else { return };
-        // Longer than a process may be unheard.
+        // Wait longer than the heartbeat timeout.
         tokio::time::sleep(Duration::from_secs(5)).await;
         let query = format!("ALERTS{{alertname=\"{alert}\", {whom}}}");
         assert_eq!(prometheus.query(&query).await, Vec::<serde_json::Value>::new());
@@ -117,7 +117,7 @@ async fn write_until_full(client: &Client, node: &Process) {
 async fn health_alerts_and_panels_name_what_is_lost() {
     let mut cluster = Cluster::alone();
     let small = cluster.data().with_file_name("small");
-    // Before any process is started that is to see it.
+    // Mount the disk before starting any process that must see it.
     let disk = SmallDisk::mount(&small, DISK_BYTES);
     match &disk {
         Ok(_) => {
@@ -184,7 +184,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
     let blocked = "Sextant: overview: Protection groups that cannot be written";
     watched.is_shown("SextantCommitsWait", blocked, |groups| groups == 1.0).await;
 
-    // The engine goes, and with it the last word about the volume.
+    // Kill the engine, the last source of the volume's status.
     kill(&cluster.engine());
     watched.health_names(&[], "it does not renew its lease");
     watched.is_shown("SextantNoSql", "Sextant: overview: Engines that write", |up| up == 0.0).await;
@@ -196,7 +196,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
         assert!(events.contains(&part), "{part} in\n{events}");
     }
 
-    // Without a majority the metadata group can say nothing; that is said. The leader lives on, alone.
+    // Without a majority the metadata group cannot answer, which `health` must report. Only the leader survives.
     let leader = cluster.status()["leader"].as_u64();
     let other =
         cluster.role("meta").into_iter().zip(1..).find(|(_, other)| *other != id && Some(*other) != leader);
@@ -209,6 +209,6 @@ async fn health_alerts_and_panels_name_what_is_lost() {
     let Watched { mut cluster, prometheus } = watched;
     drop(prometheus);
     cluster.stop();
-    // Before its folder goes.
+    // Unmount the disk before its folder is deleted.
     drop(disk);
 }

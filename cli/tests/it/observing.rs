@@ -50,7 +50,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
     let events = || json(&cluster, &["events"]).to_string();
     wait_until(PATIENCE, "the engine is in the history", || events().contains("engine-1 at 127.0.0.1"));
 
-    // A copy says how far the archive is once it has looked there.
+    // A copy reports its archive position only after it has first checked the archive.
     let segment = cluster.role("segment").remove(0).http.to_string();
     let deadline = std::time::Instant::now() + PATIENCE * 6;
     while !http_get::metrics(&segment, PATIENCE)
@@ -129,14 +129,14 @@ async fn a_statement_has_one_id_in_all_logs() {
     client.batch_execute(rows).await.expect("filled");
     drop(client);
     cluster.stop();
-    // With nothing in the cache.
+    // Start with an empty cache.
     std::fs::remove_file(cluster.data().join("engine-1.pages")).expect("a list of what it had");
     cluster.start(&options);
     let client = cluster.connect().await;
     client.batch_execute("SET log_min_duration_statement = 0").await.expect("set");
     client.batch_execute("SELECT count(a) FROM t").await.expect("counted");
     client.batch_execute("UPDATE t SET a = 'y' WHERE id = 7").await.expect("changed");
-    // A statement's line is written behind its answer, and before the next statement.
+    // A statement is logged after its response but before the next statement runs.
     client.batch_execute("SELECT 1").await.expect("answered");
 
     let logs = |role: &str| -> Vec<String> {
@@ -157,12 +157,12 @@ async fn a_statement_has_one_id_in_all_logs() {
         having("segment", &batch, "written") >= 4 && having("engine", &batch, "durable") == 1
     });
     let id = word("count(a)", "statement=");
-    // A scan asks for many at once.
+    // A scan requests many pages at once.
     let pages = |role: &str, text: &str| -> usize {
         let lines = logs(role).into_iter().filter(|line| line.contains(&id) && line.contains(text));
         lines.filter_map(|line| line.split_once("pages=")?.1.split(' ').next()?.parse::<usize>().ok()).sum()
     };
-    // Some are asked of two nodes.
+    // Some pages are requested from two nodes.
     wait_until(PATIENCE, "the pages are in the logs of both sides", || {
         let asked = pages("engine", "pages came from storage");
         asked > 20 && pages("segment", "pages are served") >= asked

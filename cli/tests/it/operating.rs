@@ -11,12 +11,12 @@ use crate::replacing::{group, kill};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Whether the command says yes, and its JSON; or what it says where it prints none.
+/// Runs `sextant`. Returns whether it succeeded, and its JSON output or else its text.
 pub(crate) fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, Result<Value, String>) {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).args(["--output", "json", "--data"]).arg(cluster.data());
     let (ended, said) = output(&mut command, PATIENCE);
-    // Progress is said before it.
+    // Skip the progress lines before the JSON.
     let value = said.find(['{', '[']).and_then(|at| {
         serde_json::Deserializer::from_str(&said[at..]).into_iter().next().and_then(Result::ok)
     });
@@ -55,7 +55,7 @@ async fn a_node_is_taken_out_of_service_under_load() {
     let listed = status["nodes"].as_array().expect("nodes").iter().find(|node| node["id"] == old).cloned();
     assert_eq!(listed.expect("there")["draining"], true);
 
-    // Its process is told, and ends; its folder joins no more.
+    // The removed node's process exits, and its folder cannot rejoin.
     let process = crate::replacing::process(&cluster, old);
     let (ended, removed) = sextant(&cluster, &["node", "remove", &id]);
     assert!(ended && removed.as_ref().is_ok_and(|removed| removed["state"] == "removed"), "{removed:?}");
@@ -124,7 +124,7 @@ async fn processes_tell_their_settings_and_who_may_not_know_them_learns_nothing(
     let told = sextant(&cluster, &["config", "get", instance]).1.expect("settings");
     let connections = find(&told, "connections_max");
     assert!(connections["value"].as_u64().is_some() && connections["source"] == "default", "{connections}");
-    // These have no files.
+    // These processes have no configuration files.
     wait_until(PATIENCE, "nothing differs", || sextant(&cluster, &["config", "diff"]).0);
     let (_, unknown) = sextant(&cluster, &["config", "get", "nobody"]);
     assert!(unknown.expect_err("no such process").contains("instance list"));

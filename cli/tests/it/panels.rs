@@ -6,9 +6,9 @@ use serde_json::Value;
 
 /// A panel.
 pub(crate) struct Panel {
-    /// Of its dashboard, and its own.
+    /// The dashboard's title followed by the panel's.
     pub(crate) title: String,
-    /// For Prometheus, with all zones and nodes chosen.
+    /// Prometheus queries, with all zones and nodes selected.
     pub(crate) queries: Vec<String>,
 }
 
@@ -22,7 +22,7 @@ pub(crate) fn files() -> Vec<(String, String)> {
     files.map(|path| (path.display().to_string(), std::fs::read_to_string(&path).expect("a file"))).collect()
 }
 
-/// All of them.
+/// Returns the panels of all dashboards.
 pub(crate) fn all() -> Vec<Panel> {
     let mut found = Vec::new();
     for (_, text) in files().into_iter().filter(|(file, _)| file.ends_with(".json")) {

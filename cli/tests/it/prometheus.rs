@@ -17,7 +17,7 @@ pub(crate) struct Prometheus {
 }
 
 impl Prometheus {
-    /// Starts one for the cluster in `dir`; `None`, and a line that says so, where it is not installed.
+    /// Starts Prometheus for the cluster in `dir`. Prints a notice and returns `None` if it is not installed.
     pub(crate) fn start(dir: &Path) -> Option<Prometheus> {
         let data = TempDir::with_prefix("sextant-prometheus-").expect("temporary folder");
         // Alerts that last for a second are enough for a test.
@@ -29,7 +29,7 @@ impl Prometheus {
                 false => line,
             });
             let text = lines.collect::<Vec<_>>().join("\n").replace("interval: 15s", "interval: 1s");
-            // Nor does a test keep a transaction open for minutes.
+            // Shorten the threshold for idle transactions too.
             let text = text.replace("idle_in_transaction_seconds > 300", "idle_in_transaction_seconds > 1");
             std::fs::write(data.path().join(name), text).expect("written");
         }
@@ -74,7 +74,7 @@ impl Prometheus {
     }
 }
 
-/// Has promtool look for what Prometheus' users stumble over: names, units, missing help.
+/// Lints the metrics with promtool: names, units and missing help.
 pub(crate) fn check_metrics(process: &str, metrics: &str) {
     let mut promtool = Command::new("promtool");
     promtool.args(["check", "metrics"]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());

@@ -1,4 +1,4 @@
-//! Two clusters as two regions: one follows the other, takes its place with and without it, and is followed in turn.
+//! Tests cross-region replication between two clusters: following, switchover and forced promotion.
 
 use std::path::Path;
 use std::process::Command;
@@ -12,7 +12,7 @@ use crate::replicas::{any_engine, run, text, until};
 
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// `sextant region` with these words, for this cluster; what it said.
+/// Runs `sextant region` on the cluster and returns its output.
 fn region(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
     let mut command = Command::new(SEXTANT);
     command.arg("region").args(words).arg("--data").arg(cluster.data());
@@ -20,7 +20,7 @@ fn region(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
     if ended.success() { Ok(said) } else { Err(said) }
 }
 
-/// The line of volume "main".
+/// Returns the `region status` entry of volume "main".
 fn standing(cluster: &Cluster) -> Value {
     let said = region(cluster, &["status", "--output", "json"]).expect("a status");
     serde_json::from_str::<Value>(&said).expect("JSON")["volumes"][0].clone()
@@ -65,7 +65,7 @@ async fn regions_change_places_and_lose_nothing() {
     until(&reader, "select sum(w) from t", "35000").await;
     until(&reader, "select sum(i) from later", "1").await;
 
-    // The source's writer dies and its successor's log leaps. Twice, so that the leaps add up.
+    // Kill the primary's writer, so that its successor's LSNs jump. Do it twice, so that the jumps accumulate.
     for n in [2, 3] {
         signal(first.engine().pid.expect("it runs"), libc::SIGKILL);
         let writer = first.connect().await;
@@ -74,7 +74,7 @@ async fn regions_change_places_and_lose_nothing() {
     until(&reader, "select sum(i) from later", "6").await;
     until(&reader, "select count(*) from t where v = 'b'", "3").await;
 
-    // So does the follower's engine.
+    // Kill the follower's engine too.
     signal(second.engine().pid.expect("it runs"), libc::SIGKILL);
     run(&first.connect().await, "insert into later values (4)").await;
     let reader = any_engine(second.port()).await;
@@ -138,7 +138,7 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     assert_eq!(count(&writer).await, "1002 502503");
     run(&writer, "insert into t values (2000)").await;
 
-    // The old one does not know, and writes on its own.
+    // The old primary is unaware of the promotion and accepts diverging writes.
     first.start(&[]);
     run(&first.connect().await, "insert into t values (3000)").await;
     let from = second.data();
@@ -149,7 +149,7 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     let mut seen = String::new();
     let began = Instant::now();
     while seen != "1003 504503" {
-        // The engine of what was there before may still answer for a moment.
+        // The engine of the replaced volume may still answer briefly.
         seen = count(&any_engine(first.port()).await).await;
         assert!(began.elapsed() < PATIENCE, "{seen}");
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -202,7 +202,7 @@ async fn regions_with_certificates_and_a_token_change_places() {
     let mut first = Cluster::new();
     first.start(&["--tls"]);
     let mut second = first.beside();
-    // A folder takes certificates of others once it is a cluster's.
+    // Initialize the folder as a cluster before copying in the other cluster's certificates.
     second.start(&["--tls"]);
     second.stop();
     share_certificates(&first.data().join("certs"), &second.data().join("certs"));
@@ -241,7 +241,7 @@ async fn regions_with_certificates_and_a_token_change_places() {
     run(&writer, "insert into t values (1002)").await;
     until(&any_engine(port_1).await, "select max(id) from t", "1002").await;
 
-    // Back again, without the region that writes.
+    // Promote the first region again while the current primary is down.
     drop(engine_2);
     second.kill_all();
     println!("{}", region(&first, &["promote", "shop", "--yes"]).expect("promoted"));

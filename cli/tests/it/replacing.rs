@@ -1,5 +1,4 @@
-//! A storage node is lost for good, and its copy is built anew on another one while clients go on: because an operator
-//! asks for it, and because the metadata leader heard nothing of it for long.
+//! Tests replacing the copy of a permanently lost storage node under load, both on request and automatically.
 
 use std::net::SocketAddr;
 use std::process::Command;
@@ -44,7 +43,7 @@ pub(crate) fn kill(cluster: &Cluster, node: u64) -> Process {
     process
 }
 
-/// Starts the metadata processes anew, so that the leader replaces what is silent for `seconds`.
+/// Restarts the metadata processes with `replace_after_s` set to `seconds`.
 fn replace_after(cluster: &Cluster, seconds: u64) -> Vec<Alone> {
     let members = cluster.role("meta");
     let id = |member: &Process| member.name.trim_start_matches("meta-").to_owned();
@@ -88,7 +87,7 @@ fn try_segment(
     Ok(serde_json::Deserializer::from_str(json).into_iter().next().expect("a value").expect("JSON"))
 }
 
-/// What a member answers to one who asks for log under an older membership.
+/// Requests log from a member under an older membership epoch, and returns its reply.
 async fn ask_log(cluster: &Cluster, node: u64, membership: u64) -> Reply {
     let status = cluster.status();
     let text = |value: &serde_json::Value| value.as_str().expect("text").to_owned();
@@ -152,7 +151,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     kill(&cluster, now[2]);
     some(&load).await;
 
-    // The old node comes back, and is nobody: it is sent nothing, and what it asks under its membership is refused.
+    // The old node returns as a non-member: it receives nothing, and requests under its old membership epoch are refused.
     let returned: Alone = start_node(&cluster, &lost_process);
     some(&load).await;
     assert!(!members(&cluster).contains(&lost));
@@ -223,7 +222,7 @@ async fn a_replacement_that_cannot_end_is_reverted() {
     cluster.start(&["--no-restart", "--nodes-per-az", "3"]);
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("a commit");
     let before = members(&cluster);
-    // Nobody writes, so nobody brings the new copy up to date.
+    // Without a writer, the new copy is never filled.
     let engine = cluster.role("engine").remove(0).pid.expect("runs");
     signal(engine, libc::SIGKILL);
     wait_gone(engine);

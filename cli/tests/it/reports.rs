@@ -1,4 +1,4 @@
-//! Reports over a table that is too large for the cache: storage nodes filter its rows, for the writer and for a replica.
+//! Tests filter pushdown to storage nodes for a table larger than the cache, on the writer and on a replica.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -14,7 +14,7 @@ const ROWS: &str = "create table t (id int primary key, k int, n int, pad text);
 const REPORT: &str = "select count(*) || ' ' || sum(n) from t where k = 3";
 const ANSWER: &str = "3000 300000";
 
-/// Leaves of which excerpts have come to an engine.
+/// Returns the number of filtered leaf pages that an engine has received.
 async fn excerpts(http: SocketAddr) -> f64 {
     let all = http_get::metrics(&http.to_string(), Duration::from_secs(30)).await.expect("metrics");
     let lines = all

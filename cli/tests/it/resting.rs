@@ -1,4 +1,4 @@
-//! Engines that nobody uses rest: they give memory and volume back, and the next client finds everything there.
+//! Tests auto-pause: idle engines release their memory and volume, and resume for the next client.
 
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
@@ -13,7 +13,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const RESTS: [&str; 6] = ["--pause-after-s", "1", "--cache-bytes-min", "8388608", "--cache-list", ""];
 const SUM: &str = "select sum(a) from t";
 
-/// What an engine says of itself, `nth` of the cluster's.
+/// Returns the role that the cluster's `nth` engine reports.
 async fn role(cluster: &Cluster, nth: u16) -> String {
     let http = format!("127.0.0.1:{}", cluster.port() + 50 + nth);
     match http_get::health(&http, PATIENCE).await {
@@ -73,7 +73,7 @@ async fn an_engine_that_nobody_uses_rests_until_a_client_comes() {
     assert_eq!(small["paused"]["instance"], "small");
     assert!(small["writer"].is_null(), "{small}");
 
-    // Who looks whether the port is open wants nothing of the engine.
+    // A bare TCP probe must not wake the engine.
     drop(TcpStream::connect(("127.0.0.1", port)).expect("open"));
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert_eq!(role(&cluster, 1).await, "paused");

@@ -1,4 +1,4 @@
-//! The router: clients that know one address go on while the engine behind it changes.
+//! Tests that the router's clients keep working while the engine changes.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -31,7 +31,7 @@ impl Idler {
         Idler { client, adds }
     }
 
-    /// Does a little, and expects it to be the session that it was. How long the first statement took.
+    /// Asserts that the session's state is intact. Returns the latency of the first statement.
     async fn goes_on(&self, tenant: &str) -> Duration {
         let began = Instant::now();
         let row = self.client.query_one(&self.adds, &[&tenant]).await.expect("the prepared statement");
@@ -116,7 +116,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     let said = sextant(&cluster, &["instance", "switchover"]);
     let stall = idlers[0].goes_on("a").await;
     println!("result router_switchover_first_statement {} ms; {}", stall.as_millis(), said.trim());
-    // What is too long to be kept reaches the next engine all the same.
+    // A statement too long for the router to buffer still reaches the next engine.
     let long = format!("select length('{}')", "x".repeat(3 << 20));
     assert_eq!(text(&idlers[1].client, &long).await, (3 << 20).to_string());
     let ended = temporary.batch_execute("select 1").await.expect_err("it had what cannot be moved");
@@ -127,7 +127,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     let writer = writer_of(&cluster, &first).await;
     signal(writer, libc::SIGKILL);
     let killed = Instant::now();
-    // What is sent to it while it dies may have been done: a session is idle until the router has heard of its end.
+    // Wait until the router has noticed the engine's death: the outcome of a statement sent earlier would be unknown.
     let process = std::path::PathBuf::from(format!("/proc/{writer}"));
     wait_until(PATIENCE, "the engine is dead", || !process.exists());
     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -147,7 +147,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     cluster.stop();
 }
 
-/// A session of `ann`, who has shown this password.
+/// Logs in as `ann` with `password`.
 async fn of_ann(port: u16, password: &str) -> Result<Client, tokio_postgres::Error> {
     let mut config = tokio_postgres::Config::new();
     config.host("127.0.0.1").port(port).user("ann").password(password).dbname("postgres");
@@ -178,7 +178,7 @@ async fn a_session_with_a_password_moves_while_it_is_the_same() {
         }
         assert_eq!(text(&ends, "select session_user").await, "ann");
     }
-    // Whoever knew the old password alone is not let in by the next engine.
+    // The next engine rejects a session that authenticated with the old password.
     run(&stays, "alter role ann password 'crayon'").await;
     sextant(&cluster, &["instance", "switchover"]);
     assert_eq!(text(&ends, "select 1").await, "57P01");
@@ -187,7 +187,7 @@ async fn a_session_with_a_password_moves_while_it_is_the_same() {
     cluster.stop();
 }
 
-/// A session at a replica. While none is near enough, readers get the writer.
+/// Connects to a replica, retrying while all lag too much and the router falls back to the writer.
 async fn reader_at(port: u16) -> Client {
     let began = Instant::now();
     loop {

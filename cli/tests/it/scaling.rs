@@ -1,4 +1,4 @@
-//! Replicas come and go, by load and as an operator wishes, and the clients of a router notice neither.
+//! Tests that replicas scale with load and on request without disturbing the router's clients.
 
 use std::fs::File;
 use std::process::{Command, Stdio};
@@ -92,7 +92,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     run(&busy, "set app.tenant = 'a'").await;
     let busy = reads(busy, Duration::ZERO, &stop);
 
-    // One comes, and sessions that were at the writer go there; then another one, which gets its share.
+    // Sessions move from the writer to the first new replica; the second replica then gets its share.
     autoscale(&cluster, &["--min", "1", "--up-after", "0s"]);
     for client in &idle {
         until(client, "select pg_is_in_recovery()", "t").await;
@@ -109,7 +109,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     stop.store(true, Ordering::Relaxed);
     println!("a busy client read {} times without an error", busy.await.expect("no error"));
 
-    // One goes, and is not taken for dead.
+    // One replica is stopped and is not treated as crashed.
     autoscale(&cluster, &["--min", "0", "--max", "1"]);
     wait_until(PATIENCE, "one has stopped", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
     for client in &idle {
@@ -118,7 +118,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     }
     assert!(cluster.role("engine").iter().all(|engine| engine.restarts == 0));
 
-    // What is wished for outlives a restart, until it is taken back or a number is given.
+    // The policy survives a restart, until it is turned off or a fixed number is given.
     autoscale(&cluster, &["--min", "1"]);
     cluster.stop();
     let said = autoscale(&cluster, &[]);
@@ -183,7 +183,7 @@ impl Scaler {
         std::fs::create_dir_all(&folder).expect("a folder");
         let said = File::options().create(true).append(true).open(folder.join("said")).expect("a file");
         let mut command = Command::new(SEXTANT);
-        // What stands for the unit of another host.
+        // This command stands in for a systemd unit on another host.
         let start = "sh -c 'cd \"$FOLDER\"; \"$SEXTANT\" engine --instance \"$SEXTANT_INSTANCE\" --meta \"${SEXTANT_META%%,*}\" \
             --listen 127.0.0.1:$((BASE + SEXTANT_NUMBER)) --http 127.0.0.1:$((BASE + 50 + SEXTANT_NUMBER)) \
             --temp-dir \"$FOLDER\" 2>> \"$SEXTANT_INSTANCE.log\" & echo $! > \"$SEXTANT_INSTANCE.pid\"'";
@@ -240,7 +240,7 @@ fn commands_start_and_stop_replicas_elsewhere() {
     scaler.stop();
     assert_eq!(names(), ["a b", "c"], "they stay without it");
 
-    // Another one knows them by their names.
+    // A new autoscaler recognizes the running replicas by name.
     let scaler = Scaler::start(&cluster, &["--max", "1", "--instances", "a b,c,d", "--output", "json"]);
     wait_until(PATIENCE, "one is left", || names().len() == 1);
     let step: Value = serde_json::from_str(said().lines().last().expect("a line")).expect("JSON");

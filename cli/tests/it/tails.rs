@@ -57,7 +57,7 @@ async fn tails_lose_a_zone_and_a_full_segment_and_nothing_else() {
     assert_eq!((zones(&now), Some(now[2].1)), (vec![0, 1, 2], done["new"].as_u64()));
     some(&load).await;
 
-    // The new one carries what a full one must: with it and two tails the volume is written and read.
+    // The new full segment is complete: with it and two tails, the volume can be written and read.
     kill(&cluster, now[0].1);
     some(&load).await;
     let outcome = load.stop().await;

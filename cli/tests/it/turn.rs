@@ -1,5 +1,5 @@
-//! How many clusters run at a time. Most tests wait more than they work, so three go side by side; one that loads the processors, or
-//! holds processes to deadlines of seconds, has the machine to itself.
+//! Limits how many test clusters run at once. Most tests mainly wait, so three run in parallel; CPU-heavy or timing-sensitive
+//! tests run alone.
 
 use std::sync::{Condvar, Mutex, PoisonError};
 
@@ -7,10 +7,10 @@ const PLACES: usize = 3;
 
 static FREE: Mutex<usize> = Mutex::new(PLACES);
 static FREED: Condvar = Condvar::new();
-/// Held by who is next, so that one who needs all places is not passed.
+/// Held by the next waiter, so that a test that needs all slots is not starved.
 static NEXT: Mutex<()> = Mutex::new(());
 
-/// Places, which are given back when it is dropped.
+/// Concurrency slots, released on drop.
 pub(crate) struct Turn(usize);
 
 impl Turn {
@@ -19,7 +19,7 @@ impl Turn {
         Turn::take(1)
     }
 
-    /// Waits until no other test does.
+    /// Waits until no other test runs a cluster.
     pub(crate) fn alone() -> Turn {
         Turn::take(PLACES)
     }

@@ -1,5 +1,4 @@
-//! Page caches outlive the engine that is killed, and the change of the writer. Shown by what `/metrics` counts: how many of the pages
-//! that a statement looks for are in the cache.
+//! Tests that the page cache is prewarmed after an engine crash or a change of writer, using the hit ratio from `/metrics`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -42,7 +41,7 @@ fn list(cluster: &Cluster) -> PathBuf {
     cluster.data().join("engine-1.pages")
 }
 
-/// Waits until the engine has read what it had before; how long that took it.
+/// Waits until prewarming is complete, and returns how long it took.
 async fn warm(http: SocketAddr) -> f64 {
     let began = Instant::now();
     loop {
@@ -55,7 +54,7 @@ async fn warm(http: SocketAddr) -> f64 {
     }
 }
 
-/// Kills the engine; its successor, once that is as warm as it gets, and how long that took it.
+/// Kills the engine and waits for its successor to prewarm. Returns a client, the new process and the prewarm time.
 async fn again(cluster: &Cluster) -> (Client, Process, f64) {
     let pid = cluster.engine().pid.expect("it runs");
     signal(pid, libc::SIGKILL);
@@ -84,7 +83,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
     );
     assert!(after >= 0.95 * before && pages > 2000.0);
 
-    // What cannot be relied on is passed over with a line in the log, and everything is read from storage when it is asked for.
+    // An invalid page list is logged and ignored, so pages are read on demand.
     let good = std::fs::read(list(&cluster)).expect("a list");
     let changed = |at: usize| {
         let mut list = good.clone();
@@ -137,7 +136,7 @@ async fn a_promoted_replica_keeps_its_pages() {
     };
     assert!(after >= 0.95 * before && kept(&engines[1]));
 
-    // The one that wrote follows, and has its pages as well. Then it takes over from one that is killed under changes.
+    // The old writer is now a replica with a warm cache. It takes over when the new writer is killed under load.
     let follower = any_engine(cluster.port()).await;
     until(&follower, READ, SUM).await;
     let before = ratio(&follower, engines[0].http).await;

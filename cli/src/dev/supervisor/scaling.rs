@@ -1,7 +1,7 @@
-//! Replicas of a development cluster come and go by load, as `DIR/autoscale.json` wishes. What is done when is decided by
-//! [`crate::instance::autoscale::plan`].
+//! Autoscales the replicas of a development cluster according to `DIR/autoscale.json`. [`crate::instance::autoscale::plan`] makes
+//! the decisions.
 //!
-//! What must hold: a replica that is not needed gets time to end in peace, and is not taken for one that died.
+//! Invariants: a surplus replica gets time to shut down gracefully, and its exit is not treated as a crash.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -21,28 +21,28 @@ const VOLUME: &str = "main";
 /// How long a replica may take to end: it lets statements and transactions finish first.
 const DRAIN_PATIENCE: Duration = Duration::from_secs(30);
 
-/// What a look at the folder and at the engines has shown.
+/// The result of polling the policy file and the engines.
 pub(super) enum Looked {
-    /// Nothing is wished for.
+    /// Autoscaling is off.
     Off,
     /// The file cannot be used, for this reason.
     Unreadable(String),
     On(Wish, Result<Seen, String>),
 }
 
-/// How far it is.
+/// The supervisor's autoscaling state.
 #[derive(Default)]
 pub(super) struct Scaling {
-    /// With its beginning, while there is a wish.
+    /// The planner and its start time, while autoscaling is on.
     plan: Option<(Plan, Instant)>,
-    /// Replicas that were asked to end, by their places.
+    /// Replicas that are shutting down, by child index.
     leaving: BTreeMap<usize, Task>,
-    /// Why the file cannot be used, as it was told.
+    /// The last reported error about the policy file.
     said: String,
 }
 
 impl Supervisor<'_> {
-    /// Looks again and again.
+    /// Spawns a task that polls the policy file and the engines.
     pub(super) fn watch_load(&self) {
         let (events, dir) = (self.events.clone(), self.dir.to_owned());
         let meta = self.children.iter().filter(|child| child.spec.role == Role::Meta);
@@ -65,7 +65,7 @@ impl Supervisor<'_> {
         });
     }
 
-    /// Starts and stops replicas as they are needed; whether anything has changed.
+    /// Starts and stops replicas as needed. Returns whether anything changed.
     pub(super) fn scale(&mut self, looked: Looked) -> bool {
         let (wish, seen) = match looked {
             Looked::On(wish, seen) => (wish, seen),
@@ -75,7 +75,7 @@ impl Supervisor<'_> {
                 }
                 return false;
             }
-            // What was wished for last counts on, and nothing comes or goes.
+            // Retain the last policy, but start and stop nothing.
             Looked::Unreadable(why) => {
                 if self.scaling.said != why {
                     say(&format!("replicas stay as they are: {why}"));
@@ -105,7 +105,7 @@ impl Supervisor<'_> {
         has_changed
     }
 
-    /// Clients need not know how many replicas there are.
+    /// Starts a router if there is none, so that clients need not track replicas. Returns whether it did.
     fn start_router(&mut self) -> bool {
         let Some(spec) = self.layout.add_router() else { return false };
         self.children.push(Child::new(spec));
@@ -138,7 +138,7 @@ impl Supervisor<'_> {
                 self.has_done(&task, outcome);
             }
             (Action::Start, Some(_)) => {
-                // It may be about to end: then it is started again like one that died.
+                // If the process is about to exit, it is restarted as after a crash.
                 self.scaling.leaving.remove(&index);
                 self.has_done(&task, Ok(()));
             }
@@ -162,7 +162,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// A process that is not needed has ended.
+    /// Handles the exit of a deliberately stopped process.
     pub(super) fn has_left(&mut self, index: usize) {
         say(&format!("{} has stopped", self.children[index].spec.name));
         if let Some(task) = self.scaling.leaving.remove(&index) {

@@ -1,7 +1,7 @@
-//! The commands that start and stop replicas elsewhere than in a development cluster.
+//! Runs the operator's commands that start and stop replicas outside a development cluster.
 //!
-//! What must hold: no shell reads a command unless it names one; the instance is told by the environment and never becomes a part of
-//! the text; a command that hangs ends, with all that it has started.
+//! Invariants: no shell is involved unless the command invokes one. The instance name is passed in the environment, never
+//! interpolated. A command that hangs is killed together with its children.
 
 use std::io;
 use std::os::fd::AsFd;
@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::plan::Task;
 
-/// How long a command that was asked to end may take, before it is killed.
+/// Grace period between SIGTERM and SIGKILL.
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// A program with its arguments.
@@ -27,7 +27,7 @@ pub(crate) struct Command {
 impl FromStr for Command {
     type Err = String;
 
-    /// Takes the words apart as a shell does, and does nothing else that a shell does.
+    /// Splits words by shell quoting rules, without any expansion.
     fn from_str(text: &str) -> Result<Command, String> {
         let words = shlex::split(text)
             .ok_or("a quotation mark has no other one, or the text ends with a backslash")?;
@@ -38,7 +38,7 @@ impl FromStr for Command {
 }
 
 impl Command {
-    /// Runs it for an instance until it ends, at most for `patience`. Whatever it prints goes to stderr.
+    /// Runs the command for an instance, with the timeout `patience`. Its output goes to stderr.
     pub(super) async fn run(
         &self,
         task: &Task,
@@ -68,9 +68,9 @@ impl Command {
             .env("SEXTANT_NUMBER", task.number.to_string())
             .envs(cluster.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::null())
-            // What this program prints itself may be read by another one.
+            // Keep stdout for this program's own output, which may be parsed.
             .stdout(out)
-            // A signal from the terminal is for this program alone, and one to the group reaches what the command has started.
+            // A separate process group shields the command from terminal signals and lets us signal all its children.
             .process_group(0)
             .spawn()
     }
@@ -132,7 +132,7 @@ mod tests {
         assert_eq!(run("sh -c 'exit 3'").await, "sh: exit status: 3");
         assert!(run("/no/such/program").await.starts_with("/no/such/program: No such file"));
         let began = Instant::now();
-        // What it has started holds nothing up either.
+        // The command's children are killed too.
         assert_eq!(run("sh -c 'sleep 60 & wait'").await, "sh: it was ended after 0 s");
         assert!(began.elapsed() < Duration::from_secs(5));
     }

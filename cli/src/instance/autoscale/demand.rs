@@ -1,41 +1,42 @@
-//! How many replicas a load asks for: target tracking. Pure.
+//! Computes how many replicas a load needs, by target tracking. Pure.
 //!
-//! What the replicas do together is spread over as many as bring each to the target. Where there is none, the writer answers reads, and
-//! its load counts.
+//! The total load is divided among enough replicas to keep each at or below the target. Without replicas the writer serves reads,
+//! so its load is used.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::fmt::{self, Display, Formatter};
 
-/// One replica fewer has to stay this far below the target, in hundredths of it. Else the next step would bring it back.
+/// After removing a replica, the load must be at most this fraction of the target; otherwise the replica would be added back at
+/// once.
 const MARGIN: f64 = 0.9;
-/// What a sum of shares may be off by.
+/// Tolerance for floating-point rounding.
 const ROUNDING: f64 = 1e-6;
 
-/// The load of one look, in percent of an engine's processors.
+/// One load sample, in percent of an engine's CPU.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(super) struct Demand {
     /// Replicas that answer reads.
     pub(super) serving: usize,
-    /// Of those that tell, on average. None where none does.
+    /// Mean load of the replicas that report one; `None` if none does.
     pub(super) mean: Option<f64>,
-    /// Of the engine that writes.
+    /// The writer's load.
     pub(super) writer: Option<f64>,
 }
 
 impl Demand {
-    /// So many replicas bring each to `target` at the most; 0 where nothing asks for one.
+    /// Returns the number of replicas that keeps each at or below `target`; 0 if none is needed.
     pub(super) fn needed(&self, target: f64) -> usize {
         let shares = |load: f64| (load / target - ROUNDING).ceil().max(0.0) as usize;
         match (self.serving, self.mean, self.writer) {
-            // The writer goes on being one of those that share the load.
+            // The writer counts as one of the engines that share the load.
             (0, _, Some(writer)) if writer > target => shares(writer).saturating_sub(1).max(1),
             (0, ..) | (_, None, _) => 0,
             (serving, Some(mean), _) => shares(mean * serving as f64),
         }
     }
 
-    /// Whether the others can take over what one replica does. What is not known says no.
+    /// Whether the remaining engines can absorb one replica's load. False if the load is unknown.
     pub(super) fn can_spare_one(&self, target: f64) -> bool {
         let after = match (self.serving, self.mean, self.writer) {
             (0, ..) | (_, None, _) => None,
@@ -46,7 +47,7 @@ impl Demand {
     }
 }
 
-/// `2 replicas at 83 %`.
+/// Formats as `2 replicas at 83 %`.
 impl Display for Demand {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let (who, load) = match self.serving {

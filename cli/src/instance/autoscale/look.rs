@@ -1,4 +1,4 @@
-//! Asks the metadata group which engines there are, and each of them what it does.
+//! Lists a volume's engines from the metadata group and polls each for its load.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use tokio::task::JoinSet;
 
 use super::plan::{Engine, Seen};
 
-/// How long the metadata group may take to say which engines there are, and any of these to say how it is.
+/// Timeout for each request to the metadata group or an engine.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The engines of a volume.
+/// A poller of one volume's engines.
 pub(crate) struct Watcher {
     meta: MetaClient,
     volume: String,
@@ -23,7 +23,7 @@ impl Watcher {
         Watcher { meta: meta.with_deadline(PATIENCE), volume: volume.to_owned() }
     }
 
-    /// What there is now.
+    /// Returns the current engines and their load.
     pub(crate) async fn look(&self) -> Result<Seen, MetaError> {
         let (writer, standbys) = match self.meta.engines(&self.volume, None).await {
             Err(MetaError::NotKnownYet { .. }) => self.ask_for_all().await?,
@@ -32,7 +32,7 @@ impl Watcher {
         let mut asking = JoinSet::new();
         let writer_is = writer.as_ref().map(|writer| writer.instance.clone());
         let waiting = standbys.into_iter().map(|standby| (standby.instance, standby.http));
-        // The metadata group may remember that the writer waited.
+        // The metadata group may still list the writer as a standby.
         let waiting = waiting.filter(|(instance, _)| Some(instance) != writer_is.as_ref());
         for (instance, http) in writer.map(|writer| (writer.instance, writer.http)).into_iter().chain(waiting)
         {
@@ -46,7 +46,7 @@ impl Watcher {
         Ok(Seen { writer: place.map(|place| others.remove(place)), others })
     }
 
-    /// The same from a group of an older build.
+    /// Lists the engines from the full cluster view, for older metadata groups that lack the `engines` request.
     async fn ask_for_all(&self) -> Result<(Option<WriterInfo>, Vec<Standby>), MetaError> {
         let view = self.meta.cluster().await?;
         let volume = view.volumes.into_iter().find(|volume| volume.name == self.volume);
@@ -56,7 +56,7 @@ impl Watcher {
     }
 }
 
-/// An engine by its own word. One of an older build does not tell its load.
+/// Parses an engine's `/health` response. Older builds report no load.
 fn engine(instance: String, said: Option<&Value>) -> Engine {
     let detail = said.map_or(&Value::Null, |said| &said["detail"]);
     let load = &detail["load"];
@@ -77,7 +77,7 @@ mod tests {
 
     use super::*;
 
-    /// An engine's HTTP port, which says this.
+    /// Starts a mock engine HTTP server that reports `detail`.
     async fn says(detail: Value) -> SocketAddr {
         let free = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = free.local_addr().expect("its address");

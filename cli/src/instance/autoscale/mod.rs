@@ -1,15 +1,15 @@
-//! `sextant instance autoscale`: as many read replicas as their load asks for.
+//! `sextant instance autoscale`: adjusts the number of read replicas to their load.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! | --- | --- |
-//! | [`wish`] | what an operator wants, and where a development cluster keeps it |
-//! | [`demand`] | how many replicas a load asks for: pure |
-//! | [`plan`] | which are started and stopped, and why: pure |
-//! | [`look`] | which engines there are, and what they do |
-//! | [`command`] | what starts and stops a replica elsewhere than in a development cluster |
-//! | [`run`](mod@run) | the loop over these, until it is stopped |
+//! | [`wish`] | the autoscaling policy and its file |
+//! | [`demand`] | how many replicas a load needs; pure |
+//! | [`plan`] | which replicas to start and stop; pure |
+//! | [`look`] | polls the engines for their load |
+//! | [`command`] | runs the start and stop commands |
+//! | [`run`](mod@run) | the main loop |
 //!
-//! In a cluster of `sextant dev` its supervisor does all this, and this verb changes what it goes by.
+//! In a `sextant dev` cluster the supervisor does the scaling, and this command only changes the policy.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
@@ -32,35 +32,35 @@ pub(crate) mod plan;
 mod run;
 pub(crate) mod wish;
 
-/// Between two looks at the engines.
+/// Interval between polls of the engines.
 pub(crate) const LOOK: Duration = Duration::from_secs(1);
 
-/// Keep as many read replicas of a volume as their load asks for: more at once, fewer after a while. A replica that leaves ends what runs
-/// there, and a router leads its clients elsewhere.
+/// Scale a volume's read replicas with their load: up quickly, down after a delay. A replica finishes its running work before it
+/// stops, and a router moves its clients elsewhere.
 ///
-/// In a cluster of `sextant dev` (--data) its supervisor does so from then on, and this command only says what is wanted; without an
-/// option it tells. Elsewhere (--meta) it runs until it is stopped, and needs a command that starts a replica and one that stops it
+/// In a `sextant dev` cluster (--data) the supervisor does the scaling; this command sets the policy, or shows it if no option is
+/// given. In other clusters (--meta) it runs until stopped, and needs --start-command and --stop-command
 #[derive(Debug, Args)]
 pub(crate) struct Autoscale {
-    /// Replicas at the least. Default 0, or as before
+    /// Minimum number of replicas. Default: the current setting, or 0
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(0..=i64::from(REPLICAS_MAX)))]
     min: Option<u16>,
-    /// Replicas at the most, up to 15, with those that others have started
+    /// Maximum number of replicas, up to 15, including those started by other means
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(REPLICAS_MAX)))]
     max: Option<u16>,
-    /// How much of its processors each replica is to use on average, in percent. Default 60, or as before
+    /// Target average CPU use per replica, in percent. Default: the current setting, or 60
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u8).range(1..=100))]
     load: Option<u8>,
-    /// How long the load has to be above that until replicas are started. Default 3s, or as before
+    /// How long the load must exceed the target before replicas are started. Default: the current setting, or 3s
     #[arg(long, value_name = "TIME", value_parser = time)]
     up_after: Option<u32>,
-    /// How long fewer replicas have to be enough until one of them is stopped. Default 5m, or as before
+    /// How long fewer replicas must suffice before one is stopped. Default: the current setting, or 5m
     #[arg(long, value_name = "TIME", value_parser = time)]
     down_after: Option<u32>,
-    /// How long a replica may take to answer reads, and a command to end. Default 2m, or as before
+    /// Timeout for a new replica to serve reads, and for a start or stop command. Default: the current setting, or 2m
     #[arg(long, value_name = "TIME", value_parser = time)]
     start_within: Option<u32>,
-    /// Leave the replicas of a development cluster as they are from now on
+    /// Turn off autoscaling in a development cluster, leaving the current replicas running
     #[arg(long, conflicts_with_all = ["meta", "min", "max", "load", "up_after", "down_after", "start_within"])]
     off: bool,
     #[command(flatten)]
@@ -69,21 +69,23 @@ pub(crate) struct Autoscale {
     change: Change,
 }
 
-/// What it takes where no supervisor is.
+/// Options for clusters without a `sextant dev` supervisor.
 #[derive(Debug, Args)]
 struct Elsewhere {
     /// The volume
     #[arg(long, value_name = "NAME", default_value = "main")]
     volume: String,
-    /// Names of the replicas that may be started and stopped, the first ones first; separated by commas. Default: autoscaled-1 and so on
+    /// Names of the replicas that may be started and stopped, in order of preference, separated by commas. Default: autoscaled-1
+    /// and so on
     #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "meta")]
     instances: Vec<String>,
-    /// Program that starts a replica, with its arguments. No shell reads it: name one if it is needed, as in
-    /// 'sh -c "ssh $SEXTANT_INSTANCE systemctl start sextant-engine"'. The environment has SEXTANT_INSTANCE, the name that the replica must
-    /// have, its place SEXTANT_NUMBER among the names, SEXTANT_VOLUME, and SEXTANT_META with the metadata processes
+    /// Program and arguments that start a replica. No shell is used unless you invoke one, as in 'sh -c "ssh $SEXTANT_INSTANCE
+    /// systemctl start sextant-engine"'. Its environment has SEXTANT_INSTANCE (the name that the replica must use), SEXTANT_NUMBER
+    /// (its position among the names), SEXTANT_VOLUME and SEXTANT_META (the metadata addresses)
     #[arg(long, value_name = "COMMAND", requires = "meta", requires = "stop_command")]
     start_command: Option<Command>,
-    /// The same for a replica that is no longer needed. It has to send it SIGTERM, as systemctl stop does, so that it ends in peace
+    /// Program and arguments that stop a replica, run like --start-command. It must send SIGTERM, as systemctl stop does, for a
+    /// graceful shutdown
     #[arg(long, value_name = "COMMAND", requires = "meta", requires = "start_command")]
     stop_command: Option<Command>,
 }
@@ -92,7 +94,7 @@ fn time(text: &str) -> Result<u32, String> {
     span(text).ok_or_else(|| format!("\"{text}\" is no time: write 10s, 5m or 1h"))
 }
 
-/// Why nothing is scaled.
+/// An invalid autoscaling request, or a failure to access the policy file.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub(crate) enum AutoscaleError {
@@ -121,24 +123,24 @@ impl AutoscaleError {
     }
 }
 
-/// How it stands in a development cluster. The JSON output.
+/// The JSON output for a development cluster.
 #[derive(Debug, Serialize)]
 struct Kept {
-    /// Null: replicas stay as they are.
+    /// The policy; null if autoscaling is off.
     autoscale: Option<Wish>,
     state: State,
-    /// Whether a supervisor does it now.
+    /// Whether the supervisor is running.
     running: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
-    /// It is so.
+    /// The policy is unchanged.
     Kept,
-    /// It would be so: a rehearsal.
+    /// The policy would change; this is a dry run.
     Planned,
-    /// It is so from now on.
+    /// The policy was changed.
     Changed,
 }
 
@@ -159,7 +161,7 @@ impl Display for Kept {
 }
 
 impl Autoscale {
-    /// What is wanted now, where `before` was.
+    /// Merges the options into the previous policy, `before`.
     fn wish(&self, before: Option<Wish>) -> Result<Wish, AutoscaleError> {
         if before.is_none() && self.max.is_none() {
             return Err(AutoscaleError::NoMaximum);
@@ -186,7 +188,7 @@ impl Autoscale {
     }
 }
 
-/// Runs the verb.
+/// Runs `sextant instance autoscale`.
 pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
     let Some(dir) = asked.change.ask.target.folder() else { return elsewhere(&asked).await };
     if asked.elsewhere.volume != "main" {
@@ -200,7 +202,7 @@ pub(super) async fn run(asked: Autoscale) -> Result<(), InstanceError> {
     } else if asked.off {
         (None, State::Changed)
     } else {
-        // One that cannot be read is replaced.
+        // An unreadable policy file is replaced.
         (Some(asked.wish(before.ok().flatten())?), State::Changed)
     };
     match (&autoscale, state) {
@@ -226,7 +228,7 @@ async fn elsewhere(asked: &Autoscale) -> Result<(), InstanceError> {
     };
     check(&names)?;
     let meta = asked.change.client()?;
-    // So that a wrong name is refused now, and not reported for ever.
+    // Fail now on an unknown volume, instead of logging the error forever.
     meta.volume(volume).await?;
     let scaler = run::Scaler {
         meta,
@@ -242,7 +244,7 @@ async fn elsewhere(asked: &Autoscale) -> Result<(), InstanceError> {
     }
 }
 
-/// Names that an instance can have, each once.
+/// Checks that the instance names are valid and unique.
 fn check(names: &[String]) -> Result<(), AutoscaleError> {
     for (place, name) in names.iter().enumerate() {
         let why = match name {

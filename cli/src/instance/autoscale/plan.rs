@@ -1,15 +1,15 @@
-//! Which replicas are started and stopped: a pure core. Time, loads and what became of commands are arguments.
+//! Decides which replicas to start and stop. A pure state machine: time, loads and command results are arguments.
 //!
-//! | a replica is | until |
+//! | replica state | lasts until |
 //! | --- | --- |
-//! | away | more are needed |
-//! | coming | it answers reads; one that takes too long is stopped, and may be tried again after a pause that grows |
-//! | serving | it is lost, which makes it one that is coming, or fewer are enough |
-//! | leaving | its command has ended and the metadata group has forgotten it |
-//! | the writer | another engine takes over |
+//! | `Away` | more replicas are needed |
+//! | `Coming` | it serves reads; if that takes too long, it is stopped and retried with backoff |
+//! | `Serving` | it is lost, which returns it to `Coming`, or fewer replicas suffice |
+//! | `Leaving` | its stop command has finished and the metadata group no longer lists it |
+//! | `Writer` | another engine takes over |
 //!
-//! What must hold: a replica that somebody else started is counted and never stopped, and neither is the writer; no more than the
-//! maximum are started, and the minimum is left; while it is not known which engines there are, or none writes, nothing changes.
+//! Invariants: the writer is never stopped. Replicas started by other means are counted but never stopped. Scaling respects the
+//! minimum and maximum. Nothing changes while the engines are unknown or there is no writer.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -21,31 +21,31 @@ use super::demand::Demand;
 use super::wish::Wish;
 use crate::status::problems::Since;
 
-/// First pause before an instance that did not come is tried again; doubled each time, up to the second.
+/// Initial and maximum retry delay for an instance that failed to start. The delay doubles each time.
 const PAUSES: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(600)];
-/// For so long an engine that has ended may still be known to the metadata group.
+/// How long the metadata group may still list an engine that has exited.
 const REMEMBERED: Duration = Duration::from_secs(30);
 
-/// An engine, as one look has shown it.
+/// An engine's state in one poll.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Engine {
     pub(crate) instance: String,
-    /// It answers reads.
+    /// Whether the engine serves reads.
     pub(crate) serves: bool,
-    /// What it does, in percent of its processors.
+    /// CPU use in percent.
     pub(crate) load: Option<f64>,
     pub(crate) sessions: Option<u64>,
 }
 
-/// What one look has shown.
+/// The state of a volume's engines in one poll.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Seen {
     pub(crate) writer: Option<Engine>,
-    /// Engines that follow it, or wait.
+    /// Replicas and standbys.
     pub(crate) others: Vec<Engine>,
 }
 
-/// What is to be done with an instance.
+/// Whether to start or stop an instance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Action {
@@ -57,30 +57,30 @@ pub(crate) enum Action {
 pub(crate) struct Task {
     pub(crate) action: Action,
     pub(crate) instance: String,
-    /// Its place among those that may be started, from 1.
+    /// Position in the list of managed instances, from 1.
     pub(crate) number: usize,
 }
 
-/// A decision, or news.
+/// A scaling decision, or a status message without tasks.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Step {
-    /// In a line of words.
+    /// A one-line explanation.
     pub(crate) why: String,
     pub(crate) tasks: Vec<Task>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// Not there. It may be started from then on.
+    /// Not running; may be started at or after `from`.
     Away {
         from: Duration,
     },
-    /// Since then.
+    /// Starting, but not serving reads yet.
     Coming {
         since: Duration,
     },
     Serving,
-    /// If it is still there then, it is stopped once more.
+    /// Stopping; the stop is repeated at `again` if the instance is still listed.
     Leaving {
         again: Duration,
     },
@@ -92,14 +92,14 @@ enum State {
 struct Own {
     name: String,
     state: State,
-    /// It is being started or stopped.
+    /// Whether a start or stop command is in progress.
     is_busy: bool,
-    /// Attempts in a row that came to nothing.
+    /// Number of consecutive failed attempts.
     failures: u32,
 }
 
 impl Own {
-    /// How long it is left alone after its failures.
+    /// Returns the retry delay for the current number of failures.
     fn pause(&self) -> Duration {
         match self.failures.checked_sub(1) {
             None => Duration::ZERO,
@@ -117,25 +117,25 @@ impl Own {
     }
 }
 
-/// See the module.
+/// The autoscaler's state machine.
 #[derive(Debug)]
 pub(crate) struct Plan {
     wish: Wish,
     own: Vec<Own>,
-    /// Time that passed between looks that showed something.
+    /// Elapsed time, counting only intervals between successful polls.
     clock: Duration,
-    /// When the last look was, if it showed something.
+    /// Time of the last poll, if it succeeded.
     looked: Option<Duration>,
-    /// Since when more are needed, and how many were needed all that time.
+    /// Since when more replicas have been needed, and the lowest number needed in that period.
     above: Option<(Duration, usize)>,
-    /// Since when fewer are enough.
+    /// Since when fewer replicas have sufficed.
     below: Option<Duration>,
-    /// Why no more are started, as it was told.
+    /// The last reported reason for not starting more replicas.
     told: &'static str,
 }
 
 impl Plan {
-    /// For the instances `names`, of which none is there as far as is known. The first come first.
+    /// Creates a planner for the instances `names`, in order of preference. All are assumed to be stopped.
     pub(crate) fn new(wish: Wish, names: impl IntoIterator<Item = String>) -> Plan {
         let away = State::Away { from: Duration::ZERO };
         let own = names.into_iter().map(|name| Own { name, state: away, is_busy: false, failures: 0 });
@@ -150,23 +150,23 @@ impl Plan {
         }
     }
 
-    /// These were started a moment ago.
+    /// Marks the instances `names` as just started.
     pub(crate) fn expect(&mut self, names: &[String]) {
         for own in self.own.iter_mut().filter(|own| names.contains(&own.name)) {
             own.state = State::Coming { since: self.clock };
         }
     }
 
-    /// Something else is wished for from now on.
+    /// Replaces the autoscaling policy.
     pub(crate) fn wish(&mut self, wish: Wish) {
         if wish != self.wish {
             (self.wish, self.above, self.below, self.told) = (wish, None, None, "");
         }
     }
 
-    /// Decides by what a look at `now` has shown, or why it has shown nothing.
+    /// Processes the result of a poll at `now` and returns the steps to take.
     pub(crate) fn look(&mut self, now: Duration, seen: Result<&Seen, String>) -> Vec<Step> {
-        // Without a writer no replica can come.
+        // A replica cannot start without a writer.
         let seen = seen.and_then(|seen| match &seen.writer {
             Some(_) => Ok(seen),
             None => Err("no engine writes the volume".to_owned()),
@@ -192,7 +192,7 @@ impl Plan {
         steps
     }
 
-    /// What became of a task.
+    /// Records the result of a start or stop command.
     pub(crate) fn ended(&mut self, task: &Task, outcome: Result<(), String>) -> Option<Step> {
         let clock = self.clock;
         let own = self.own.get_mut(task.number.checked_sub(1)?)?;
@@ -217,7 +217,7 @@ impl Plan {
         Some(Step { why, tasks: Vec::new() })
     }
 
-    /// Takes in what was seen of one instance.
+    /// Updates the state of one instance from a poll.
     fn note(&mut self, place: usize, seen: &Seen) -> Option<Step> {
         let (clock, patience) = (self.clock, self.wish.patience());
         let own = self.own.get_mut(place).filter(|own| !own.is_busy)?;
@@ -251,7 +251,7 @@ impl Plan {
                     return Some(Step { why, tasks: vec![own.task(Action::Stop, place)] });
                 }
             }
-            // Somebody may be starting it.
+            // An operator or service manager may be starting the instance.
             State::Away { .. } | State::Serving | State::Writer => own.state = State::Coming { since: clock },
         }
         None
@@ -313,12 +313,12 @@ impl Plan {
         self.shrink(seen, 1, &format!("{demand}, and one fewer is enough{quiet}"))
     }
 
-    /// Starts `more` instances beside `count`.
+    /// Starts `more` instances in addition to the current `count`.
     fn grow(&mut self, count: usize, more: usize, why: &str) -> Option<Step> {
         let clock = self.clock;
         let is_free = |own: &Own| matches!(own.state, State::Away { from } if from <= clock) && !own.is_busy;
         let mut free: Vec<usize> = (0..self.own.len()).filter(|place| is_free(&self.own[*place])).collect();
-        // Another one may be luckier.
+        // Prefer instances with fewer failures.
         free.sort_by_key(|place| self.own[*place].failures);
         free.truncate(more);
         if free.is_empty() {
@@ -339,7 +339,7 @@ impl Plan {
         Some(Step { why: format!("{why}: starting {which}, {}", names(&tasks)), tasks })
     }
 
-    /// Stops `fewer` of the own instances: those that do not serve yet, then those with the fewest sessions.
+    /// Stops `fewer` managed instances: first those not serving yet, then those with the fewest sessions.
     fn shrink(&mut self, seen: &Seen, fewer: usize, why: &str) -> Option<Step> {
         let sessions = |own: &Own| {
             let engine = seen.others.iter().find(|engine| engine.instance == own.name);
@@ -359,7 +359,7 @@ impl Plan {
         (!tasks.is_empty()).then_some(Step { why, tasks })
     }
 
-    /// Once, until it is so no longer.
+    /// Reports a reason for not scaling up, unless it was the last one reported.
     fn tell(&mut self, what: &'static str, why: &str) -> Option<Step> {
         let is_news = std::mem::replace(&mut self.told, what) != what;
         is_news.then(|| Step { why: format!("{why}, but {what}"), tasks: Vec::new() })

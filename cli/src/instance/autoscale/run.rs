@@ -1,4 +1,4 @@
-//! The loop: looks, decides, and runs commands beside that.
+//! The autoscaler's main loop: polls, plans, and runs commands concurrently.
 
 use std::fmt::{self, Display, Formatter};
 use std::io::Write;
@@ -18,20 +18,20 @@ use super::wish::Wish;
 use crate::instance::InstanceError;
 use crate::target::Output;
 
-/// See the module.
+/// The autoscaler for a cluster without a supervisor.
 pub(super) struct Scaler {
     pub(super) meta: MetaClient,
     pub(super) volume: String,
     pub(super) wish: Wish,
     /// Instances that may be started and stopped.
     pub(super) names: Vec<String>,
-    /// What starts one, and what stops one.
+    /// The start command and the stop command.
     pub(super) commands: [Command; 2],
     /// The metadata processes, as they were given.
     pub(super) cluster: String,
 }
 
-/// What one look would lead to. The JSON output.
+/// The JSON output of a dry run.
 #[derive(Debug, Serialize)]
 struct Rehearsed {
     steps: Vec<Step>,
@@ -50,7 +50,7 @@ impl Display for Rehearsed {
 }
 
 impl Scaler {
-    /// Says what it would do if all stayed as it is now.
+    /// Prints the steps that the current load would cause if it persisted.
     pub(super) async fn rehearse(self, output: Output) -> Result<(), InstanceError> {
         let seen = Watcher::new(&self.meta, &self.volume).look().await?;
         let at_once = Wish { up_after_s: 0, down_after_s: 0, ..self.wish };
@@ -58,7 +58,7 @@ impl Scaler {
         Ok(output.print(&Rehearsed { steps })?)
     }
 
-    /// Until SIGINT or SIGTERM. Replicas stay as they are then, and commands that run go on.
+    /// Runs until SIGINT or SIGTERM. Replicas and commands in progress keep running afterwards.
     pub(super) async fn run(self, output: Output) -> Result<(), InstanceError> {
         let watcher = Watcher::new(&self.meta, &self.volume);
         let mut plan = Plan::new(self.wish.clone(), self.names.clone());
@@ -90,7 +90,7 @@ impl Scaler {
         }
     }
 
-    /// Runs the command of a task, and tells how it ended.
+    /// Spawns a task's command and sends its result to `told`.
     fn does(&self, task: Task, told: mpsc::Sender<(Task, Result<(), String>)>) {
         let [start, stop] = self.commands.clone();
         let command = if task.action == Action::Start { start } else { stop };
@@ -98,13 +98,13 @@ impl Scaler {
         let patience = self.wish.patience();
         tokio::spawn(async move {
             let outcome = command.run(&task, &cluster, patience).await;
-            // A closed channel: this program ends.
+            // The channel is closed only when the program is exiting.
             let _ = told.send((task, outcome)).await;
         });
     }
 }
 
-/// A line, for people or for programs.
+/// Prints a step as one line of text or JSON.
 fn print(output: Output, step: &Step) -> std::io::Result<()> {
     let line = match output {
         Output::Text => step.why.clone(),

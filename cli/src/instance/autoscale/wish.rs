@@ -1,5 +1,4 @@
-//! What an operator wants of the replicas of a volume. For a cluster of `sextant dev` it lies in `DIR/autoscale.json`, which its
-//! supervisor looks at.
+//! The autoscaling policy. A `sextant dev` cluster stores it in `DIR/autoscale.json`, which the supervisor polls.
 
 use std::fmt::{self, Display, Formatter};
 use std::io;
@@ -12,19 +11,19 @@ use crate::status::problems::Since;
 
 const FILE: &str = "autoscale.json";
 
-/// See the module.
+/// Limits, target load and delays for autoscaling a volume's replicas.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Wish {
-    /// Replicas at the least.
+    /// Minimum number of replicas.
     pub(crate) min: u16,
-    /// And at the most.
+    /// Maximum number of replicas.
     pub(crate) max: u16,
-    /// What each is to do, in percent of its processors.
+    /// Target CPU use per replica, in percent.
     pub(crate) load_percent: u8,
-    /// For how long there has to be more before others are started.
+    /// Seconds that the load must exceed the target before scaling up.
     pub(crate) up_after_s: u32,
-    /// For how long fewer have to be enough before one is stopped.
+    /// Seconds that fewer replicas must suffice before one is stopped.
     pub(crate) down_after_s: u32,
     /// How long a replica may take until it answers reads, and a command until it ends.
     pub(crate) start_within_s: u32,
@@ -36,7 +35,7 @@ impl Default for Wish {
     }
 }
 
-/// Why the file cannot be used.
+/// A failure to read, write or remove the policy file.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {what} {path}: {source}", path = .path.display())]
 pub(crate) struct WishError {
@@ -46,12 +45,12 @@ pub(crate) struct WishError {
 }
 
 impl Wish {
-    /// See [`Wish::start_within_s`].
+    /// Returns [`Wish::start_within_s`] as a duration.
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_secs(self.start_within_s.into())
     }
 
-    /// What is kept in the folder of a development cluster.
+    /// Reads the policy from a development cluster's folder.
     pub(crate) fn read(dir: &Path) -> Result<Option<Wish>, WishError> {
         let path = dir.join(FILE);
         match std::fs::read(&path) {
@@ -64,7 +63,7 @@ impl Wish {
         }
     }
 
-    /// Keeps it there.
+    /// Writes the policy atomically to a development cluster's folder.
     pub(crate) fn write(&self, dir: &Path) -> Result<(), WishError> {
         let path = dir.join(FILE);
         let bytes = serde_json::to_vec_pretty(self).map_err(io::Error::from);
@@ -72,7 +71,7 @@ impl Wish {
         written.map_err(|source| WishError { what: "write", path, source })
     }
 
-    /// Nothing is wished for any longer; whether something was.
+    /// Removes the policy file. Returns whether it existed.
     pub(crate) fn remove(dir: &Path) -> Result<bool, WishError> {
         let path = dir.join(FILE);
         match std::fs::remove_file(&path) {

@@ -1,4 +1,4 @@
-//! Hours of a cluster whose load is known: a second a step.
+//! Tests the planner against a simulated cluster with a known load, in one-second steps.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,13 +8,13 @@ use super::*;
 const COMES_AFTER: u64 = 20;
 const LEAVES_AFTER: u64 = 5;
 
-/// Engines that do what they are told.
+/// Simulated engines that carry out the planner's tasks.
 struct World {
     plan: Plan,
     now: u64,
-    /// Since when each is there, and until when.
+    /// Start and end time of each engine.
     engines: BTreeMap<String, (u64, u64)>,
-    /// What reads cost, in engines that are busy with them.
+    /// Read load, in units of fully busy engines.
     reads: f64,
     /// Instances that never come up.
     broken: BTreeSet<String>,
@@ -63,7 +63,7 @@ impl World {
         }
     }
 
-    /// Goes on for so many seconds; replicas at the end.
+    /// Simulates `seconds` and returns the final number of replicas.
     fn run(&mut self, seconds: u64) -> usize {
         for _ in 0..seconds {
             self.now += 1;
@@ -114,7 +114,7 @@ fn replicas_come_at_once_and_go_one_by_one() {
     world.reads = 0.83;
     assert_eq!(world.run(3600), 2);
     assert_eq!(world.told(), ["1 replica at 83 %, above the target of 60 %: starting a second, r2"]);
-    // More than they can do: what is asked for is known once there are more of them.
+    // The replicas are saturated, so the real demand shows only after more have started.
     world.reads = 2.3;
     assert_eq!(world.run(4 + COMES_AFTER), 4);
     assert_eq!(world.told(), ["2 replicas at 100 %, above the target of 60 %: starting 2 more, r3, r4"]);
@@ -154,7 +154,7 @@ fn a_load_that_swings_changes_nothing() {
         world.reads = if second % 4 < 2 { 0.9 } else { 0.2 };
         assert_eq!(world.run(1), 1);
     }
-    // Quiet, but never for long enough.
+    // The load drops, but never for long enough to scale down.
     world.reads = 1.0;
     assert_eq!(world.run(60), 2);
     for _ in 0..20 {
@@ -164,7 +164,7 @@ fn a_load_that_swings_changes_nothing() {
         assert_eq!(world.run(2), 2);
     }
     assert_eq!(world.told().len(), 1);
-    // Between the target and what would bring one back at once.
+    // The load is below the target but within the margin, so no replica is removed.
     world.reads = 0.58;
     assert_eq!(world.run(7200), 2);
 }
@@ -174,7 +174,7 @@ fn a_lost_replica_is_waited_for_and_then_replaced() {
     let mut world = World::new(2, 4);
     assert_eq!(world.run(60), 2);
     world.told();
-    // Whoever runs it starts it again.
+    // A service manager restarts the replica.
     world.engines.insert("r1".to_owned(), (world.now + 30, u64::MAX));
     assert_eq!(world.run(300), 2);
     assert_eq!(world.told(), [""; 0]);
@@ -250,7 +250,7 @@ fn a_replica_that_has_become_the_writer_is_left_alone() {
     for now in 0..1000 {
         assert_eq!(plan.look(Duration::from_secs(now), Ok(&seen)), []);
     }
-    // It is one of ours again.
+    // The former writer is a managed replica again.
     let seen = Seen { writer: Some(engine("w", 0.0)), others: vec![engine("a", 0.0)] };
     let steps = plan.look(Duration::from_secs(1000), Ok(&seen));
     assert_eq!(steps[0].why, "1 replica at 0 %, and one fewer is enough: stopping a");
@@ -270,7 +270,7 @@ fn loads_that_nobody_tells_decide_nothing() {
         (from..from + 1000).flat_map(|now| plan.look(Duration::from_secs(now), Ok(seen))).collect()
     };
     assert_eq!(steps(&mut plan, 0, &seen), []);
-    // Those that tell speak for those that do not.
+    // Replicas that report no load are assumed to have the mean of the others.
     let seen = Seen { others: vec![engine("a", None), engine("x", Some(70.0))], ..seen };
     assert_eq!(
         steps(&mut plan, 1000, &seen)[0].why,
