@@ -213,7 +213,10 @@ impl Backend {
             match answer[0] {
                 b'S' => _ = fresh.note(body),
                 b'E' if is_fatal(body) => return Err(io::Error::other(packet::field(body, b'M').to_owned())),
-                b'E' => tracing::debug!(error = packet::field(body, b'M'), "error while restoring a session on a new engine"),
+                b'E' => tracing::debug!(
+                    error = packet::field(body, b'M'),
+                    "error while restoring a session on a new engine"
+                ),
                 b'Z' => answers -= 1,
                 _ => {}
             }

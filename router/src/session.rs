@@ -238,7 +238,10 @@ impl Session {
             let _ = former.conn.try_flush();
             return;
         }
-        tracing::debug!(instance = former.engine.instance, "no other engine accepted the session; it stays on its current engine");
+        tracing::debug!(
+            instance = former.engine.instance,
+            "no other engine accepted the session; it stays on its current engine"
+        );
         self.key.leads_to(Some(former.target.clone()));
         self.backend = Some(former);
     }

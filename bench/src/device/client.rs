@@ -68,7 +68,9 @@ impl Client {
         let mut left = &mut slices[..];
         while !left.is_empty() {
             match self.stream.write_vectored(left) {
-                Ok(0) => return Err(BenchError::Peer("the storage node's socket accepts no more data".into())),
+                Ok(0) => {
+                    return Err(BenchError::Peer("the storage node's socket accepts no more data".into()));
+                }
                 Ok(sent) => IoSlice::advance_slices(&mut left, sent),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(BenchError::io("cannot send to the storage node")(error)),
@@ -90,7 +92,9 @@ impl Client {
         let frame = frame::decode(&mut self.received).map_err(|e| bad(e.to_string()))?;
         let Some(Frame { kind, request, payload, .. }) = frame else { return Ok(None) };
         match Reply::decode(kind, &payload).map_err(|e| bad(e.to_string()))? {
-            Reply::Error(error) => Err(BenchError::Peer(format!("the storage node rejected a request: {error}"))),
+            Reply::Error(error) => {
+                Err(BenchError::Peer(format!("the storage node rejected a request: {error}")))
+            }
             reply => Ok(Some((request, reply))),
         }
     }

@@ -270,9 +270,7 @@ impl Node {
                 return Ok(bytes);
             }
         }
-        Err(BenchError::Peer(format!(
-            "the idle storage node was still writing after {REST_LIMIT:?}"
-        )))
+        Err(BenchError::Peer(format!("the idle storage node was still writing after {REST_LIMIT:?}")))
     }
 
     fn written_bytes(&self) -> Result<u64, BenchError> {

@@ -79,7 +79,9 @@ fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
     let started = Instant::now();
     while node.metrics()?.total("pending_records") > PENDING_AT_REST {
         if started.elapsed() > SETTLE {
-            return Err(BenchError::Peer(format!("the log was not materialized into page images within {SETTLE:?}")));
+            return Err(BenchError::Peer(format!(
+                "the log was not materialized into page images within {SETTLE:?}"
+            )));
         }
         pusher.run(Load::Updates(BATCH), 1, 64, SETTLE)?;
         std::thread::sleep(Duration::from_millis(200));

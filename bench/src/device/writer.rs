@@ -237,7 +237,8 @@ impl Writer {
 /// Prepares a batch that covers `log` bytes of log for resending.
 fn made(batch: &Bytes, log: u64) -> Result<Made, BenchError> {
     let checked = Batch::decode(batch);
-    let checked = checked.map_err(|error| BenchError::Peer(format!("the benchmark generated an invalid batch: {error}")))?;
+    let checked = checked
+        .map_err(|error| BenchError::Peer(format!("the benchmark generated an invalid batch: {error}")))?;
     let header = *checked.header();
     let change = |record: &RecordAt| (record.page, record.lsn.since(header.first));
     let changes = checked.contents().iter().map(change).collect();

@@ -40,9 +40,7 @@ impl Groups {
         let unable = |what: &str| {
             let what = what.to_owned();
             move |error: io::Error| {
-                BenchError::Unable(format!(
-                    "{what}: {error}. This requires root and cgroup v2"
-                ))
+                BenchError::Unable(format!("{what}: {error}. This requires root and cgroup v2"))
             }
         };
         let mounts = fs::read_to_string("/proc/self/mounts").map_err(unable("/proc/self/mounts"))?;

@@ -86,7 +86,9 @@ async fn watch(engine: &Target, seen: &Mutex<Seen>) -> Result<(), Error> {
         if !follows {
             if n < known {
                 let port = engine.port;
-                let fault = format!("the engine at {port} claims to be the writer, but returned {n} after {known} was acknowledged");
+                let fault = format!(
+                    "the engine at {port} claims to be the writer, but returned {n} after {known} was acknowledged"
+                );
                 seen.lock().faults.push(fault);
             }
             let next = client.query_one("update witnessed set n = n + 1 returning n", &[]).await?;

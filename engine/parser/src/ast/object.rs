@@ -273,10 +273,7 @@ pub enum EnumChange {
         beside: Option<(bool, String)>,
     },
     /// RENAME VALUE.
-    Rename {
-        from: String,
-        to: String,
-    },
+    Rename { from: String, to: String },
 }
 
 /// ALTER TYPE ... ADD, DROP, ALTER ATTRIBUTE.

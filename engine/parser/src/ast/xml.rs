@@ -25,10 +25,7 @@ pub enum XmlFunction {
         preserve_whitespace: bool,
     },
     /// XMLPI.
-    ProcessingInstruction {
-        name: String,
-        content: Option<Expr>,
-    },
+    ProcessingInstruction { name: String, content: Option<Expr> },
     /// XMLROOT.
     Root {
         /// The document.

@@ -272,8 +272,7 @@ impl<'a> Parser<'a> {
     #[cold]
     fn too_deep() -> Refusal {
         let mut error = SyntaxError::new("stack depth limit exceeded", SyntaxErrorCode::TooComplex);
-        error.hint =
-            Some("Reduce the nesting of expressions and subqueries in the statement.".to_owned());
+        error.hint = Some("Reduce the nesting of expressions and subqueries in the statement.".to_owned());
         error
     }
 }
