@@ -37,8 +37,8 @@ impl Parser<'_> {
     /// Parses a type without SETOF and brackets (SimpleTypename).
     pub(crate) fn simple_type_name(&mut self) -> Parse<TypeName> {
         if let Some(mut ty) = self.keyword_type()? {
-            if ty.name.name() == "bpchar" && ty.modifiers.is_empty() {
-                // `char` is `char(1)`.
+            if matches!(ty.name.name(), "bpchar" | "bit") && ty.modifiers.is_empty() {
+                // `char` is `char(1)` and `bit` is `bit(1)`, except in a constant such as `bit '101'`.
                 ty.modifiers.push(integer_literal(1, ty.name.at));
             }
             return Ok(ty);
@@ -126,15 +126,12 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses `bit(3)`, `bit varying`; `bit` is `bit(1)`.
+    /// Parses `bit`, `bit(3)` or `bit varying`.
     fn bit_type(&mut self) -> Parse<TypeName> {
         let at = self.at();
         self.expect(K::Bit)?;
         let varying = self.eat(K::Varying);
-        let mut modifiers = self.type_modifiers()?;
-        if modifiers.is_empty() && !varying {
-            modifiers.push(integer_literal(1, at));
-        }
+        let modifiers = self.type_modifiers()?;
         Ok(TypeName { modifiers, ..system_type(if varying { "varbit" } else { "bit" }, at) })
     }
 

@@ -68,12 +68,16 @@ impl Reader<'_> {
     /// Parses a block, from DECLARE or BEGIN to END and its label.
     pub(super) fn block(&mut self, label: Option<String>) -> Parse<Block> {
         let beside = self.p.enter(8)?;
-        let mut declarations = Vec::new();
+        let (mut declarations, outer_cursors) = (Vec::new(), self.cursors.len());
         while self.eat("declare") {
             while !self.is("begin") && !self.is("declare") {
                 let one = self.declaration()?;
                 if declarations.iter().any(|other: &Declaration| other.name == one.name) {
                     return Err(SyntaxError::near("duplicate declaration", &one.name, 0, one.name.len()));
+                }
+                if let Declared::Cursor { parameters, .. } = &one.what {
+                    self.cursors
+                        .push((one.name.clone(), parameters.iter().map(|(name, _)| name.clone()).collect()));
                 }
                 declarations.push(one);
             }
@@ -89,6 +93,7 @@ impl Reader<'_> {
         self.expect("end")?;
         self.end_label(label.as_deref())?;
         self.p.leave(beside);
+        self.cursors.truncate(outer_cursors);
         Ok(Block { label, declarations, body, handlers })
     }
 

@@ -9,11 +9,13 @@ use crate::grammar::cursor::{Parse, Parser, Sign, TokenKind};
 pub(super) struct Reader<'a> {
     pub(super) p: Parser<'a>,
     pub(super) fragments: u32,
+    /// The cursors that are in scope, innermost last, each with the names of its parameters.
+    pub(super) cursors: Vec<(String, Vec<String>)>,
 }
 
 impl<'a> Reader<'a> {
     pub(super) fn new(text: &'a str) -> Reader<'a> {
-        Reader { p: Parser::new(text, false), fragments: 0 }
+        Reader { p: Parser::new(text, false), fragments: 0, cursors: Vec::new() }
     }
 
     /// Returns the next token in lower case if it is an unquoted word, and otherwise an empty string.

@@ -1,5 +1,7 @@
 //! Parses PL/pgSQL statements.
 
+use std::collections::BTreeMap;
+
 use super::fragment::Reader;
 use super::{Direction, Fragment, Into, Opened, Statement, StatementKind};
 use crate::error::{SyntaxError, SyntaxErrorCode};
@@ -360,24 +362,52 @@ impl Reader<'_> {
         if !inner.p.is_end() {
             return Err(self.p.unexpected());
         }
-        let args = args.into_iter().map(|arg| self.numbered(arg.text));
+        let args = self.in_parameter_order(&cursor, args)?.into_iter().map(|arg| self.numbered(arg.text));
         Ok((cursor, args.collect()))
     }
 
-    /// Parses a cursor's arguments and the closing parenthesis. Argument names are skipped, so the arguments are taken by
-    /// position.
-    fn cursor_args(&mut self) -> Parse<Vec<Fragment>> {
+    /// Parses a cursor's arguments, each with its name if it has one, and the closing parenthesis.
+    fn cursor_args(&mut self) -> Parse<Vec<(Option<String>, Fragment)>> {
         let mut args = Vec::new();
         while !self.p.eat_sign(Sign::RightParen) {
+            let mut name = None;
             if self.p.is_sign_at(1, Sign::ColonEquals) || self.p.is_sign_at(1, Sign::EqualsGreater) {
-                self.p.advance();
+                name = Some(self.name()?);
                 self.p.advance();
             }
             let text = self.text_until(|r| r.p.is_sign(Sign::Comma) || r.p.is_sign(Sign::RightParen))?;
-            args.push(self.expression(text)?);
+            args.push((name, self.expression(text)?));
             self.p.eat_sign(Sign::Comma);
         }
         Ok(args)
+    }
+
+    /// Sorts a cursor's arguments into the order of its parameters.
+    fn in_parameter_order(
+        &self,
+        cursor: &str,
+        args: Vec<(Option<String>, Fragment)>,
+    ) -> Parse<Vec<Fragment>> {
+        let parameters =
+            self.cursors.iter().rfind(|(name, _)| name == cursor).map_or(&[][..], |(_, names)| names);
+        let error = |message: String| SyntaxError::at(message, self.p.at().0 as usize);
+        let mut sorted = BTreeMap::new();
+        for (written, (name, value)) in args.into_iter().enumerate() {
+            let position = match name {
+                Some(name) => {
+                    let unknown = || error(format!("cursor \"{cursor}\" has no argument named \"{name}\""));
+                    parameters.iter().position(|known| *known == name).ok_or_else(unknown)?
+                }
+                None => written,
+            };
+            if sorted.insert(position, value).is_some() {
+                let name = &parameters[position];
+                return Err(error(format!(
+                    "value for parameter \"{name}\" of cursor \"{cursor}\" specified more than once"
+                )));
+            }
+        }
+        Ok(sorted.into_values().collect())
     }
 
     fn open(&mut self) -> Parse<StatementKind> {
@@ -391,7 +421,8 @@ impl Reader<'_> {
                 Opened::Query(self.statement_text(text)?)
             }
         } else if self.p.eat_sign(Sign::LeftParen) {
-            Opened::Bound(self.cursor_args()?)
+            let args = self.cursor_args()?;
+            Opened::Bound(self.in_parameter_order(&cursor, args)?)
         } else {
             Opened::Bound(Vec::new())
         };

@@ -155,7 +155,7 @@ impl Runner<'_> {
                 _ => error,
             });
         }
-        let is_query = matches!(prepared.kind, StatementKind::Query);
+        let is_query = matches!(prepared.kind, StatementKind::Query | StatementKind::Explain(_));
         // A static data-modifying statement with INTO may return at most one row. With EXECUTE, the first row is used.
         let is_strict = into.is_some_and(|into| into.strict || !is_query && !discards);
         let mut execution = self.execution(prepared, params)?;

@@ -169,3 +169,26 @@ select unnamed();
 
 select pg_typeof('x'::refcursor), 'x'::refcursor::text;
 --> refcursor|x
+
+-- Named arguments of a cursor may come in any order.
+create function named_arguments() returns text language plpgsql as $$
+declare c cursor (a int, b int) for select a - b as d; first int;
+begin
+    open c(b := 1, a := 10);
+    fetch c into first;
+    close c;
+    for r in c(b := 2, a := 30) loop return first || ' ' || r.d; end loop;
+end $$;
+--> CREATE FUNCTION
+
+select named_arguments();
+--> 9 28
+
+do $$ declare c cursor (a int, b int) for select a - b; begin open c(1, a := 2); end $$;
+--! 42601 value for parameter "a" of cursor "c" specified more than once
+
+do $$ declare c cursor (a int) for select a; begin open c(z := 2); end $$;
+--! 42601 cursor "c" has no argument named "z"
+
+do $$ declare line text; begin explain select * from generate_series(1, 2) order by 1 desc into line; end $$;
+--> DO

@@ -151,3 +151,6 @@ select pg_size_pretty(n) from (values (0::bigint), (10239), (10240), (-10240), (
 -- The items of an IN list get a common type before the comparison is chosen.
 select n in (0.1, 1::float4), i in (16777217, 1::float4), n in (0.1, 1), i not in (2, 1.5) from (values (0.1, 16777217::bigint)) as v (n, i);
 --> f|f|t|t
+
+select bit '101', '101'::bit, bit(2) '101', bit varying '101';
+--> 101|1|10|101
