@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation};
 use sextant_query::plan::Plan;
 use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
-use sextant_values::{Datum, Formatting, SqlError, SqlResult, sqlstate, text_of};
+use sextant_values::{Datum, Formatting, SqlError, SqlResult, SqlType, sqlstate, text_of};
 
 use super::loading;
 use super::returned::Returned;
@@ -89,7 +89,18 @@ async fn same_row(
         return Ok(None);
     }
     let found = relation::find(cx.snapshot, table, key, &values).await?;
-    Ok(found.into_iter().find(|(_, there)| there == row).map(|(id, _)| id))
+    let types = || table.columns.iter().map(|column| column.ty);
+    Ok(found.into_iter().find(|(_, there)| are_identical(there, row, types())).map(|(id, _)| id))
+}
+
+/// Whether two rows are equal and also written alike. `[1.0]` and `[1]` are equal in jsonb, but not identical.
+pub(super) fn are_identical(a: &[Datum], b: &[Datum], types: impl Iterator<Item = SqlType>) -> bool {
+    let plain = Formatting::default();
+    a == b
+        && a.iter()
+            .zip(b)
+            .zip(types)
+            .all(|((a, b), ty)| a.is_null() || text_of(a, ty, &plain) == text_of(b, ty, &plain))
 }
 
 fn twice(table: &TableInfo, row: &[Datum]) -> SqlError {

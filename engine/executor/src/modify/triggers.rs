@@ -11,6 +11,7 @@ use sextant_query::bind::{BoundTrigger, Does, GivenTable, Triggers};
 use sextant_values::{Datum, SqlResult};
 
 use super::loading;
+use super::refresh::are_identical;
 use crate::Cx;
 use crate::modify::deferred::Check;
 use crate::routines::Fired;
@@ -81,7 +82,15 @@ impl FireTriggers for Triggers {
             }
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
             if event != Events::DELETE {
-                row = self.whole(given);
+                let changed = self.whole(given);
+                let assigned = || self.domains.iter().filter(|(n, _)| changed[*n] != row[*n]);
+                if assigned().next().is_some() {
+                    cx.compute(&mut |eval| {
+                        assigned().try_for_each(|(n, rules)| rules.ask(&changed[*n], eval))
+                    })
+                    .await?;
+                }
+                row = changed;
             }
         }
         Ok(Some(row))
@@ -159,7 +168,9 @@ async fn call(
             row[*column] = value;
             return Ok(Some(triggers.shown(&row)));
         }
-        (Does::SkipRedundant, Some(new)) if old == Some(new) => return Ok(None),
+        (Does::SkipRedundant, Some(new)) if old.is_some_and(|old| is_unchanged(triggers, old, new)) => {
+            return Ok(None);
+        }
         (Does::Set(..) | Does::SkipRedundant, row) => return Ok(row.or(old).map(|row| triggers.shown(row))),
     };
     let (old, new) = (old.map(|row| triggers.shown(row)), new.map(|row| triggers.shown(row)));
@@ -221,6 +232,14 @@ impl Moved {
         Arc::make_mut(before).extend(old);
         Arc::make_mut(after).extend(new);
     }
+}
+
+fn is_unchanged(triggers: &Triggers, old: &[Datum], new: &[Datum]) -> bool {
+    are_identical(
+        &triggers.shown(old),
+        &triggers.shown(new),
+        triggers.shape.fields.iter().map(|field| field.ty),
+    )
 }
 
 fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> Events {

@@ -59,17 +59,24 @@ impl Binder<'_> {
         Ok(Rules { partition: self.membership(table), ..self.rules_without_bound(table)? })
     }
 
+    /// Returns the columns whose type is a domain with constraints, each with these constraints.
+    pub(super) fn column_domains(&mut self, table: &TableInfo) -> SqlResult<Vec<(usize, Arc<DomainRules>)>> {
+        let mut domains = Vec::new();
+        for (n, column) in table.live_columns() {
+            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
+            let of = declared.map(|declared| self.domain_rules(declared)).transpose()?;
+            domains.extend(of.flatten().map(|of| (n, of)));
+        }
+        Ok(domains)
+    }
+
     /// Like `rules`, but without the partition constraint, which rows routed to the table already satisfy.
     pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<Rules> {
         let mut rules = Rules { broken: self.view.require_writable(table).err(), ..Rules::default() };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
             rules.generated.push((n, self.stored_generation(table, column)?));
         }
-        for (n, column) in table.live_columns() {
-            let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
-            let of = declared.map(|declared| self.domain_rules(declared)).transpose()?;
-            rules.domains.extend(of.flatten().map(|of| (n, of)));
-        }
+        rules.domains = self.column_domains(table)?;
         for check in &table.checks {
             rules
                 .checks

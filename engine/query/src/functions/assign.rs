@@ -89,8 +89,8 @@ fn place(array: &Array, at: &[i32]) -> Option<usize> {
 }
 
 fn set_slice(cx: &Call<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let Some(source) = a[1].as_array() else { return Ok(a[0].clone()) };
     let mut array = array(cx, &a[0]);
+    let Some(source) = a[1].as_array() else { return Ok(Datum::array(array)) };
     let mut bounds = Vec::with_capacity(a.len() / 2);
     for (pair, types) in a[2..].chunks_exact(2).zip(cx.types[2..].chunks_exact(2)) {
         let bound = |n: usize| match types[n].oid == SqlType::VOID.oid {

@@ -1,3 +1,4 @@
+-- Also run with partitions.
 create table run (laps int[], grid int[], j jsonb);
 --> CREATE TABLE
 
@@ -38,6 +39,7 @@ select * from middle;
 select replace(pg_get_viewdef('middle'), e'\n', ' ');
 -->  SELECT (run.laps[2:4])[1] AS one,     (run.laps[1:3])[2:] AS rest,     run.grid[2:3][1:1] AS cells    FROM run;
 
+-- Also run with partitions.
 create table kept (a int[] check ((a[2:3])[1] > 0), b int generated always as ((a[2:])[2]) stored);
 --> CREATE TABLE
 
@@ -65,3 +67,14 @@ update run set laps = (laps[1:3])[2:3] returning laps;
 
 update run set laps[1:1] = (laps[2:2])[1:1] returning laps;
 --> {30,30}
+
+-- Also run with partitions.
+create table null_slices (a int[]);
+--> CREATE TABLE
+
+insert into null_slices values (null), ('{1}');
+--> INSERT 0 2
+
+update null_slices set a[2:3] = null::int[] returning a;
+--> {}
+--> {1}

@@ -286,3 +286,27 @@ drop table t cascade;
 
 select count(*) from pg_class where relname in ('tm', 'tmm', 'tmv', 'tmmm', 'tv', 'tmmv');
 --> 0
+
+-- REFRESH CONCURRENTLY replaces a value that is equal but written differently.
+-- Also run with partitions.
+create table spelled (id int primary key, j jsonb, f float8);
+--> CREATE TABLE
+
+insert into spelled values (1, '[1.0]', 1), (2, '1', 0);
+--> INSERT 0 2
+
+create materialized view spelled_copy as table spelled;
+--> SELECT 2
+
+create unique index on spelled_copy (id);
+--> CREATE INDEX
+
+update spelled set j = case id when 1 then '[1]' else j end, f = case id when 2 then '-0' else f end;
+--> UPDATE 2
+
+refresh materialized view concurrently spelled_copy;
+--> REFRESH MATERIALIZED VIEW
+
+select * from spelled_copy order by id;
+--> 1|[1]|1
+--> 2|1|-0

@@ -64,3 +64,19 @@ create trigger wrong before insert on pages for each row execute function tsvect
 
 insert into pages (id) values (6);
 --! 42703 column "nothing" does not exist
+
+-- Also run with partitions.
+create table respelled (j jsonb);
+--> CREATE TABLE
+
+insert into respelled values ('[1.0]');
+--> INSERT 0 1
+
+create trigger redundant before update on respelled for each row execute function suppress_redundant_updates_trigger();
+--> CREATE TRIGGER
+
+update respelled set j = '[1]';
+--> UPDATE 1
+
+update respelled set j = '[1]';
+--> UPDATE 0

@@ -298,3 +298,29 @@ delete from named_towns t using (values (1, 'x')) as v (id, why) where v.id = t.
 drop table towns cascade;
 --> DROP TABLE
 --. NOTICE: drop cascades to view named_towns
+
+-- A value that a BEFORE trigger assigns must satisfy the column's domain.
+create domain above_zero as int check (value > 0);
+--> CREATE DOMAIN
+
+-- Also run with partitions.
+create table with_domain (id int, n above_zero);
+--> CREATE TABLE
+
+create function lower_by_one() returns trigger language plpgsql as $$ begin new.n := new.n - 1; return new; end $$;
+--> CREATE FUNCTION
+
+create trigger lowers before insert or update on with_domain for each row execute function lower_by_one();
+--> CREATE TRIGGER
+
+insert into with_domain values (1, 1);
+--! 23514 value for domain above_zero violates check constraint "above_zero_check"
+
+insert into with_domain values (1, 2);
+--> INSERT 0 1
+
+update with_domain set id = 2;
+--! 23514 value for domain above_zero violates check constraint "above_zero_check"
+
+select * from with_domain;
+--> 1|1
