@@ -299,3 +299,20 @@ alter table undetached detach partition undetached_1 finalize;
 
 insert into undetached values (1);
 --> INSERT 0 1
+
+create table nullable (id int, v int) partition by list (v);
+--> CREATE TABLE
+
+create table nullable_1 partition of nullable default;
+--> CREATE TABLE
+
+alter table only nullable add primary key (id, v);
+--! 42P16 constraint must be added to child tables too
+--. DETAIL: Column "id" of relation "nullable_1" is not already NOT NULL.
+--. HINT: Do not specify the ONLY keyword.
+
+alter table nullable alter id set not null, alter v set not null;
+--> ALTER TABLE
+
+alter table only nullable add primary key (id, v);
+--> ALTER TABLE

@@ -54,3 +54,26 @@ create collation by_language (provider = icu, locale = 'en');
 
 alter table words alter w type text collate by_language;
 --! 23514 check constraint "words_w_check" of relation "words" is violated by some row
+
+-- A rewrite does not validate a NOT VALID constraint.
+create table unvalidated (id int, v int);
+--> CREATE TABLE
+
+insert into unvalidated values (1, -1);
+--> INSERT 0 1
+
+alter table unvalidated add constraint positive check (v > 0) not valid;
+--> ALTER TABLE
+
+alter table unvalidated alter id type bigint, alter v type bigint;
+--> ALTER TABLE
+
+alter table unvalidated add z serial;
+--> ALTER TABLE
+
+insert into unvalidated values (2, -2);
+--! 23514 new row for relation "unvalidated" violates check constraint "positive"
+--. DETAIL: Failing row contains (2, -2, 2).
+
+select * from unvalidated;
+--> 1|-1|1

@@ -44,9 +44,36 @@ impl Ddl<'_> {
             {
                 "constraint must be added to child tables too"
             }
+            Action::AddConstraint(TableConstraint {
+                kind: TableConstraintKind::Key { primary: true, columns, .. },
+                ..
+            }) if is_divided => {
+                return self.refuse_nullable_partitions(&table, columns);
+            }
             _ => return Ok(()),
         };
         Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+    }
+
+    /// Rejects a primary key on ONLY a partitioned table if a partition allows NULL in one of its columns.
+    fn refuse_nullable_partitions(&mut self, table: &TableInfo, columns: &[String]) -> SqlResult<()> {
+        for partition in self.view().parts_of(table.oid) {
+            let is_nullable =
+                |name: &&String| partition.column(name).is_some_and(|n| !partition.columns[n].not_null);
+            if let Some(column) = columns.iter().find(is_nullable) {
+                let detail = format!(
+                    "Column \"{column}\" of relation \"{}\" is not already NOT NULL.",
+                    partition.name
+                );
+                return Err(SqlError::new(
+                    sqlstate::INVALID_TABLE_DEFINITION,
+                    "constraint must be added to child tables too",
+                )
+                .detail(detail)
+                .hint("Do not specify the ONLY keyword."));
+            }
+        }
+        Ok(())
     }
 
     /// Rejects changes to inherited columns and constraints, which can be changed only through the parent.

@@ -32,7 +32,11 @@ impl Ddl<'_> {
         // Every rewritten row stores all columns, so no missing values are needed.
         changed.columns.iter_mut().for_each(|column| column.missing = Datum::Null);
         changed.layout = TableInfo::layout_of(&changed.columns);
-        let rules = self.binder()?.rules(&changed)?;
+        let mut rules = self.binder()?.rules(&changed)?;
+        // Existing rows need not satisfy a NOT VALID constraint.
+        rules
+            .checks
+            .retain(|check| changed.checks.iter().any(|stored| stored.name == check.name && stored.valid));
         let changed = self.db.catalog.empty_copy(self.txn, table, changed).await?;
         let mut scan = TableScan::new(self.txn.newest());
         let mut batch = RowBatch::new();
